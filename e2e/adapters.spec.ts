@@ -328,6 +328,46 @@ test('each durable write is flushed to disk before it resolves, and slices are n
   }
 });
 
+test('a browser that is killed during concurrent writes keeps every acknowledged one', async () => {
+  const profile = await Profile.open();
+  try {
+    const written: Table[] = ['slices', 'events', 'meta', 'records'];
+    const batches = 3;
+    const writer = await tab(profile.context);
+    await writer.evaluate(
+      async ([tables, acknowledged]) => {
+        const storage = await globalThis.adapters.openStorage();
+        const write = (table: Table, batch: number) =>
+          storage.write(
+            Array.from({ length: 200 }, (_, n) => ({ table, key: `${batch}/${n}`, value: n })),
+          );
+        const writeForEver = async (table: Table, batch: number): Promise<void> => {
+          for (; ; batch++) await write(table, batch);
+        };
+        for (let batch = 0; batch < acknowledged; batch++)
+          await Promise.all(tables.map((table) => write(table, batch)));
+        for (const table of tables) void writeForEver(table, acknowledged + 1);
+        await write('jobs', 0);
+      },
+      [written, batches] as const,
+    );
+    await profile.kill();
+    await profile.reopen();
+    const reader = await tab(profile.context);
+    const storage = await reader.evaluateHandle(() => globalThis.adapters.openStorage());
+    for (const table of written)
+      for (let batch = 0; batch < batches; batch++)
+        expect(
+          await storage.evaluate((it, [from, prefix]) => it.keys(from, prefix), [
+            table,
+            `${batch}/`,
+          ] as const),
+        ).toHaveProperty('value.length', 200);
+  } finally {
+    await profile.close();
+  }
+});
+
 test('one tab leads a profile, and another takes over when it closes', async () => {
   const [first, second, third] = [await tab(), await tab(), await tab()];
   const speaks = (page: Page) => page.evaluate(() => globalThis.adapters.speaks);

@@ -44,6 +44,12 @@ export interface StorageOptions {
 const version = 1;
 const storeKey = 'store';
 const strictTables: ReadonlySet<Table> = new Set(['meta', 'jobs', 'events', 'records', 'locks']);
+/**
+ * Part of every write's scope, so that the browser runs one write at a time. If Chromium crashes
+ * during two, it considers the site's data corrupt and deletes all of it, the identity included.
+ * This table is read only at start-up, so no reader waits.
+ */
+const mutexTable: Table = 'locks';
 
 /** Opening can fail temporarily: the disk is busy, or the previous connection is still closing. */
 const retryMsMin = 250;
@@ -228,7 +234,9 @@ class IdbStorage implements Storage {
       const touched = [...new Set(ops.map((op) => op.table))];
       if (touched.length === 0) return;
       const durability = touched.some((table) => strictTables.has(table)) ? 'strict' : 'relaxed';
-      const transaction = this.database.transaction(touched, 'readwrite', { durability });
+      const transaction = this.database.transaction([...touched, mutexTable], 'readwrite', {
+        durability,
+      });
       // Handled in every case, or an unhandled rejection would reach the page.
       const done = transaction.done;
       done.catch(() => undefined);
@@ -241,6 +249,8 @@ class IdbStorage implements Storage {
           );
         }
         for (const each of requests) each.catch(() => undefined);
+        // The next write need not wait for a round trip to this page.
+        transaction.commit();
       } catch (error) {
         // A value that cannot be cloned throws synchronously. Roll back the whole write.
         for (const each of requests) each.catch(() => undefined);
