@@ -10,7 +10,7 @@ export default defineConfig({
   testDir: '.',
   testMatch: '*.spec.ts',
   // Every test is in exactly one project. Parallel tests load the machine, so those of a donor who
-  // yields to load run alone.
+  // yields to load, or must stop in time, run alone.
   projects: [
     { name: 'quick', grep: /@quick/, outputDir: '../test-results/quick' },
     {

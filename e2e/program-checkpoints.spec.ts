@@ -158,23 +158,28 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
   stop: (page) => page.getByRole('button', { name: 'Stop donating' }).click(),
 };
 
-test('SQLite loses no work when its donors leave gracefully', async ({ cluster }) => {
-  const { page } = await cluster.join();
-  const job = await submit(page, await preparedProgram('sqlite3'), sums);
-  for (const [way, leave] of Object.entries(politeWays)) {
-    const donor = await openFakeDeviceDonor(cluster);
-    await waitForMembers(donor.page, 2);
-    const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
-    await leave(donor.page);
-    console.log(
-      `${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`,
-    );
-    await donor.profile.kill();
-    expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
-  }
-  await donate(page);
-  await expectResumed(page, job, 'sqlite3', sums);
-});
+// A program gets half a second to pause, which other tests' load can use up.
+test(
+  'SQLite loses no work when its donors leave gracefully',
+  { tag: '@alone' },
+  async ({ cluster }) => {
+    const { page } = await cluster.join();
+    const job = await submit(page, await preparedProgram('sqlite3'), sums);
+    for (const [way, leave] of Object.entries(politeWays)) {
+      const donor = await openFakeDeviceDonor(cluster);
+      await waitForMembers(donor.page, 2);
+      const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
+      await leave(donor.page);
+      console.log(
+        `${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`,
+      );
+      await donor.profile.kill();
+      expect(await saved(page, job), way).toBeGreaterThanOrEqual(worked);
+    }
+    await donate(page);
+    await expectResumed(page, job, 'sqlite3', sums);
+  },
+);
 
 test('SQLite is moved from Chromium to Firefox on the job page', async ({ cluster }) => {
   const meter: Layer = { kind: 'meter' };

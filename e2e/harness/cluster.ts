@@ -2,6 +2,7 @@
 import { expect, test as base, type Page } from '@playwright/test';
 import { donate, Profile, waitForMembers, type ProfileOptions } from './profile.ts';
 import { startServer, type Server } from './server.ts';
+import { describeTabs } from './tab-states.ts';
 
 export interface Peer {
   readonly profile: Profile;
@@ -55,7 +56,11 @@ export async function openProfile({ cachesSite, ...options }: PeerOptions = {}):
 export async function openCluster(
   env: ServerEnv = {},
   defaults: PeerOptions = {},
-): Promise<{ readonly cluster: Cluster; close(): Promise<void> }> {
+): Promise<{
+  readonly cluster: Cluster;
+  readonly profiles: readonly Profile[];
+  close(): Promise<void>;
+}> {
   const server = await startServer(env);
   const profiles: Profile[] = [];
   const profile = async (options?: PeerOptions) => {
@@ -81,6 +86,7 @@ export async function openCluster(
   };
   return {
     cluster,
+    profiles,
     async close() {
       await Promise.allSettled(profiles.map((opened) => opened.close()));
       await server.stop();
@@ -90,10 +96,13 @@ export async function openCluster(
 
 export const test = base.extend<{ serverEnv: ServerEnv; cluster: Cluster }>({
   serverEnv: [{}, { option: true }],
-  cluster: async ({ serverEnv }, use) => {
-    const { cluster, close } = await openCluster(serverEnv);
+  cluster: async ({ serverEnv }, use, info) => {
+    const { cluster, profiles, close } = await openCluster(serverEnv);
     await use(cluster);
+    const tabs = info.status === info.expectedStatus ? '' : await describeTabs(profiles);
     await close();
+    // Reporters print errors in full, but shorten attachments.
+    if (tabs !== '') throw new Error(`The tabs when the test failed:\n${tabs}`);
   },
 });
 export { expect };

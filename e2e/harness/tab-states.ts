@@ -1,0 +1,39 @@
+// What the tabs of a failed test believed, because a hang in CI leaves nothing but its output.
+import { setTimeout } from 'node:timers/promises';
+import type { Page } from '@playwright/test';
+import type { Profile } from './profile.ts';
+
+/** A frozen tab never answers. */
+const answerMsMax = 5_000;
+
+const stateOf = (page: Page): Promise<string> =>
+  page.evaluate(async () => {
+    const { lull } = globalThis;
+    const members = lull
+      .peers()
+      .map(({ name, status, offer }) => `${name} (${status}, ${offer?.state}, ${offer?.reason})`);
+    const jobs = await Promise.all(
+      lull.jobs().map(async (job) => {
+        const { name, state, reason, open, progress } = job;
+        const { sentence, waiting, claimed } = await job.standing();
+        return JSON.stringify({ name, state, reason, open, progress, sentence, waiting, claimed });
+      }),
+    );
+    return [`${lull.self.name} in ${lull.self.group} sees ${members.join(', ')}`, ...jobs].join(
+      '\n  ',
+    );
+  });
+
+export async function describeTabs(profiles: readonly Profile[]): Promise<string> {
+  const states = await Promise.all(
+    profiles
+      .flatMap(({ context }) => context.pages())
+      .map((page) =>
+        Promise.race([
+          stateOf(page).catch((error: Error) => `${page.url()}: ${error.message}`),
+          setTimeout(answerMsMax, `${page.url()}: no answer`, { ref: false }),
+        ]),
+      ),
+  );
+  return states.join('\n');
+}
