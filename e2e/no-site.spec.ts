@@ -140,3 +140,12 @@ test('a command that needs a persistent site says so, and starts none', async ({
     expect(stderr).toMatch(/^lull: No site is running at http:\/\/localhost:8787\..*lull start/s);
   }
 });
+
+test('the headless shell is refused, because it cannot connect offline', async ({ shell }) => {
+  await shell.write({ 'square.mjs': square });
+  const { code, stderr } = await shell.run(offline(lull('map', 'square.mjs', '--range', '0..3')), {
+    CHROMIUM: '/usr/bin/chromium-headless-shell',
+  });
+  expect(stderr).toContain('Set CHROMIUM to a complete browser.');
+  expect(code).toBe(3);
+});
