@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { Sandbox } from '../../kernel/platform.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { networkContract } from '../../kernel/protocol/contracts/network.ts';
+import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
@@ -129,34 +130,47 @@ test('loading the code counts against the share of time', async () => {
   expect(startedAt[1]! - startedAt[0]!).toBeGreaterThanOrEqual(2 * itemMs + loadMs);
 });
 
-test('a repeatedly interrupted donor spends at most a fifth of its upload allowance on handovers', async () => {
-  const network = await TestNetwork.open('hand-overs', { groups: 0 });
-  const scripted = scriptedSandbox(network.clock, () => ({ steps: 600, stepMs: 1_000, seed: 7 }));
-  const state = new Uint8Array(2 ** 20);
-  const sandbox: Sandbox = {
-    warm: () => undefined,
-    async open(job, host) {
-      const opened = await scripted.open(job, {
-        event: (event) => host.event(event.type === 'checkpoint' ? { ...event, state } : event),
-      });
-      if (!opened.ok) return opened;
-      return {
-        ok: true,
-        value: { ...opened.value, run: (span) => opened.value.run({ ...span, restored: [] }) },
-      };
-    },
-  };
-  await network.join('user', false);
-  const donor = await network.join('donor', true, { sandbox });
-  await network.setLimits([donor], { uploadMiBPerDay: 16 });
-  await network.map(1, { checkpoints: true, limits: { itemMs: 3_600_000 } });
-  for (let stops = 0; stops < 8; stops++) {
-    await network.settle(donor.lull.donate(true));
-    await network.eventually(() => scripted.alive() > 0);
-    await network.clock.advance(3_000);
-    await network.settle(donor.lull.donate(false));
-    await network.clock.advance(3_000);
-  }
-  const { links } = unwrap(await donor.kernel.bus.ask(networkContract, 'links', 'query', {})).body;
-  expect(Math.floor(links[0]!.bytesOut / state.length)).toBe(3);
-});
+test.each([0, 3])(
+  'a repeatedly interrupted donor spends at most a fifth of its upload allowance on handovers to %i other donors',
+  async (others) => {
+    const network = await TestNetwork.open('hand-overs', { groups: 0, size: 24 });
+    const scripted = scriptedSandbox(network.clock, () => ({ steps: 600, stepMs: 1_000, seed: 7 }));
+    const state = new Uint8Array(2 ** 20);
+    const sandbox: Sandbox = {
+      warm: () => undefined,
+      async open(job, host) {
+        const opened = await scripted.open(job, {
+          event: (event) => host.event(event.type === 'checkpoint' ? { ...event, state } : event),
+        });
+        if (!opened.ok) return opened;
+        return {
+          ok: true,
+          value: { ...opened.value, run: (span) => opened.value.run({ ...span, restored: [] }) },
+        };
+      },
+    };
+    await network.join('user', false);
+    for (let n = 0; n < others; n++) {
+      // A paused donor stores copies, but leaves the item alone.
+      const { kernel } = await network.join(`store ${n}`, true);
+      await network.settle(
+        kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms: 3_600_000 }),
+      );
+    }
+    const donor = await network.join('donor', true, { sandbox });
+    await network.setLimits([donor], { uploadMiBPerDay: 16 });
+    await network.map(1, { checkpoints: true, limits: { itemMs: 3_600_000 } });
+    for (let stops = 0; stops < 8; stops++) {
+      await network.settle(donor.lull.donate(true));
+      await network.eventually(() => scripted.alive() > 0);
+      await network.clock.advance(3_000);
+      await network.settle(donor.lull.donate(false));
+      await network.clock.advance(3_000);
+    }
+    const { links } = unwrap(
+      await donor.kernel.bus.ask(networkContract, 'links', 'query', {}),
+    ).body;
+    const sent = links.reduce((sum, { bytesOut }) => sum + bytesOut, 0);
+    expect(Math.floor(sent / state.length)).toBe(3);
+  },
+);
