@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
@@ -39,6 +39,33 @@ test('nothing runs until the visitor presses Start donating', async () => {
   await page.find('button', 'Stop donating');
   await page.eventually(() => expect(job.state).toBe('done'));
 });
+
+test.each([
+  ['granted', 'Input in other programs stops it too'],
+  ['denied', 'does not tell Lull about input in other programs'],
+])(
+  'Start donating asks for idle detection, and the page says what %s means',
+  async (answer, notice) => {
+    const status = Object.assign(new EventTarget(), { state: 'prompt' });
+    const requestPermission = () => {
+      status.state = answer;
+      status.dispatchEvent(new Event('change'));
+      return Promise.resolve(answer);
+    };
+    vi.stubGlobal('IdleDetector', { requestPermission });
+    vi.spyOn(navigator.permissions, 'query').mockResolvedValue(status as PermissionStatus);
+    onTestFinished(() => void vi.unstubAllGlobals().restoreAllMocks());
+    const net = await TestNetwork.open('idle detection', { groups: 1, size: 1 });
+    const page = openPage(net, net.tabs[0]!, '/');
+    const text = () => document.body.textContent;
+    await page.eventually(() =>
+      expect(text()).toContain('asks to know when you are using this device'),
+    );
+    await page.click('Start donating');
+    await page.find('button', 'Stop donating');
+    await page.eventually(() => expect(text()).toContain(notice));
+  },
+);
 
 test('Stop donating releases the claims long before their leases end', async () => {
   const { net, donor, isClaimed } = await donorAtWork('stop');

@@ -212,7 +212,7 @@ function RestartCard({
   return (
     <section className="card consent short" aria-label="Start again">
       <p>
-        As before: while nobody uses this machine, Lull uses at most {plural(limits.cores, 'core')}{' '}
+        As before: while you leave this tab alone, Lull uses at most {plural(limits.cores, 'core')}{' '}
         and {bytes(limits.storageMiB * 2 ** 20)}.
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>

@@ -13,7 +13,7 @@ describe('the Donate page', () => {
     const status = donationStatusOf(state({}), [run, run, run], 0, '');
     expect(status.heading).toBe('This tab is donating its idle time');
     expect(status.sentence).toBe(
-      'Nobody is using this machine, so 3 of 4 cores are computing. Touch anything and they stop instantly.',
+      'Nobody is using this tab, so 3 of 4 cores are computing. Touch this page and they stop instantly.',
     );
     expect(status.ring).toEqual({
       share: 1,
@@ -29,7 +29,7 @@ describe('the Donate page', () => {
 
   it('explains why a ready tab has no work', () => {
     expect(donationStatusOf(state({}), [], 0, '').sentence).toBe(
-      'Nobody is using this machine, and it is ready. There is no work right now.',
+      'Nobody is using this tab, and it is ready. There is no work right now.',
     );
     expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').sentence).toMatch(
       /Every part is claimed\.$/,
@@ -71,7 +71,7 @@ describe('the Donate page', () => {
       below: 'idle 4 min 12 s',
     });
     expect(donationStatusOf(state({}), [run], 0, '').sentence).toMatch(
-      /1 of 4 cores is computing\. Touch anything and it stops/,
+      /1 of 4 cores is computing\. Touch this page and it stops/,
     );
   });
 

@@ -107,10 +107,10 @@ function mainStatus(
         busy > 0
           ? always
             ? `${computing}, even while this machine is in use, as you allow.`
-            : `${reason.code === '' ? 'Nobody is using this machine, so' : `${reason.sentence} Now`} ${computing}. Touch anything and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`
+            : `${reason.code === '' ? 'Nobody is using this tab, so' : `${reason.sentence} Now`} ${computing}. Touch this page and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`
           : resources.workersAllowed === 0
             ? reason.sentence
-            : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this machine, and it is ready.') : reason.sentence} ${waitingFor || 'There is no work right now.'}`;
+            : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this tab, and it is ready.') : reason.sentence} ${waitingFor || 'There is no work right now.'}`;
       return {
         heading: 'This tab is donating its idle time',
         sentence,

@@ -8,6 +8,7 @@ import { joinedMembers } from '../snapshot-store.ts';
 import { bytes, plural, rate } from '../formatting/format.ts';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
+import { otherProgramsNotice, useIdleDetection } from './idle-detection.ts';
 import { startDonating } from './start-donating.ts';
 import { PrivacyDisclosure } from './privacy-disclosure.tsx';
 
@@ -18,6 +19,7 @@ import { PrivacyDisclosure } from './privacy-disclosure.tsx';
 export function WelcomePage() {
   const deps = useDeps();
   const { run, busy, problem } = useCommand();
+  const otherPrograms = otherProgramsNotice[useIdleDetection()];
   // Known once the kernel runs; donating cannot start before that.
   const limits = useSnapshot(({ resources }) => resources?.value.limits);
   return (
@@ -35,10 +37,11 @@ export function WelcomePage() {
         <section className="card stack way" aria-label="Donate time">
           <h2 className="way-title">Donate time</h2>
           <p>
-            While you are not using this machine, this tab computes jobs for others
-            {limits && ` on at most ${plural(limits.cores, 'core')}`}. Touch anything and it stops
+            While you leave it alone, this tab computes jobs for others
+            {limits && ` on at most ${plural(limits.cores, 'core')}`}. Touch this page and it stops
             instantly.
           </p>
+          <p className="sm mute">{otherPrograms}</p>
           <div className="actions start">
             <button
               className="btn"
@@ -82,11 +85,10 @@ export function WelcomePage() {
           <div>
             <dt>What runs</dt>
             <dd>
-              Small programs that other people submitted, only while nobody uses this machine. They
-              run in a locked box: they cannot see your files, your other pages or the network.
-              Their code is one click away while they run: “View” shows it, and so does the page of
-              each job. This tab may also run apps, such as a shared whiteboard; they share the same
-              cores and limits.
+              Small programs that other people submitted. They run in a locked box: they cannot see
+              your files, your other pages or the network. Their code is one click away while they
+              run: “View” shows it, and so does the page of each job. This tab may also run apps,
+              such as a shared whiteboard; they share the same cores and limits.
             </dd>
           </div>
           <div>
@@ -107,7 +109,8 @@ export function WelcomePage() {
           <div>
             <dt>How to stop</dt>
             <dd>
-              Touch the mouse or a key and everything stops immediately, until you leave again.
+              A key or the mouse in any tab of this site stops the work immediately, until you leave
+              again. {otherPrograms}
               Press “Stop donating” or close the tab to stop for good. Clearing this site’s data
               removes everything.
             </dd>

@@ -76,8 +76,8 @@ export function describePeerStatus({ status, offer }: Pick<Member, 'status' | 'o
   if (offer === null) return 'This peer has just joined and has not yet reported what it offers.';
   if (offer.reason !== '') return remoteReasonMessage(offer.reason);
   return offer.sandbox.workersRunning > 0
-    ? 'Nobody is using that machine, so it is computing.'
-    : 'Nobody is using that machine: it is ready for work.';
+    ? 'That tab is left alone, so it is computing.'
+    : 'That tab is left alone, and ready for work.';
 }
 
 /** The claimed parts that occupy a core, as opposed to those queued behind them. */

@@ -70,7 +70,7 @@ describe('a machine’s contribution', () => {
     expect(formatSince(new Date(2026, 2, 3).getTime(), noon)).toBe('since 3 March');
     expect(formatSince(new Date(2025, 2, 3).getTime(), noon)).toBe('since 3 March 2025');
     expect(formatShareText('quiet-otter', machineContributionOf([receipt({})], 'me'))).toBe(
-      'quiet-otter donated 5.0 s of idle computer time to 1 job of other people: 2 parts computed while nobody was using the machine.',
+      'quiet-otter donated 5.0 s of idle computer time to 1 job of other people: 2 parts computed.',
     );
   });
 

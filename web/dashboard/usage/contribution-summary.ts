@@ -108,7 +108,7 @@ export function formatShareText(
   { cpuMs, parts, helped, forOthers }: MachineContribution,
 ): string {
   const shown = helped === 0 ? { cpuMs, parts } : forOthers;
-  return `${name} donated ${duration(shown.cpuMs)} of idle computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(shown.parts)} ${shown.parts === 1 ? 'part' : 'parts'} computed while nobody was using the machine.`;
+  return `${name} donated ${duration(shown.cpuMs)} of idle computer time to ${helped === 0 ? 'Lull' : `${plural(helped, 'job')} of other people`}: ${count(shown.parts)} ${shown.parts === 1 ? 'part' : 'parts'} computed.`;
 }
 
 /** One row per job, RFC 4180. */

@@ -72,10 +72,15 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
           {limits.whenBusy === 'ignore'
             ? 'Nothing stops when you touch the machine or other programs need it, so it may become slow.'
             : limits.coresInUse === 0
-              ? 'Without this, everything stops when you touch the machine.'
-              : `Without this, ${plural(limits.coresInUse, 'core')} may keep running when you touch the machine.`}
+              ? 'Without this, everything stops when you touch this page.'
+              : `Without this, ${plural(limits.coresInUse, 'core')} may keep running when you touch this page.`}
         </span>
       </div>
+      {limits.whenBusy === 'yield' && (
+        <p>
+          <IdleDetectionField />
+        </p>
+      )}
       <RelayOnlyField />
       <details className="more-limits">
         <summary>More limits</summary>
@@ -129,7 +134,6 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
               on={limits.onMetered}
               onChange={(onMetered) => change({ onMetered })}
             />
-            <IdleDetectionField />
           </div>
           <ScheduleField schedule={limits.schedule} onChange={(schedule) => change({ schedule })} />
         </div>
