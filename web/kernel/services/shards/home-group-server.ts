@@ -45,13 +45,15 @@ export class HomeGroup {
     heartbeats: {
       update: async ({ heartbeat, clock }, call) => {
         const { context } = this.host;
-        const { id: job } = this.#requireHomeJob(heartbeat.job);
+        const summary = this.#requireHomeJob(heartbeat.job);
+        const job = summary.id;
         this.#recordCaller(heartbeat.groups[0]!, call);
         const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
+        let reply = await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options);
+        if (!reply.ok && this.demand.isNeglected(summary))
+          reply = await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat);
         return {
-          grant: unwrap(
-            await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options),
-          ).body,
+          grant: unwrap(reply).body,
           manifest:
             clock === null
               ? unwrap(await context.ask(ledgerContract, 'jobs', 'get', { job })).body
@@ -113,7 +115,8 @@ export class HomeGroup {
           (this.host.view.neighbours.length === 0 || needingWorkers.length >= offersMax))
       )
         continue;
-      if ((await leaderOf(this.host, job.id)) !== context.self.peer) continue;
+      const isLeader = (await leaderOf(this.host, job.id)) === context.self.peer;
+      if (!isLeader && !this.demand.isNeglected(job)) continue;
       coordinated.add(job.id);
       if (isSharded) await this.#coordinatorOf(job).tick();
       if ((await this.demand.needsWorkers(job)) && (!isSharded || this.#coordinatorOf(job).hasWork))

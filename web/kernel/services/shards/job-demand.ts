@@ -11,6 +11,8 @@ import { isRunning, type ShardsContext } from './shards-context.ts';
 /** Long enough for an engine to start and for the job's rate to show. */
 export const observeMs = 5_000;
 const worthShardingMs = 15_000;
+/** How long the elected coordinator has for a job's first lease. */
+const firstLeaseMs = 3 * observeMs;
 
 export const undecidedItemCount = ({ items, committed, failed }: JobSummary): number =>
   items - committed - failed;
@@ -27,6 +29,18 @@ export class JobDemand {
       (job) => job.away === undefined && isRunning(job) && undecidedItemCount(job) > 0,
     );
     this.#backlogSince = new Map(waiting.map(({ id }) => [id, this.#backlogSince.get(id) ?? now]));
+  }
+
+  /**
+   * Whether any member may act as the job's coordinator (rule 8), because the elected one has leased
+   * nothing. Whoever writes the first lease is then elected.
+   */
+  isNeglected({ id, sharding }: JobSummary): boolean {
+    const since = this.#backlogSince.get(id) ?? Infinity;
+    return (
+      (sharding?.version ?? 0) === 0 &&
+      this.host.context.platform.clock.now() - since >= firstLeaseMs
+    );
   }
 
   /** @throws FaultError */

@@ -173,9 +173,10 @@ export class ShardAgent {
         context.ask(shardsContract, 'offers', 'query', {}, options(peer)),
       );
     source.offers = reply.ok ? reply.value.body.offers : [];
-    // The member that replied may lag a moment behind its coordinator.
-    source.dueAt =
-      clock.now() + (reply.ok && source.offers.length === 0 ? offersEveryMs / 5 : offersEveryMs);
+    // The member that replied may lag a moment behind its coordinator, or hide its group's jobs.
+    const isEmpty = reply.ok && source.offers.length === 0;
+    if (isEmpty) caller.rotate(group);
+    source.dueAt = clock.now() + (isEmpty ? offersEveryMs / 5 : offersEveryMs);
   }
 
   async #subscribe(subscribed: boolean): Promise<void> {
