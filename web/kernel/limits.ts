@@ -4,11 +4,12 @@
 /** Supported wire versions: N and N-1. */
 export const wireVersion = 1;
 export const wireVersionMin = 1;
+export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
  * same value.
  */
-export const protocolVersion = `${wireVersion}.3`;
+export const protocolVersion = `${wireVersion}.${manifestVersion}`;
 
 // Group and membership (rule 15 of docs/architecture.md, as every "rule N" in the code)
 export const groupPeersMax = 24;

@@ -16,6 +16,7 @@ import type {
   SandboxInstance,
 } from '../../kernel/platform.ts';
 import { engineFiles } from './fetch-engine-files.ts';
+import { loadTimeLimitMs } from './load-time-limit.ts';
 import { layerSources } from './layer-sources.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {
@@ -51,15 +52,6 @@ const fetchMsMax = 4_000;
 /** The relay responds immediately. On a very busy machine a frame may be opened twice. */
 const responseMsMax = 1_500;
 const serverDownMs = 30_000;
-/**
- * Code that never finishes loading, or takes its frame down while loading, is noticed within 5 s.
- */
-export const codeLoadMsMax = 4_000;
-/**
- * Starting an interpreter takes a busy machine much longer; shared files that it waits for do not
- * count.
- */
-const engineLoadMsMax = 60_000;
 const pingEveryMs = 500;
 /** Used once the code should have loaded. */
 const pingLateEveryMs = 250;
@@ -334,7 +326,7 @@ function createInstance(
   host: SandboxHost,
   close: () => void,
 ): SandboxInstance {
-  let loadMsMax = engine === undefined ? codeLoadMsMax : engineLoadMsMax;
+  let loadMsMax = loadTimeLimitMs(job, engine !== undefined);
   /** The percentage of time spent computing. Pauses do not count as stalling. */
   let shareOfTime = 100;
   let state: 'loading' | 'ready' | 'running' | 'still' | 'dead' = 'loading';
@@ -411,7 +403,11 @@ function createInstance(
     }
     if (state === 'loading') {
       const message = `The code did not finish loading within ${loadMsMax / 1000} s.`;
-      finish({ type: 'failed', error: { index: 0, name: 'LoadError', message, stack: '' } });
+      finish({
+        type: 'failed',
+        error: { index: 0, name: 'LoadError', message, stack: '' },
+        timedOut: true,
+      });
       return;
     }
     finish({
@@ -428,7 +424,7 @@ function createInstance(
   };
   const serveRead = async ({ id, range }: Extract<WorkerRequest, { t: 'ask' }>) => {
     // Code that reads files while it loads may have as much to compile as an engine.
-    if (state === 'loading') loadMsMax = engineLoadMsMax;
+    if (state === 'loading') loadMsMax = loadTimeLimitMs(job, true);
     const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
     if (state === 'dead') return;
     if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });

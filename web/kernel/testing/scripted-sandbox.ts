@@ -16,6 +16,8 @@ import type {
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
   | { readonly ms: number; readonly error: string }
+  /** Returns these bytes in place of an encoded value. */
+  | { readonly ms: number; readonly raw: Uint8Array }
   /**
    * A chain of dependent steps. It saves its state after each step, or on request if the job is
    * stoppable. Its value is `chainResultOf`.
@@ -62,10 +64,12 @@ export function chainResultOf({ steps, seed }: Pick<Chain, 'steps' | 'seed'>): n
   return value;
 }
 
+const loadTimeout = { index: 0, name: 'LoadError', message: 'It took too long.', stack: '' };
+
 export interface ScriptedOptions {
   readonly loadMs?: number;
   /** The outcome of loading. Default 'ready'. */
-  readonly load?: (job: SandboxJob) => 'ready' | 'die' | SandboxError;
+  readonly load?: (job: SandboxJob) => 'ready' | 'die' | 'time-out' | SandboxError;
   readonly openFault?: string;
   /** The site has no engine for the code. */
   readonly noEngine?: boolean;
@@ -138,6 +142,8 @@ export function scriptedSandbox(
           const end = options.load?.(job) ?? 'ready';
           if (end === 'ready') return onEvent({ type: 'ready' });
           if (end === 'die') return void clock.after(unresponsiveAfterMs, live(processDies));
+          if (end === 'time-out')
+            return die({ type: 'failed', error: loadTimeout, timedOut: true });
           return die({ type: 'failed', error: end });
         }),
       );
@@ -211,12 +217,18 @@ function runSpan(
       );
       return;
     }
-    const ended = (ms: number, given: { readonly value: unknown } | { readonly error: string }) => {
+    const ended = (
+      ms: number,
+      given:
+        | { readonly value: unknown }
+        | { readonly raw: Uint8Array }
+        | { readonly error: string },
+    ) => {
       took.push(ms);
       if ('error' in given) {
         values.push(new Uint8Array(0));
         errors.push({ index, name: 'Error', message: given.error, stack: '' });
-      } else values.push(encodeValue(given.value));
+      } else values.push('raw' in given ? given.raw : encodeValue(given.value));
       if (span.careful || clock.now() - flushedAt >= flushEveryMs) flush();
       // A flush may have stopped this sandbox.
       hooks.live(() => item(index + 1))();

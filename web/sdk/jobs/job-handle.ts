@@ -40,6 +40,7 @@ import {
 } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { CodeLoadCheck } from './code-load-check.ts';
+import { recomputeInvalid } from '../results/invalid-results.ts';
 import { LostResults } from '../results/lost-result-detector.ts';
 import { fetchObjectBytes } from '../storage/put-get-objects.ts';
 import { moveItem } from './move-item.ts';
@@ -564,6 +565,7 @@ export class JobHandle implements Job {
         this.#summary!.manifest,
         () => hasEnded(this.#summary!),
         (unreadable) => this.#afterRead(unreadable),
+        (invalid) => recomputeInvalid(this.host.bus(), this.#summary!, invalid),
       );
       this.#readers.set(id, reader);
     }

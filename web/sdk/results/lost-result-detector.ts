@@ -1,16 +1,10 @@
 // Decides when a job's results count as lost, so that its submitter has them computed again (rule
 // 13).
-import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
-import {
-  ledgerContract,
-  type DecidedSpan,
-  type JobSummary,
-} from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
-import { failedRangesMax } from '../../kernel/protocol/jobs/ledger-event.ts';
+import type { DecidedSpan, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { union } from '../../kernel/lib/collections/range-list.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { Bus } from '../../kernel/service.ts';
+import { hasDonors, openRound } from './new-round.ts';
 
 /** Long enough for holders to reload, or for a server to restart. */
 const lostAfterMs = 45_000;
@@ -30,7 +24,7 @@ export class LostResults {
   ) {}
 
   /**
-   * Opens a new round for those of the `unreadable` spans that nobody has been shown. A small job's
+   * Opens a new round for the `unreadable` spans that have been so for long. A small job's
    * input may be gone with its results, unless it was `submittedHere`.
    */
   async recompute(
@@ -50,26 +44,20 @@ export class LostResults {
       for (const [holders, { since, at }] of this.#failing)
         if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs)
           this.#failing.delete(holders);
-    // An audit accepts results that nobody has read. Recomputed ones are audited again.
-    const fresh = unreadable.filter(({ accepted }) => !accepted || job.audit !== undefined);
-    const invalid = fresh.filter(({ shard }) => shard?.problem === 'invalid');
+    // Accepted ones too: reading one result accepts its whole delivery, and an audit accepts results
+    // that nobody has read.
+    const invalid = unreadable.filter(({ shard }) => shard?.problem === 'invalid');
+    // A tab that is offline, or alone at night, must not discard results whose holders will be back.
     const overdue =
-      fresh.length > 0 && !wasStopped(job) && (await hasDonors(bus))
-        ? fresh.filter((span) => this.#isOverdue(span))
+      unreadable.length > 0 && !wasStopped(job) && (await hasDonors(bus, job.excluded))
+        ? unreadable.filter((span) => this.#isOverdue(span))
         : [];
     const ranges = union(
       [...invalid, ...overdue].map(({ range, shard }) =>
         shard?.problem === undefined ? range : shard.range,
       ),
     );
-    if (ranges.length === 0) return;
-    // The ledger chooses the version and the round.
-    const body = {
-      kind: 'setting' as const,
-      version: 1,
-      round: { round: 1, ranges: ranges.slice(0, failedRangesMax) },
-    };
-    await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body });
+    if (ranges.length > 0) await openRound(bus, job.id, ranges);
   }
 
   #isOverdue({ shard }: DecidedSpan): boolean {
@@ -80,20 +68,4 @@ export class LostResults {
     this.#failing.set(holders, { since, at: now });
     return now - since >= lostAfterMs;
   }
-}
-
-/**
- * A tab that is offline, or alone at night, must not discard results whose holders will be back.
- */
-async function hasDonors(bus: Bus): Promise<boolean> {
-  const [group, around] = await Promise.all([
-    bus.ask(membershipContract, 'members', 'query', {}),
-    bus.ask(groupsContract, 'neighbours', 'query', {}),
-  ]);
-  if (!group.ok || !around.ok || group.value.body.signaling !== 'up') return false;
-  return (
-    group.value.body.members.some(
-      ({ peer, offer }) => peer !== bus.self.peer && (offer?.sandbox.workersAllowed ?? 0) > 0,
-    ) || around.value.body.neighbours.some(({ up, states }) => up && states.includes('idle'))
-  );
 }

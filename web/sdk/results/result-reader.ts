@@ -44,6 +44,8 @@ const blobsAhead = 8;
  */
 const resultBlobBytesMax = bufferBytesMax;
 
+const invalidMessage = 'The donor that ran this item stored an invalid result.';
+
 export interface ResultBatch {
   readonly results: Result[];
   readonly missing: string | null;
@@ -73,6 +75,8 @@ export class ResultReader {
     private readonly hasEnded: () => boolean = () => true,
     /** Called after each read of final results, with the spans that could not be fetched. */
     private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
+    /** Resolves to true if these final results, which cannot be decoded, will be replaced. */
+    private readonly onInvalid?: (invalid: readonly DecidedSpan[]) => Promise<boolean>,
   ) {}
 
   /**
@@ -118,7 +122,7 @@ export class ResultReader {
   /**
    * The results of decided items in [from, end), in order. If a blob cannot be fetched now, its
    * items are left out, and `missing` says why. If it cannot be read at all, its items have errors,
-   * because waiting would not change that. `final` leaves out results that checks may still
+   * unless they are computed again. `final` leaves out results that checks may still
    * replace.
    */
   async read(
@@ -160,13 +164,21 @@ export class ResultReader {
         results,
         taken,
         unreadable,
+        invalid,
         missing,
         end = range[1],
       } = await this.#fetchAll(shown, decode, bytesMax);
       await this.#accept(taken);
       for (const span of shown) if (span.range[0] < end) this.#showing.delete(...span.range);
       if (which === 'final') await this.onRead?.(unreadable);
-      return { results, missing, end };
+      if (which === 'all' || invalid.length === 0 || (await this.onInvalid?.(invalid)) !== true)
+        return { results, missing, end };
+      const voided = new Set(invalid.map(({ range: [index] }) => index));
+      return {
+        results: results.filter(({ index }) => !voided.has(index)),
+        missing: invalidMessage,
+        end,
+      };
     } finally {
       // Spans that this read did not reach may be in use by another read.
       if (--this.#activeReads === 0) this.#showing.delete(0, Infinity);
@@ -178,10 +190,13 @@ export class ResultReader {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
     const unreadable: DecidedSpan[] = [];
+    /** One for each item. */
+    const invalid: DecidedSpan[] = [];
     let missing: string | null = null;
     let bytes = 0;
     for (const [i, span] of shown.entries()) {
-      if (bytes >= bytesMax) return { results, taken, unreadable, missing, end: span.range[0] };
+      if (bytes >= bytesMax)
+        return { results, taken, unreadable, invalid, missing, end: span.range[0] };
       for (const { result, shard } of shown.slice(i, i + blobsAhead))
         if (shard?.problem === undefined) void this.#blob(result);
       let blob: ResultBlob | undefined;
@@ -197,7 +212,10 @@ export class ResultReader {
         const result =
           blob === undefined ? undefined : await this.#result(blob, index, span, decode);
         results.push(result ?? (await this.#unreadable(index, span)));
-        if (result === undefined) continue;
+        if (result === undefined) {
+          invalid.push({ ...span, range: [index, index + 1] });
+          continue;
+        }
         const last = taken.at(-1);
         if (
           last?.event === span.event &&
@@ -208,7 +226,7 @@ export class ResultReader {
         else taken.push({ ...span, range: [index, index + 1] });
       }
     }
-    return { results, taken, unreadable, missing };
+    return { results, taken, unreadable, invalid, missing };
   }
 
   /** Returns `spans`, substituting any that a concurrent read is already returning. */
@@ -310,12 +328,11 @@ export class ResultReader {
   }
 
   async #unreadable(index: number, span: DecidedSpan): Promise<Result> {
-    const message = 'The donor that ran this item stored an invalid result.';
     return {
       index,
       error: {
         name: 'UnreadableResult',
-        message,
+        message: invalidMessage,
         stack: '',
         input: await readItemInput(this.bus(), this.job, this.manifest, index),
       },

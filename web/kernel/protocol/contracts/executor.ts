@@ -92,6 +92,8 @@ export const runOutcomeSchema = v.strictObject({
     'no-engine', // this tab lacks the job's runtime
   ]),
   message: text(2_000),
+  /** With 'unloadable': loading took too long, which may be this machine's fault. */
+  timedOut: v.optional(v.literal(true)),
   /** How long it occupied a worker, regardless of the outcome. */
   workerMs: amount,
   /** If it was stopped in the middle of an item: which item, and how long that had run. */

@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import {
   actorsPerJobMax,
   appendsPerJobMax,
+  auditExcludedMax,
   eventsPerExchangeMax,
   exchangeBytesMax,
   jobsMax,
@@ -121,6 +122,8 @@ export const jobSummarySchema = v.strictObject({
    * Donors caught returning results that disagree with all others. They get no more of its parts.
    */
   caught: v.optional(listOf(identityIdSchema, votersMax)),
+  /** Donors whose results the submitter has voided. They get no more of its parts either. */
+  excluded: v.optional(listOf(identityIdSchema, auditExcludedMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
@@ -178,6 +181,15 @@ export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
 export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
 export type LongItem = v.InferOutput<typeof longItemSchema>;
 export const longItemsPerReplyMax = 256;
+
+/** A donor's record in one job, in items. `overruled`: it failed at them, and another succeeded. */
+const donorTallySchema = v.strictObject({
+  identity: identityIdSchema,
+  succeeded: natural,
+  failed: natural,
+  overruled: natural,
+});
+export type DonorTally = v.InferOutput<typeof donorTallySchema>;
 
 export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
@@ -319,6 +331,10 @@ export const ledgerContract = contract({
           ),
           /** Of the items from `from` to `end`, in ascending order. */
           long: listOf(longItemSchema, longItemsPerReplyMax),
+          /** With scope 'runnable': the items that were interrupted at all. */
+          interrupted: v.optional(v.array(natural)),
+          /** With scope 'runnable', if a donor has failed at any of these items. */
+          tallies: v.optional(v.array(donorTallySchema)),
           /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
           partItemsMin: v.optional(positive),
         }),

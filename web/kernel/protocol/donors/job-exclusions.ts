@@ -34,6 +34,10 @@ const messages = {
     there: 'A part of the job failed on this donor, which will retry shortly.',
     many: 'backing off after a failure',
   },
+  voided: {
+    there: 'The submitter has rejected this donor’s results.',
+    many: 'excluded for invalid results',
+  },
   'ledger-full': {
     there: 'This donor’s share of the ledger is full, so it cannot record results.',
     many: 'no room in the ledger',

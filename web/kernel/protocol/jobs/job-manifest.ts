@@ -10,6 +10,7 @@ import {
   jobManifestBytesMax,
   jobTotalMsMax,
   knownDonorsMax,
+  manifestVersion,
   objectSegmentsMax,
   priorityMax,
   purposeCharsMax,
@@ -213,7 +214,7 @@ export const jobManifestSchema = v.variant('v', [
   v.strictObject({ v: v.literal(2), ...version2Fields }),
   v.strictObject({ v: v.literal(3), ...version3Fields }),
   v.strictObject({
-    v: v.literal(4),
+    v: v.literal(manifestVersion),
     ...version3Fields,
     redundancy: v.union([redundancySchema, v.literal('audited')]),
     /**

@@ -58,7 +58,10 @@ export const problemCharsMax = 300;
 
 export const aboutPart = { part: v.optional(eventIdSchema), range: rangeSchema, round: natural };
 
-/** The state of a job's audit, as its submitter has recorded it (rule 17). */
+/**
+ * The state of a job's audit, as its submitter has recorded it (rule 17). An unchecked job uses only
+ * `excluded`.
+ */
 export const auditStateSchema = v.strictObject({
   /** Samples with a mismatch since the last one that passed. */
   failedSamples: natural,
@@ -183,7 +186,7 @@ export const eventBodySchema = v.variant('kind', [
    * identity counts for at most one less than that.
    */
   v.strictObject({ kind: v.literal('unloadable'), message: text(2_000) }),
-  /** The donor's user returned to the machine after this item had run for `ranMs`. */
+  /** This item had run for `ranMs` when the donor's user returned, or another job needed the core. */
   v.strictObject({ kind: v.literal('interrupted'), item: natural, round: natural, ranMs: amount }),
   /**
    * The submitter has accepted these results, so they never change again. `unsteady`: as failures,

@@ -167,10 +167,10 @@ export interface LogLine {
 export type SandboxEvent =
   | { readonly type: 'ready' }
   /**
-   * The code could not be loaded: it cannot be parsed, throws while loading, or has no default
-   * function.
+   * The code could not be loaded: it cannot be parsed, throws while loading, has no default
+   * function, or took too long.
    */
-  | { readonly type: 'failed'; readonly error: SandboxError }
+  | { readonly type: 'failed'; readonly error: SandboxError; readonly timedOut?: true }
   | { readonly type: 'results'; readonly results: SandboxResults }
   /** All items of the span have been reported. */
   | { readonly type: 'finished' }

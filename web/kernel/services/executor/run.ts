@@ -76,6 +76,7 @@ export interface RunRequest {
 export interface RunResult {
   readonly ended: RunOutcome['ended'];
   readonly message: string;
+  readonly timedOut?: true;
   readonly workerMs: number;
   readonly interrupted: RunOutcome['interrupted'];
   readonly blobs: readonly CollectedBlob[];
@@ -143,10 +144,11 @@ export class Run {
   async result(): Promise<RunResult> {
     let ended: RunOutcome['ended'] = 'finished';
     let message = '';
+    let timedOut = false;
     try {
       await this.#runAll();
     } catch (error) {
-      if (error instanceof RunEndError) [ended, message] = [error.ended, error.message];
+      if (error instanceof RunEndError) ({ ended, message, timedOut } = error);
       else if (error instanceof FaultError) [ended, message] = ['no-data', error.message];
       else throw error;
     } finally {
@@ -157,6 +159,7 @@ export class Run {
     return {
       ended,
       message: message.slice(0, 2_000),
+      ...(timedOut && { timedOut }),
       workerMs: this.#slot.workerMs,
       interrupted,
       blobs: this.#collector.finish(),

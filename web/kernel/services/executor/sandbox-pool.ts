@@ -30,7 +30,7 @@ export interface LoadedSandbox {
 
 export type SandboxLoadResult =
   | { readonly state: 'ready'; readonly sandbox: LoadedSandbox }
-  | { readonly state: 'unloadable'; readonly error: SandboxError }
+  | { readonly state: 'unloadable'; readonly error: SandboxError; readonly timedOut: boolean }
   /** It died while loading. */
   | { readonly state: 'died'; readonly message: string };
 
@@ -125,7 +125,10 @@ export class SandboxPool {
     return new Promise((resolve) => {
       let listen: Listener = (event) => {
         if (event.type === 'ready') resolve(success({ state: 'ready', sandbox }));
-        if (event.type === 'failed') resolve(success({ state: 'unloadable', error: event.error }));
+        if (event.type === 'failed')
+          resolve(
+            success({ state: 'unloadable', error: event.error, timedOut: event.timedOut === true }),
+          );
         if (event.type === 'dead') resolve(success({ state: 'died', message: event.message }));
       };
       let instance: SandboxInstance | undefined;

@@ -20,6 +20,7 @@ export class RunEndError extends Error {
   constructor(
     readonly ended: RunOutcome['ended'],
     message: string,
+    readonly timedOut = false,
   ) {
     super(message);
   }
@@ -125,7 +126,11 @@ export class WorkerSlot {
           break;
         case 'unloadable':
           // No prefix: the job's reason already says that the code cannot be loaded.
-          throw new RunEndError('unloadable', `${loaded.error.name}: ${loaded.error.message}`);
+          throw new RunEndError(
+            'unloadable',
+            `${loaded.error.name}: ${loaded.error.message}`,
+            loaded.timedOut,
+          );
         case 'died':
           handle.kill();
           if (this.recordCrash() >= 2 && this.#supervision.alone)

@@ -31,14 +31,16 @@ export async function localJobStatus(
     .slice(0, statusRunsMax)
     .map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
   const claimed = claims.filter((claim) => claim.job === job).length;
-  const code = runs.length > 0 ? '' : excludedBy();
-  // A part stays claimed while its results wait for storage.
+  const code = excludedBy();
+  // A part stays claimed while its results wait for storage, or its load failure is reported.
+  const isExcluded =
+    code === 'unloadable' || (runs.length === 0 && (claimed === 0 || code === 'no-storage'));
   return {
     known,
     allocated,
     claimed,
     runs,
-    excludedBy: claimed > 0 && code !== 'no-storage' ? '' : code,
+    excludedBy: isExcluded ? code : '',
   };
 }
 

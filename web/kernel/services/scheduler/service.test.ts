@@ -403,16 +403,14 @@ describe('an item that throws', () => {
     expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
-  it('is deferred for a while to a donor that has not tried it, and then retried here', async () => {
+  it('is left to a donor that has not tried it, even if that one is busy', async () => {
     const world = new SchedulerCluster();
     const ann = world.tab('ann', { throws: (item) => item === 0, itemMs: () => 5 });
     world.tab('bob', { workers: 1, itemMs: () => 60_000 }); // busy all the time
     const job = world.job(6);
     await ann.submit(job);
-    await world.clock.advance(8_000);
+    await world.clock.until(() => job.state === 'done', 300_000);
     expect(job.failedBy.get(0)).toEqual([ann.identity]);
-    await world.clock.advance(12_000);
-    expect(job.failedBy.get(0)!.length).toBeGreaterThan(1);
   });
 
   it('is tried three times with a single donor, and then fails', async () => {

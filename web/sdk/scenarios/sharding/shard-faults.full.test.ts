@@ -122,20 +122,30 @@ test("the submitter's browser has all results when everybody else leaves", async
   expect(await net.settle(job.values())).toEqual(tripled(100));
 });
 
-test('results whose two groups are lost are computed again for a waiting submitter', async () => {
-  const net = await TestNetwork.open('both lost', { groups: 6, size: 2 });
-  const job = await net.map(150);
-  await net.kill([net.tabs[0]!]);
-  const witness = net.tabs[0]!;
-  await net.eventually(async () => (await net.summary(witness, jobId(job.id)))?.state === 'done');
-  const { groups } = (await rootSpans(witness, job)).find(
-    ({ shard }) => shard?.groups.includes(witness.kernel.self.group()) === false,
-  )!.shard!;
-  await net.kill([witness, ...net.inGroups(...groups)]);
-  const before = net.runs;
-  expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(150));
-  expect(net.runs).toBeGreaterThan(before);
-});
+test.each([false, true])(
+  'results whose two groups are lost are computed again for a waiting submitter (one was read before: %s)',
+  async (wasRead) => {
+    const net = await TestNetwork.open('both lost', { groups: 6, size: 2 });
+    const job = await net.map(150);
+    await net.kill([net.tabs[0]!]);
+    const witness = net.tabs[0]!;
+    await net.eventually(async () => (await net.summary(witness, jobId(job.id)))?.state === 'done');
+    const { groups, range } = (await rootSpans(witness, job)).find(
+      ({ shard }) => shard?.groups.includes(witness.kernel.self.group()) === false,
+    )!.shard!;
+    if (wasRead) {
+      const visit = await net.join('tab 0', false);
+      await net.setLimits([visit], { storageMiB: 0 });
+      const read = visit.lull.find(job.id).then((found) => found.peek(range[0], 1));
+      expect(await net.settle(read)).toHaveLength(1);
+      await net.kill([visit]);
+    }
+    await net.kill([witness, ...net.inGroups(...groups)]);
+    const before = net.runs;
+    expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(150));
+    expect(net.runs).toBeGreaterThan(before);
+  },
+);
 
 test('donors that remain when all copies of the root ledger are offline do not start a finished job over', async () => {
   const net = await TestNetwork.open('excerpts', { groups: 5 });

@@ -151,7 +151,7 @@ export function validateEvent(
           ? 'The job was submitted without a list of layers.'
           : undefined) ??
         refusalOfLayers(manifest, body.layers) ??
-        (body.audit !== undefined && !isAudited(manifest) ? otherChecks : undefined) ??
+        (body.audit !== undefined && isVoted(manifest) ? otherChecks : undefined) ??
         validateAppend(body, manifest)
       );
     case 'leased':

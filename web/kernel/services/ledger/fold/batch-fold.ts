@@ -15,6 +15,7 @@ import {
   type ItemCell,
 } from './item-cell.ts';
 import { batchEnd } from './append-chain.ts';
+import { DonorTallies } from './donor-tallies.ts';
 import type { ChangeCollector } from './decision-changes.ts';
 import type { EventTable } from '../events/event-table.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
@@ -65,6 +66,7 @@ export class BatchFold {
   readonly itemsOf = new Map<IdentityId, number>();
   /** The same for items computed for a team, by `teamKeyOf`. */
   readonly itemsForTeams = new Map<string, number>();
+  readonly tallies = new DonorTallies();
   readonly #byRound = new Map<number, number[]>();
   failed = 0;
   surplus = 0;
@@ -268,6 +270,8 @@ export class BatchFold {
   }
 
   #count(before: ItemCell | undefined, after: ItemCell | undefined, items: number): void {
+    this.tallies.addCell(before, -items);
+    this.tallies.addCell(after, items);
     this.surplus +=
       items * (Math.max(0, (after?.okCount ?? 0) - 1) - Math.max(0, (before?.okCount ?? 0) - 1));
     this.failed +=

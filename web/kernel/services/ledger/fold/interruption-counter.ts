@@ -1,4 +1,4 @@
-// Counts how often each item was interrupted by a returning donor, and how long it had run.
+// Counts how often each item was interrupted by a returning donor or a waiting job, and how long it had run.
 // Independent of the order of events.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { interruptionsMax } from '../../../limits.ts';
@@ -33,6 +33,11 @@ export class Interruptions {
       .filter((item) => item >= from && item < end)
       .slice(0, max)
       .map((item) => this.#longItem(item));
+  }
+
+  /** Items of [from, end) that were interrupted at all, in no order. */
+  itemsIn(from: number, end: number): number[] {
+    return [...this.#items.keys()].filter((item) => item >= from && item < end);
   }
 
   /** The first long item that is still undecided. Only the first few are scanned. */

@@ -26,6 +26,7 @@ import {
   rangeSetOf,
   type DecisionChanges,
 } from './decision-changes.ts';
+import type { DonorTallies } from './donor-tallies.ts';
 import { EventTable } from '../events/event-table.ts';
 import type { DonorContribution, FoldScope, UndecidedSpan } from './fold-types.ts';
 import { Interruptions } from './interruption-counter.ts';
@@ -184,6 +185,15 @@ export class JobFold {
   /** Items of [from, end) that donors have repeatedly interrupted. */
   longItems(from: number, end: number, max: number): LongItem[] {
     return this.#interruptions.longIn(from, end, max);
+  }
+
+  interruptedItems(from: number, end: number): number[] {
+    return this.#interruptions.itemsIn(from, end);
+  }
+
+  /** One for each batch that counts. */
+  get tallies(): DonorTallies[] {
+    return this.#live.map((batch) => batch.tallies);
   }
 
   /** How many more results there are than needed, summed over the items. */

@@ -7,6 +7,7 @@ import {
 } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { batchEnd } from '../fold/append-chain.ts';
+import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 /** The contract's limits for one reply. */
@@ -33,11 +34,18 @@ export function decisionHandlers(
       lookup: async ({ job, from, end, max, scope = 'job' }) => {
         const root = await logOf(job);
         const until = end ?? root.fold.items;
-        const long = router
-          .logsOf(root)
-          .flatMap(({ fold }) => fold.longItems(from, until, longItemsPerReplyMax));
+        const folds = router.logsOf(root).map(({ fold }) => fold);
+        const long = folds.flatMap((fold) => fold.longItems(from, until, longItemsPerReplyMax));
+        const undecided = router.undecided(root, [from, until], Math.min(max, spansMax), scope);
         return {
-          undecided: router.undecided(root, [from, until], Math.min(max, spansMax), scope),
+          undecided,
+          ...(scope === 'runnable' && {
+            interrupted: folds.flatMap((fold) => fold.interruptedItems(from, until)),
+          }),
+          ...(scope === 'runnable' &&
+            undecided.some(({ failedBy }) => failedBy.length > 0) && {
+              tallies: DonorTallies.sum(folds.flatMap(({ tallies }) => tallies)),
+            }),
           long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerReplyMax),
           ...(scope === 'queueable' && { partItemsMin: router.partItemsMin(root) }),
         };

@@ -138,10 +138,13 @@ export class JobRouter {
   }
 
   /** What a summary says beyond the root's fold. */
-  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
+  describe(
+    root: JobLog,
+  ): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'excluded' | 'audit'> {
     const logs = this.logsOf(root);
     const version = root.fold.leases.version + this.shards.versionOf(root);
     const active = this.#isSharding(root);
+    const { excluded } = root.fold.settings.audit;
     return {
       ...(!this.roles.isHome(root) && { away: true }),
       ...(this.roles.isPartial(root) && { partial: true }),
@@ -151,6 +154,7 @@ export class JobRouter {
       ...(root.fold.votes !== undefined && {
         caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught],
       }),
+      ...(excluded.length > 0 && { excluded }),
       ...(isAudited(root.manifest) && {
         audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
       }),

@@ -1,6 +1,7 @@
 // Speculative execution. A slow donor renews its leases like any other, so a job's last parts would
 // wait for it. When others are idle, the steward queues those items a second time, and the first
 // result counts (rule 7).
+import type { PeerId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { RecordView } from '../../../protocol/contracts/queue.ts';
@@ -14,13 +15,14 @@ import type { Bus } from '../../../service.ts';
  */
 const graceMs = 1_000;
 
-/** The records that still count as queued. */
+/** The records that still count as queued. `defaulters` have let a part become overdue. */
 export async function withoutStragglers(
   bus: Bus,
   { id, manifest }: JobSummary,
   members: readonly Member[],
   records: readonly RecordView[],
   ageMsOf: (record: RecordView) => number,
+  defaulters: ReadonlySet<PeerId>,
 ): Promise<readonly RecordView[]> {
   // Items with a state are migrated instead of restarted, and in checked jobs it matters who
   // computes them.
@@ -36,7 +38,8 @@ export async function withoutStragglers(
   );
   if (idle.length === 0 || records.every((record) => ageMsOf(record) < graceMs)) return records;
   const reply = await bus.ask(usageContract, 'suspects', 'query', { job: id });
-  const isSlow = ({ identity }: Member) => reply.ok && reply.value.body.slow.includes(identity);
+  const isSlow = ({ peer, identity }: Member) =>
+    defaulters.has(peer) || (reply.ok && reply.value.body.slow.includes(identity));
   if (idle.every(isSlow)) return records;
   const slow = members.filter(isSlow);
   return records.filter(

@@ -88,6 +88,17 @@ export class WorkShedder<T extends SheddablePart> {
     return this.#runningSince.has(record);
   }
 
+  /** How long the part has had a core; undefined if it has none yet. */
+  ranMs(record: RecordId): number | undefined {
+    const since = this.#runningSince.get(record);
+    return since === undefined ? undefined : this.context.platform.clock.now() - since;
+  }
+
+  /** The item that the part is at. */
+  currentItem(record: RecordId): number | undefined {
+    return this.#running.get(record)?.item;
+  }
+
   /** Releases the part that runs this item. Returns false if there is none. */
   releasePartOf(job: JobId, item: number): boolean {
     const runsIt = ({ phase, runnable, ...one }: T) =>

@@ -13,7 +13,7 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -28,6 +28,7 @@ import { EarlyCommit } from '../commit/early-commit.ts';
 import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
 import { ContributionCounter } from './contribution-counter.ts';
 import { WorkShedder, type SheddablePart } from '../balancing/work-shedder.ts';
+import { LongRunPreemptor, type LocalPart } from '../balancing/long-run-preemptor.ts';
 import { PartCommit } from '../commit/part-commit.ts';
 import { ItemMigrator } from '../balancing/item-migrator.ts';
 import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
@@ -39,6 +40,8 @@ import { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
 import { UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from './look-up-undecided.ts';
+import { isUnreliable } from './retry-policy.ts';
+import { findAbleDonors } from './able-donors.ts';
 import { idleReasonOf } from './idle-reason.ts';
 
 const claimsInFlightMax = 4;
@@ -68,6 +71,10 @@ interface ClaimedPart extends SheddablePart {
   stopping: boolean;
   /** The whole part was shed, and is left to others. */
   isShed: boolean;
+  /** It was stopped for another submitter. */
+  isPreempted: boolean;
+  /** Its items that have been interrupted before. */
+  interruptedBefore: readonly number[];
   runnable: readonly UndecidedRange[] | undefined;
   workerMs: number;
 }
@@ -81,6 +88,7 @@ export class DonorLoop {
   readonly #claimed = new Map<RecordId, ClaimedPart>();
   readonly #fairShare: FairShare;
   readonly #shedder: WorkShedder<ClaimedPart>;
+  readonly #preemptor: LongRunPreemptor;
   readonly #backoff: JobBackoff;
   readonly #pacer: ClaimPacer;
   readonly #earlyCommit: EarlyCommit;
@@ -120,7 +128,7 @@ export class DonorLoop {
       },
     });
     const { clock, storage, report } = context.platform;
-    this.#deferral = new ItemDeferral(context.self, clock, () => this.#members);
+    this.#deferral = new ItemDeferral(context, clock, () => this.#members);
     this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
     this.#pacer = new ClaimPacer(clock, () => this.#pump());
     this.#earlyCommit = new EarlyCommit(clock, context);
@@ -151,6 +159,16 @@ export class DonorLoop {
       release: (matches) => {
         for (const claimedPart of matches) claimedPart.isShed = true;
         this.#stopRuns((claimedPart) => matches.includes(claimedPart));
+      },
+    });
+    this.#preemptor = new LongRunPreemptor(context, {
+      members: () => this.#members,
+      runnableJobs: () =>
+        [...this.#jobs.values()].filter((job) => hasUndecidedItems(job) && this.#accepts(job.id)),
+      parts: () => this.#localParts(),
+      preempt: (records) => {
+        for (const record of records) this.#claimed.get(record)!.isPreempted = true;
+        this.#stopRuns(({ isPreempted }) => isPreempted);
       },
     });
   }
@@ -201,7 +219,7 @@ export class DonorLoop {
     // slot.
     const after = this.#allowed();
     if (after === 0 && before > 0) this.#stopRuns(() => true);
-    else if (after < before) this.#releaseSurplus(2 * after);
+    else if (after < before) this.#releaseSurplus(this.#claimsMax());
     this.changed();
     this.#pump();
   }
@@ -306,6 +324,24 @@ export class DonorLoop {
     this.#stopRuns((claimedPart) => surplus.has(claimedPart));
   }
 
+  #localParts(): LocalPart[] {
+    return [...this.#claimed.values()]
+      .filter(({ phase, stopping }) => phase === 'running' && !stopping)
+      .map(({ claim: { record }, job, interruptedBefore }) => ({
+        record,
+        job,
+        ranMs: this.#shedder.ranMs(record),
+        isProtected:
+          !hasCheckpoints(job.manifest) &&
+          interruptedBefore.includes(this.#shedder.currentItem(record) ?? -1),
+      }));
+  }
+
+  /** How many parts may be claimed: one to run on each core, and one ahead. */
+  #claimsMax(): number {
+    return 2 * this.#allowed() - this.#preemptor.blockedCores;
+  }
+
   async #stopIfRevoked(claimedPart: ClaimedPart): Promise<void> {
     if ((await lookUpUndecided(this.context, claimedPart.claim))?.pieces.length === 0)
       this.#stopRuns((other) => other === claimedPart);
@@ -330,12 +366,13 @@ export class DonorLoop {
       this.#schedulePoll();
       this.#pump();
       this.#shedder.tick();
+      this.#releaseSurplus(this.#claimsMax());
+      void this.#preemptor.tick();
       this.#verifier.tick(this.#jobs, this.#members);
       this.migrator.tick();
     });
   }
 
-  /** Claims up to two parts per worker: one to run, and one ahead. */
   #pump(): void {
     const workers = this.#allowed();
     // While this tab is finishing, it begins nothing new.
@@ -345,7 +382,7 @@ export class DonorLoop {
     if (!this.#pacer.ready()) return;
     if (phases.length - running > commitsMax(workers)) return;
     for (
-      let slots = 2 * workers - running - this.#claimsInFlight;
+      let slots = this.#claimsMax() - running - this.#claimsInFlight;
       slots > 0 && this.#claimsInFlight < claimsInFlightMax;
       slots--
     ) {
@@ -403,6 +440,8 @@ export class DonorLoop {
       phase: 'running',
       stopping: false,
       isShed: false,
+      isPreempted: false,
+      interruptedBefore: [],
       runnable: undefined,
       workerMs: 0,
       shortenedTo: undefined,
@@ -425,7 +464,8 @@ export class DonorLoop {
         (job) =>
           mayHaveWork(job, this.#pacer.mayHaveParts) &&
           this.#excluded(job) === '' &&
-          this.#backoff.get(job.id) === undefined,
+          this.#backoff.get(job.id) === undefined &&
+          !this.#preemptor.isSaturated(job.manifest.submitter),
       )
       // A job that this tab was not allocated to is not claimed ahead of need.
       .filter(({ id }) => this.#claimed.size === 0 || this.allocations.allocated(id) !== false)
@@ -450,7 +490,7 @@ export class DonorLoop {
     const checked = isVoted(job.manifest);
     const runnable = checked
       ? this.#verifier.filterRunnable(job.id, pieces)
-      : this.#deferral.filterRunnable(claim.record, found);
+      : await this.#deferral.filterRunnable(job, claim.record, found);
     if (runnable.length === 0)
       return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
     const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;
@@ -463,6 +503,7 @@ export class DonorLoop {
     if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
       return this.#endClaim(claim, 'release', claimedPart.isShed ? shedAvoidMs : 0);
     claimedPart.runnable = runnable;
+    claimedPart.interruptedBefore = found.interrupted;
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const retained = () =>
       claimedPart.shortenedTo === undefined
@@ -492,8 +533,9 @@ export class DonorLoop {
       );
       return this.#endClaim(claim, 'release', errorAvoidMs);
     }
-    const { ended, message, workerMs, interrupted, blobs, saved } = reply.value.body;
+    const { ended, message, timedOut, workerMs, interrupted, blobs, saved } = reply.value.body;
     claimedPart.workerMs = workerMs;
+    if (ended === 'finished') this.#preemptor.onPartFinished(job.manifest.submitter, workerMs);
     const handover = checkpointed.end(saved, reply.value.buffers);
     if (!checked || ended === 'finished') await partCommit.commitBlobs(blobs, reply.value.buffers);
     await handover;
@@ -511,7 +553,7 @@ export class DonorLoop {
     if (
       interrupted !== null &&
       interrupted.ranMs >= longItemMsMin &&
-      this.#allowed() === 0 &&
+      (this.#allowed() === 0 || claimedPart.isPreempted) &&
       !this.#hasEnded(job.id)
     ) {
       const round =
@@ -519,7 +561,8 @@ export class DonorLoop {
           ?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
-    if (ended === 'unloadable')
+    if (timedOut) await this.#onLoadTimeout(job.id, message);
+    else if (ended === 'unloadable')
       await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
     else if (ended === 'no-engine')
       this.#backoff.backOffFor(job.id, unloadableBackoffMs, 1, ended, message);
@@ -535,7 +578,7 @@ export class DonorLoop {
         'broken',
         message === '' ? 'The last part crashed its sandbox.' : message,
       );
-    else if (committed) this.#backoff.reset(job.id);
+    else if (partCommit.items > partCommit.failed) this.#backoff.reset(job.id);
     // Until the shed tail has been appended, this part covers all items.
     await claimedPart.shedding;
     const owed =
@@ -556,6 +599,15 @@ export class DonorLoop {
     const free =
       ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
     await this.#finish(claimedPart, complete, failures, free);
+  }
+
+  /** A slow machine is not broken code, so only the last donor that could run the job reports it. */
+  async #onLoadTimeout(job: JobId, message: string): Promise<void> {
+    // Comes first, so that of two donors that time out together, one sees that the other has.
+    this.#backoff.backOffFor(job, unloadableBackoffMs, 1, 'unloadable', message);
+    this.#stopRuns(({ claim }) => claim.job === job && !this.#shedder.hasBegun(claim.record));
+    const able = await findAbleDonors(this.context, this.#members, job);
+    if (able.length === 0) await this.#unloadable.report(job, message, false);
   }
 
   /** `retained` returns the items that still belong to this tab. */
@@ -592,7 +644,10 @@ export class DonorLoop {
     releaseImmediately: boolean,
   ): Promise<void> {
     const { claim, shedFrom } = claimedPart;
-    const undecided = complete ? [] : (await lookUpUndecided(this.context, claim))?.pieces;
+    const found = complete ? undefined : await lookUpUndecided(this.context, claim);
+    const undecided = complete ? [] : found?.pieces;
+    if (failures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
+      this.#backoff.backOff(claim.job, 'broken', 'Items that fail here succeed on other donors.');
     const left =
       undecided === undefined || shedFrom === undefined
         ? undecided

@@ -22,15 +22,17 @@ export const yieldsToForcedJob = (
  * Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run.
  */
 export const exclusionCodeOf = (
-  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'>,
+  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'excluded'>,
   resources: ResourceState | undefined,
   self: IdentityId,
 ) =>
   job.unwritable
     ? 'ledger-full'
-    : yieldsToForcedJob(job.id, resources)
-      ? 'not-chosen'
-      : filterReasonOf(job, resources?.limits, self);
+    : job.excluded?.includes(self)
+      ? 'voided'
+      : yieldsToForcedJob(job.id, resources)
+        ? 'not-chosen'
+        : filterReasonOf(job, resources?.limits, self);
 
 export const excludesSameJobs = (a: ResourceState | undefined, b: ResourceState): boolean =>
   isSameFilter(a?.limits, b.limits) && exclusiveJobOf(a) === exclusiveJobOf(b);
@@ -40,7 +42,9 @@ const exclusiveJobOf = (resources: ResourceState | undefined) =>
 export interface ExclusionFacts {
   readonly self: IdentityId;
   /** Undefined if it is not known here. */
-  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable'> | undefined;
+  readonly job:
+    | Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'excluded'>
+    | undefined;
   readonly hasWork: boolean;
   /** Undefined until the first resource state is published. */
   readonly resources:
@@ -61,6 +65,7 @@ export function exclusionOf(facts: ExclusionFacts): ExclusionCode | ReasonCode {
   const { code } = resources.reason;
   if (resources.state === 'off' && code !== '') return code;
   if (job.unwritable) return 'ledger-full';
+  if (job.excluded?.includes(self)) return 'voided';
   const choice = filterReasonOf(job, resources.limits, self);
   if (choice !== '') return choice;
   if (resources.workersAllowed === 0 || resources.finishing || yieldsToForcedJob(job.id, resources))

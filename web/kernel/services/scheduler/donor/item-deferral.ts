@@ -1,24 +1,33 @@
-// Defers some items of a claimed part to other donors for a while: those that failed here, and
-// those that take longer than this machine usually stays idle.
+// Defers some items of a claimed part to other donors for a while: failed ones that another donor is
+// better placed to retry, and those that take longer than this machine usually stays idle.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { RecordId } from '../../../lib/ids.ts';
+import type { JobId, RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus } from '../../../service.ts';
+import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
 import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
 import { undecidedSpansMax, type UndecidedItems } from './look-up-undecided.ts';
+import { leavesToOthers } from './retry-policy.ts';
 
-/** A part that failed here is retried here if no other donor has taken it within this time. */
-const failedDeferralMsMax = 10_000;
+/**
+ * Long enough for another donor to finish the parts that it holds. The limit is for one that could
+ * take the item, but never does.
+ */
+const failedDeferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
 /** The same for items that were interrupted repeatedly. */
 const longDeferralMsMax = 60_000;
+/** Failed parts come in bursts, and one survey of the group serves them all. */
+const surveyValidMs = 1_000;
 
 export class ItemDeferral {
   readonly #deferredSince = new Map<RecordId, number>();
+  #survey: { job: JobId; at: number; able: Promise<AbleDonor[]> } | undefined;
 
   constructor(
-    private readonly self: Bus['self'],
+    private readonly bus: Bus,
     private readonly clock: Clock,
     private readonly members: () => readonly Member[],
   ) {}
@@ -27,22 +36,36 @@ export class ItemDeferral {
     this.#deferredSince.delete(record);
   }
 
-  /**
-   * Repeatedly interrupted items are first left to members that stay idle for longer than this
-   * machine.
-   */
-  filterRunnable(record: RecordId, { pieces, long }: UndecidedItems): UndecidedRange[] {
-    const { peer } = this.self;
+  async filterRunnable(
+    { id, manifest }: JobSummary,
+    record: RecordId,
+    { pieces, long, tallies }: UndecidedItems,
+  ): Promise<UndecidedRange[]> {
+    const { peer, identity: self } = this.bus.self;
     const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox
       .stretchSeconds;
     const tooLong = itemsTooLongHere(long, idleSeconds);
-    const candidates =
+    const candidates = (
       tooLong.length > 0 && this.#deferredMs(record) < longDeferralMsMax
         ? withoutItems(pieces, tooLong)
-        : pieces;
-    return candidates
-      .filter((span) => !this.#defersFailed(record, span))
-      .slice(0, undecidedSpansMax);
+        : pieces
+    ).slice(0, undecidedSpansMax);
+    if (
+      candidates.every(({ failedBy }) => failedBy.length === 0) ||
+      this.#deferredMs(record) >= failedDeferralMsMax(manifest.itemMs)
+    )
+      return candidates;
+    const able = await this.#ableDonors(id);
+    return candidates.filter(
+      ({ failedBy }) => failedBy.length === 0 || !leavesToOthers({ self, failedBy, able, tallies }),
+    );
+  }
+
+  /** Whether another donor with a core has not failed at these items. */
+  othersMayTry({ failedBy }: Pick<UndecidedRange, 'failedBy'>): boolean {
+    return otherDonors(this.members(), this.bus.self.identity).some(
+      ({ identity }) => !failedBy.includes(identity),
+    );
   }
 
   /** How long this part has been deferred here. */
@@ -54,21 +77,10 @@ export class ItemDeferral {
     return now - since;
   }
 
-  /**
-   * Items that failed here are deferred while another donor has not tried them, up to a time limit.
-   */
-  #defersFailed(record: RecordId, span: UndecidedRange): boolean {
-    if (!span.failedBy.includes(this.self.identity) || !this.othersMayTry(span)) return false;
-    return this.#deferredMs(record) < failedDeferralMsMax;
-  }
-
-  othersMayTry({ failedBy }: Pick<UndecidedRange, 'failedBy'>): boolean {
-    return this.members().some(
-      ({ identity, status, offer }) =>
-        identity !== this.self.identity &&
-        status === 'alive' &&
-        (offer?.sandbox.workersAllowed ?? 0) > 0 &&
-        !failedBy.includes(identity),
-    );
+  #ableDonors(job: JobId): Promise<AbleDonor[]> {
+    const at = this.clock.now();
+    if (this.#survey?.job !== job || at - this.#survey.at >= surveyValidMs)
+      this.#survey = { job, at, able: findAbleDonors(this.bus, this.members(), job) };
+    return this.#survey.able;
   }
 }

@@ -1,5 +1,9 @@
 // Looks up which items of a claimed part are still undecided in the local ledger.
-import { ledgerContract, type LongItem } from '../../../protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type DonorTally,
+  type LongItem,
+} from '../../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { Bus } from '../../../service.ts';
@@ -11,6 +15,10 @@ export interface UndecidedItems {
   readonly pieces: UndecidedRange[];
   /** The items that were interrupted repeatedly. */
   readonly long: readonly LongItem[];
+  /** Those that were interrupted at all. */
+  readonly interrupted: readonly number[];
+  /** Empty unless a donor has failed at some of the items. */
+  readonly tallies: readonly DonorTally[];
 }
 
 export async function lookUpUndecided(
@@ -26,7 +34,7 @@ export async function lookUpUndecided(
   });
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
-  const { undecided, long } = reply.value.body;
+  const { undecided, long, interrupted = [], tallies = [] } = reply.value.body;
   const pieces = undecided.flatMap((span) => {
     const [first, end]: Range = [
       Math.max(span.range[0], range[0]),
@@ -34,5 +42,5 @@ export async function lookUpUndecided(
     ];
     return first < end ? [{ ...span, range: [first, end] as Range }] : [];
   });
-  return { pieces, long };
+  return { pieces, long, interrupted, tallies };
 }

@@ -55,6 +55,8 @@ interface StewardedJob {
   readonly recent: PartTiming[];
   /** Since when each record has existed while there were workers. */
   readonly since: Map<RecordId, number>;
+  /** The members that have let a part become overdue, and have delivered none since. */
+  readonly defaulters: Set<PeerId>;
   checkedAt: number;
   /** Since when parts have been missing; undefined while none are. */
   missingSince: number | undefined;
@@ -199,6 +201,7 @@ export class Stewardship {
           knownAt: this.context.platform.clock.now(),
           recent: [],
           since: new Map(),
+          defaulters: new Set(),
           checkedAt: -Infinity,
           missingSince: undefined,
           busy: false,
@@ -326,6 +329,7 @@ export class Stewardship {
       this.#members,
       notOverdue,
       ({ record }) => now - (stewarded.since.get(record) ?? now),
+      stewarded.defaulters,
     );
     const plan = planAppends({
       batches: batches.value,
@@ -394,12 +398,12 @@ export class Stewardship {
         record,
         state === 'waiting' && allAreBusy ? now : (before.get(record) ?? now),
       );
-    return records.filter(({ record, range, state }) => {
+    return records.filter(({ record, range, state, owner }) => {
       const ageMs = now - (stewarded.since.get(record) ?? now);
-      return (
-        state !== 'lost' &&
-        ageMs <= overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin)
-      );
+      const isOverdue =
+        ageMs > overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin);
+      if (isOverdue && owner !== null) stewarded.defaulters.add(owner);
+      return state !== 'lost' && !isOverdue;
     });
   }
 
@@ -445,7 +449,8 @@ export class Stewardship {
       if (max <= timingsMax && event !== first) continue;
       byEvent.set(event, { items: (byEvent.get(event)?.items ?? 0) + range[1] - range[0], tookMs });
     }
-    const { recent } = this.#stewardedFor(job);
+    const { recent, defaulters } = this.#stewardedFor(job);
+    for (const { actor } of reply.value.body.spans) defaulters.delete(actor);
     recent.push(...[...byEvent.values()].slice(-timingsMax));
     recent.splice(0, recent.length - timingsMax);
   }

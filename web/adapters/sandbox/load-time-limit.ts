@@ -1,0 +1,20 @@
+// How long a job's code may take to load. Time spent waiting for shared files does not count.
+import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+
+/** An endless loop at the top of a small script is noticed within 5 s. */
+const scriptSeconds = 4;
+/** Starting an interpreter takes a busy machine much longer. */
+const engineSeconds = 60;
+/** pandas, SciPy and NumPy, 25 MiB of wheels, can take an old laptop a minute to import. */
+const secondsPerMiB = 6;
+
+export function loadTimeLimitMs(
+  { code, shared = [] }: Pick<SandboxJob, 'code' | 'shared'>,
+  hasEngine: boolean,
+): number {
+  const bytes = shared
+    .filter(({ role }) => role !== 'data')
+    .reduce((sum, file) => sum + file.bytes, code.length);
+  const extraSeconds = Math.floor((secondsPerMiB * bytes) / 2 ** 20);
+  return 1_000 * ((hasEngine ? engineSeconds : scriptSeconds) + extraSeconds);
+}

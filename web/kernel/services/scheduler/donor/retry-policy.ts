@@ -1,0 +1,50 @@
+// Decides who tries a failed item next. Three failures end an item (rule 6), so they must come from
+// the donors most likely to succeed, and not from whoever fails fastest. Pure.
+import type { IdentityId } from '../../../lib/ids.ts';
+import { itemAttemptsMax } from '../../../limits.ts';
+import type { DonorTally } from '../../../protocol/contracts/ledger.ts';
+import type { AbleDonor } from './able-donors.ts';
+
+export interface RetryFacts {
+  readonly self: IdentityId;
+  /** Who has failed at the item. */
+  readonly failedBy: readonly IdentityId[];
+  readonly able: readonly AbleDonor[];
+  readonly tallies: readonly DonorTally[];
+}
+
+function standingOf(
+  donor: IdentityId,
+  tallies: readonly DonorTally[],
+): 'proven' | 'untested' | 'failing' {
+  const tally = tallies.find(({ identity }) => identity === donor);
+  if (tally === undefined || tally.succeeded + tally.failed === 0) return 'untested';
+  return tally.succeeded > 0 && !isUnreliable(donor, tallies) ? 'proven' : 'failing';
+}
+
+/** Whether others have computed more of the donor's failed items than it has computed at all. */
+export const isUnreliable = (donor: IdentityId, tallies: readonly DonorTally[]): boolean =>
+  tallies.some(({ identity, succeeded, overruled }) => identity === donor && overruled > succeeded);
+
+/** Whether this donor leaves the failed item to another. The best placed donor never does. */
+export function leavesToOthers({ self, failedBy, able, tallies }: RetryFacts): boolean {
+  const others = able
+    .filter(({ identity }) => !failedBy.includes(identity))
+    .map(({ identity, isRunning }) => ({ standing: standingOf(identity, tallies), isRunning }));
+  // Even a donor that is alone for now has shown that others can do better.
+  if (failedBy.includes(self)) return others.length > 0 || isUnreliable(self, tallies);
+  switch (standingOf(self, tallies)) {
+    case 'proven':
+      return false;
+    case 'failing':
+      return others.some(({ standing }) => standing !== 'failing');
+    case 'untested':
+      return (
+        failedBy.length + 1 >= itemAttemptsMax &&
+        others.some(
+          ({ standing, isRunning }) =>
+            standing === 'proven' || (standing === 'untested' && isRunning),
+        )
+      );
+  }
+}

@@ -1,0 +1,129 @@
+// An item that honest donors can compute never fails, whoever else donates. Full kernels.
+import { expect, test } from 'vitest';
+import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
+import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
+import type { StartOptions } from '../../kernel/testing/test-group.ts';
+import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
+
+const failing: Scripted = { ms: 5, error: 'Could not allocate memory.' };
+const garbage: Scripted = { ms: 5, raw: Uint8Array.of(0xc1, 0xc1) };
+
+/** A submitter and healthy donors in one group. */
+const groupOf = (seed: string, healthy: number, script = tripleIn(30_000)) =>
+  TestNetwork.open(seed, { groups: 0, size: 24, script }).then(async (net) => {
+    await net.join('submitter', false);
+    for (let n = 0; n < healthy; n++) await net.join(`healthy ${n}`, true);
+    return net;
+  });
+
+async function addDonors(net: TestNetwork, count: number, options: StartOptions): Promise<void> {
+  for (let n = 0; n < count; n++) await net.join(`odd ${net.tabs.length}`, true, options);
+  await net.clock.advance(5_000);
+}
+
+test.each([
+  [6, 1],
+  [1, 1],
+  [4, 3],
+])('beside %i healthy donors, %i that fail at once cost no item', async (healthy, faulty) => {
+  const net = await groupOf('fails', healthy);
+  await addDonors(net, faulty, { script: () => failing });
+  const items = 4 * healthy;
+  expect(await net.settle((await net.map(items)).values())).toEqual(tripled(items));
+});
+
+test('donors that fail at once cost no item if they arrive one after the other', async () => {
+  const net = await groupOf('latecomers', 2, tripleIn(50_000));
+  const job = await net.map(5);
+  for (let n = 0; n < 4; n++) await addDonors(net, 1, { script: () => failing });
+  expect(await net.settle(job.values())).toEqual(tripled(5));
+});
+
+test('a donor whose failures others compute backs off from the job', async () => {
+  const net = await groupOf('backs off', 3, tripleIn(1_000));
+  let failures = 0;
+  await addDonors(net, 1, { script: () => (failures++, failing) });
+  expect(await net.settle((await net.map(240)).values())).toEqual(tripled(240));
+  expect(failures).toBeLessThan(60);
+});
+
+test.each([1, 2, 6])('%i donors fail a broken job promptly', async (donors) => {
+  const net = await groupOf('broken', donors, () => failing);
+  await net.clock.advance(5_000);
+  const results = await net.settle((await net.map(4)).results(), 30_000);
+  expect(results.map((result) => 'error' in result)).toEqual([true, true, true, true]);
+});
+
+test('a donor that has excluded the job does not delay its failure', async () => {
+  const net = await groupOf('excluded', 2, () => failing);
+  await net.setLimits([net.tabs[2]!], { jobs: 'followed' });
+  await net.clock.advance(5_000);
+  expect(await net.settle((await net.map(1)).results(), 30_000)).toMatchObject([{ error: {} }]);
+});
+
+test('a donor that claims and never delivers delays a job only once', async () => {
+  const net = await groupOf('stuck', 3, tripleIn(5_000));
+  const neverLoads = () => ({ sandbox: scriptedSandbox(net.clock, () => 'hang', { loadMs: 1e9 }) });
+  await net.donate(await net.join('stuck', false, neverLoads()), 2);
+  await net.clock.advance(5_000);
+  // 100 s of work, and no wait at the end for the parts that it has claimed since.
+  expect(await net.settle((await net.map(60)).values(), 140_000)).toEqual(tripled(60));
+});
+
+const loading = (net: TestNetwork, loadMs: number, outcome: 'ready' | 'time-out') => ({
+  sandbox: scriptedSandbox(net.clock, (index) => ({ ms: 100, value: 3 * index }), {
+    loadMs,
+    load: () => outcome,
+  }),
+});
+
+test('donors that are too slow to load the code leave the job to one that is not', async () => {
+  const net = await groupOf('slow to load', 0);
+  for (let n = 0; n < 3; n++) await addDonors(net, 1, loading(net, 4_000, 'time-out'));
+  await addDonors(net, 1, loading(net, 30_000, 'ready'));
+  expect(await net.settle((await net.map(20)).values())).toEqual(tripled(20));
+});
+
+test.each([1, 3])('code that none of %i donors loads in time fails the job', async (donors) => {
+  const net = await groupOf('never loads', 0);
+  await net.kill(net.tabs);
+  await net.join('submitter', false, loading(net, 4_000, 'time-out'));
+  for (let n = 0; n < donors; n++) await addDonors(net, 1, loading(net, 4_000, 'time-out'));
+  const job = await net.map(20);
+  expect(await net.settle(job.done, 60_000)).toBe('failed');
+  expect(job.reason).toContain('The code cannot be loaded');
+});
+
+test.each([24, 3])(
+  'results that cannot be decoded are computed again without their author, in groups of %i',
+  async (size) => {
+    const net = await TestNetwork.open('garbage', { groups: 0, size, script: tripleIn(3_000) });
+    await net.join('submitter', false);
+    for (let n = 0; n < 4; n++) await net.join(`healthy ${n}`, true);
+    await addDonors(net, 1, { script: () => garbage });
+    expect(await net.settle((await net.map(100)).values())).toEqual(tripled(100));
+  },
+);
+
+test('results that cannot be decoded are errors if there is no other donor', async () => {
+  const net = await groupOf('only garbage', 1, () => garbage);
+  expect(await net.settle((await net.map(1)).results(), 30_000)).toMatchObject([
+    { error: { name: 'UnreadableResult' } },
+  ]);
+});
+
+test('a home member that knows of no work cannot hide a job from another group', async () => {
+  // With this seed it is both the elected coordinator and the other group's first contact.
+  const mute = 1;
+  const shards = serviceCatalogue.get('shards')!;
+  const services = new Map(serviceCatalogue).set('shards', (context) => ({
+    ...shards(context),
+    start: () => undefined,
+  }));
+  const net = await TestNetwork.open('mute', {
+    groups: 2,
+    start: (tab) => (tab === mute ? { services } : {}),
+  });
+  expect(await net.settle((await net.map(60)).values())).toEqual(tripled(60));
+  expect(net.tabs.slice(3).filter(({ started }) => started.length === 0)).toEqual([]);
+});
