@@ -110,9 +110,8 @@ export function WelcomePage() {
             <dt>How to stop</dt>
             <dd>
               A key or the mouse in any tab of this site stops the work immediately, until you leave
-              again. {otherPrograms}
-              Press “Stop donating” or close the tab to stop for good. Clearing this site’s data
-              removes everything.
+              again. {otherPrograms} Press “Stop donating” or close the tab to stop for good.
+              Clearing this site’s data removes everything.
             </dd>
           </div>
         </dl>

@@ -4,7 +4,6 @@ import * as v from 'valibot';
 import {
   actorsPerJobMax,
   appendsPerJobMax,
-  auditExcludedMax,
   eventsPerExchangeMax,
   exchangeBytesMax,
   jobsMax,
@@ -119,11 +118,10 @@ export const jobSummarySchema = v.strictObject({
   endedAt: v.nullable(amount),
   events: natural,
   /**
-   * Donors caught returning results that disagree with all others. They get no more of its parts.
+   * Donors caught returning results that disagree with all others or, in an unchecked job, cannot
+   * be decoded. They get no more of its parts.
    */
   caught: v.optional(listOf(identityIdSchema, votersMax)),
-  /** Donors whose results the submitter has voided. They get no more of its parts either. */
-  excluded: v.optional(listOf(identityIdSchema, auditExcludedMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });

@@ -97,7 +97,8 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         await whenLoaded();
         const job = records.get(record)?.record.job;
         const summary = job === undefined ? undefined : jobs.get(job);
-        const caught = (summary?.caught ?? summary?.excluded)?.includes(call.identity) === true;
+        const caught =
+          (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
         return caught
           ? { granted: false, why: 'ended', retryMs: 0, owner: null }
           : holder.lock(record, call.from);

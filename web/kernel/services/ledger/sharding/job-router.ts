@@ -138,9 +138,7 @@ export class JobRouter {
   }
 
   /** What a summary says beyond the root's fold. */
-  describe(
-    root: JobLog,
-  ): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'excluded' | 'audit'> {
+  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
     const logs = this.logsOf(root);
     const version = root.fold.leases.version + this.shards.versionOf(root);
     const active = this.#isSharding(root);
@@ -154,7 +152,7 @@ export class JobRouter {
       ...(root.fold.votes !== undefined && {
         caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught],
       }),
-      ...(excluded.length > 0 && { excluded }),
+      ...(excluded.length > 0 && !isAudited(root.manifest) && { caught: excluded }),
       ...(isAudited(root.manifest) && {
         audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
       }),

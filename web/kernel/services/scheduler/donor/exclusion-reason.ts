@@ -4,6 +4,7 @@ import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import { filterReasonOf, isSameFilter } from './job-filter.ts';
 
 /** Why this tab is backing off from a job. */
@@ -18,17 +19,23 @@ export const yieldsToForcedJob = (
   resources: Pick<ResourceState, 'anyway'> | undefined,
 ): boolean => resources?.anyway?.alone === true && resources.anyway.job !== job;
 
+/** The submitter of an unchecked job has rejected this donor's results. */
+const isVoided = (
+  { manifest, caught }: Pick<JobSummary, 'manifest' | 'caught'>,
+  self: IdentityId,
+) => caught?.includes(self) === true && !isVoted(manifest);
+
 /**
  * Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run.
  */
 export const exclusionCodeOf = (
-  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'excluded'>,
+  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'>,
   resources: ResourceState | undefined,
   self: IdentityId,
 ) =>
   job.unwritable
     ? 'ledger-full'
-    : job.excluded?.includes(self)
+    : isVoided(job, self)
       ? 'voided'
       : yieldsToForcedJob(job.id, resources)
         ? 'not-chosen'
@@ -42,9 +49,7 @@ const exclusiveJobOf = (resources: ResourceState | undefined) =>
 export interface ExclusionFacts {
   readonly self: IdentityId;
   /** Undefined if it is not known here. */
-  readonly job:
-    | Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'excluded'>
-    | undefined;
+  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'> | undefined;
   readonly hasWork: boolean;
   /** Undefined until the first resource state is published. */
   readonly resources:
@@ -65,7 +70,7 @@ export function exclusionOf(facts: ExclusionFacts): ExclusionCode | ReasonCode {
   const { code } = resources.reason;
   if (resources.state === 'off' && code !== '') return code;
   if (job.unwritable) return 'ledger-full';
-  if (job.excluded?.includes(self)) return 'voided';
+  if (isVoided(job, self)) return 'voided';
   const choice = filterReasonOf(job, resources.limits, self);
   if (choice !== '') return choice;
   if (resources.workersAllowed === 0 || resources.finishing || yieldsToForcedJob(job.id, resources))
