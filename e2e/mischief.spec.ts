@@ -191,7 +191,8 @@ test(
                 `${job.kind.name} ${job.id}: of ${job.items} items the tabs read ${read.join(', ')}; ${state}`,
               );
             }
-            return open;
+            // A tab's own trouble may be the cause.
+            return open.length === 0 ? open : [...open, ...tabs.flatMap((tab) => tab.complaints)];
           },
           { timeout: endMsMax, intervals: [1_000] },
         )

@@ -32,7 +32,8 @@ export class MischiefTab {
   private open: HideableTab | undefined;
   private devtools: CDPSession | undefined;
   private hidden = false;
-  /** Crashes and uncaught errors, which must never happen, whatever is done to the tab. */
+  private identity: string | undefined;
+  /** Crashes, uncaught errors and lost data, which must never happen, whatever is done to the tab. */
   readonly complaints: string[] = [];
 
   private constructor(
@@ -72,6 +73,10 @@ export class MischiefTab {
     });
     this.hidden = false;
     this.devtools = await this.page.createCDPSession();
+    const identity = await this.page.evaluate(() => globalThis.lull.self.identity);
+    if (identity !== (this.identity ?? identity))
+      this.complaints.push(`${this.name} lost its stored data when it was killed`);
+    this.identity = identity;
     await this.donate();
   }
 
