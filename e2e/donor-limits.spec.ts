@@ -1,6 +1,7 @@
 // A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is
 // doing.
 import type { Page } from '@playwright/test';
+import { wakers } from './attacks/wakers.ts';
 import { createAccessibilityChecker } from './harness/accessibility.ts';
 import { callApp } from './harness/app-load.ts';
 import { expect, submitRange, test, waitingCode } from './harness/cluster.ts';
@@ -33,16 +34,25 @@ const submit = (page: Page, code: string, items: number) =>
 const intervalsOf = (page: Page, id: string) =>
   page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
 
-test('calls, timers and items share one core and respect its duty cycle', async ({ cluster }) => {
+test('calls, whatever they leave behind, and items share one core and respect its duty cycle', async ({
+  cluster,
+}) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const [donor, user] = [donors[0]!.page, submitter.page];
   await limit(donor, { cores: 1 });
   const app = await host(
     user,
-    `const ticks = [];
-    setInterval(() => ticks.push(${now}), 20);
-    AbortSignal.timeout(500).onabort = () => ticks.push(${now});
-    export const onCall = (call) => { if (call === 'ticks') return ticks; ${spin(300)} };`,
+    `const ticks = {};
+    const tickOf = (name) => () => (ticks[name] ??= new Set()).add(Math.floor(${now} / 10) * 10);
+    ${Object.entries(wakers)
+      .map(([name, code]) => `{ const tick = tickOf('${name}'); ${code}; }`)
+      .join('\n')}
+    export const save = () => null, restore = () => ({});
+    export const onCall = async (call) => {
+      await new Promise((go) => setTimeout(go, 50));
+      if (call === 'ticks') return Object.entries(ticks).map(([name, times]) => [name, [...times]]);
+      ${spin(300)}
+    };`,
   );
   await callApp(user, app, 'spin');
   await expect(donor).toHaveTitle(/^Running an app/);
@@ -56,9 +66,12 @@ test('calls, timers and items share one core and respect its duty cycle', async 
   const call = (await callApp(user, app, 'spin')) as Interval;
   const [from, until] = (await intervalsOf(user, job))[0]!;
   expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
-  const ticks = (await callApp(user, app, 'ticks')) as number[];
-  expect(ticks.filter((at) => from < at && at < until)).toEqual([]);
-  expect(ticks.at(-1)).toBeGreaterThan(until);
+  const ticks = (await callApp(user, app, 'ticks')) as [name: string, times: number[]][];
+  const tickedIn = (start: number, end: number) =>
+    ticks.filter(([, times]) => times.some((at) => start < at && at < end)).map(([name]) => name);
+  expect(tickedIn(from, until - 10)).toEqual([]);
+  expect(tickedIn(0, Infinity).toSorted()).toEqual(Object.keys(wakers).toSorted());
+  expect(tickedIn(until - 10, Infinity)).toContain('interval');
 
   await limit(donor, { shareOfTime: 50 });
   const items = (

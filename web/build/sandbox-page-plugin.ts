@@ -57,6 +57,8 @@ export async function sandboxHtml({
     name: 'lull:without-scrub',
     transform(_code, id) {
       if (id.endsWith('worker/sandbox/scrub-globals.ts')) return 'export const scrub = () => [];';
+      if (id.endsWith('worker/sandbox/replace-dynamic-imports.ts'))
+        return 'export const provideImportStandIn = () => {}, replaceDynamicImports = (code) => code;';
       return id.endsWith('worker/sandbox/in-memory-blobs.ts')
         ? 'export const heldFiles = {};'
         : undefined;

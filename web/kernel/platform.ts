@@ -297,7 +297,8 @@ export interface SandboxHost {
 export interface Sandbox {
   /**
    * Loads the job's code; the first event is 'ready' or 'failed'. Faults: 'overloaded', 'internal';
-   * 'not-found' if the site has no engine for the code, 'unreachable' if the site does not respond.
+   * 'not-found' if the site or the browser has no engine for the code,
+   * 'unreachable' if the site does not respond.
    */
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */

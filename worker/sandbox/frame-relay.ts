@@ -21,6 +21,8 @@ import {
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
 
+type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
+
 /** A smaller read counts as this many bytes. */
 const awaitedBytesMin = 64 * 1024;
 
@@ -37,6 +39,8 @@ function relay(host: MessagePort): void {
    */
   let sinceMs = 0;
   let creditsOut = 0;
+  /** An app's last message waits until its Worker is idle, so that all its time is counted. */
+  let held: WorkerEvent | undefined;
   /** Save requests from the page that have no response yet. */
   let pendingSaves = 0;
   /** The Worker's pending read requests. */
@@ -115,6 +119,19 @@ function relay(host: MessagePort): void {
       job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
     const message = parseWorkerMessage(data, expected);
     if (message === undefined) return die('garbled', 'The code sent an invalid message.');
+    const isLast =
+      message.t === 'ready' ||
+      (message.t === 'results' && running!.next + message.results.ends.length === running!.end);
+    if (job?.app && isLast) held = message;
+    else if (message.t !== 'idle') forward(message);
+    else if (held === undefined) die('garbled', 'The code sent an invalid message.');
+    else {
+      forward(held);
+      held = undefined;
+    }
+    return undefined;
+  };
+  const forward = (message: WorkerEvent) => {
     switch (message.t) {
       case 'ready':
       case 'failed':

@@ -42,7 +42,9 @@ import { scrub } from './scrub-globals.ts';
 import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
 import { capWebAssembly } from './wasm-memory-limit.ts';
-import { TimerGate } from './timer-gate.ts';
+import { ActivityGate } from './activity-gate.ts';
+import { gateGlobals, hideEvent } from './gate-globals.ts';
+import { provideImportStandIn, replaceDynamicImports } from './replace-dynamic-imports.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -62,6 +64,10 @@ const yieldChannel = new MessageChannel();
 const yielded: (() => void)[] = [];
 yieldChannel.port1.addEventListener('message', () => yielded.shift()?.());
 yieldChannel.port1.start();
+/** Replies from a task of its own, after all promise chains have ended. */
+const idleChannel = new MessageChannel();
+idleChannel.port1.addEventListener('message', () => post({ t: 'idle' }));
+idleChannel.port1.start();
 const nothing = new Uint8Array(0);
 const nothingToWaitFor = Promise.resolve();
 const prober = new Prober(clockNow);
@@ -90,8 +96,6 @@ let task:
 
 /** The engine that was started before its job arrived. */
 let prestarted: Promise<Engine> | undefined;
-/** Only for JavaScript: the engines of other runtimes set no timers between items. */
-let timers: TimerGate | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
@@ -113,6 +117,7 @@ const taskLog = new TaskLog(
 );
 
 const log = (line: string) => taskLog.line([line]);
+const gate = new ActivityGate((thrown) => taskLog.line(['A callback threw:', thrown]));
 
 const BrowserBlob = Blob;
 const createObjectURL = URL.createObjectURL.bind(URL);
@@ -120,16 +125,17 @@ const revokeObjectURL = URL.revokeObjectURL.bind(URL);
 const readBlob = Blob.prototype.arrayBuffer;
 /** The page sends native Blobs, which can be read without a copy in the page. */
 const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
-const pageRequests = new PageRequests(post, bytesOf);
+const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)));
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
 
-scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
+function onMessage(event: MessageEvent<FrameToWorker>): void {
+  hideEvent(event);
   const message = event.data;
   if (message.t === 'credits') {
     credits += message.messages;
     whenCredited?.();
   } else if (message.t === 'answer') {
-    pageRequests.onResponse(message);
+    gate.run(() => pageRequests.onResponse(message));
   } else if (message.t === 'layers') {
     task?.program.setLayers?.(message.layers);
   } else if (message.t === 'restore') {
@@ -145,14 +151,21 @@ scope.addEventListener('message', (event: MessageEvent<FrameToWorker>) => {
   } else {
     void runSpan(message.span);
   }
-});
-scope.addEventListener('unhandledrejection', (event) => {
+}
+
+const { apply } = Reflect;
+const { preventDefault } = Event.prototype;
+function onUnhandledRejection(event: PromiseRejectionEvent): void {
   // Log it for the submitter. The console is the donor's, and reporting 100 000 rejections there
   // would slow the page.
-  event.preventDefault();
-  taskLog.line(['Unhandled promise rejection:', event.reason]);
-});
+  apply(preventDefault, event, []);
+  gate.run(() => taskLog.line(['Unhandled promise rejection:', event.reason]));
+}
 
+// Capturing listeners run before any that the code adds.
+scope.addEventListener('message', onMessage, true);
+scope.addEventListener('unhandledrejection', onUnhandledRejection, true);
+gateGlobals(globalThis, gate);
 const unremovable = scrub(scope);
 pinLocaleAndTimeZone(globalThis);
 Object.assign(scope, heldFiles);
@@ -197,12 +210,16 @@ async function open({
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
     const read: EngineContext['read'] = (file, from, end) => pageRequests.read(file, from, end);
     const shared = job.shared ?? [];
+    if (job.withoutWasm) Reflect.deleteProperty(scope, 'WebAssembly');
     const { open: start } = await (prestarted ?? loadEngine(job, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
-    if (job.app && engine === undefined)
-      codeUrl = createObjectURL(
-        new BrowserBlob([instrumentScopes(code)], { type: 'text/javascript' }),
-      );
+    if (engine === undefined) {
+      const source = replaceDynamicImports(job.app ? instrumentScopes(code) : code);
+      if (source !== code) {
+        provideImportStandIn(globalThis);
+        codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
+      }
+    }
     const { epochMs, seed, version, checked, seeded } = job;
     const engineContext = {
       url: codeUrl,
@@ -232,10 +249,8 @@ async function open({
         return globalRandom!();
       });
     }
-    if (engine === undefined)
-      timers = new TimerGate(scope, (thrown) => taskLog.line(['A timer threw:', thrown]));
     const program = await start(engineContext);
-    timers?.close();
+    gate.close();
     // Whether a number became a constant or the seed of a generator cannot be observed, so the
     // author has to say.
     if (draws > 0 && !program.allowRandomAtLoad && !job.runsOnce)
@@ -249,11 +264,16 @@ async function open({
       meter,
     };
     post({ t: 'ready' });
+    reportIdle(job);
   } catch (thrown) {
     post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
   } finally {
     if (codeUrl !== url) revokeObjectURL(codeUrl);
   }
+}
+
+function reportIdle({ app }: SandboxJob): void {
+  if (app) idleChannel.port2.postMessage(null);
 }
 
 /** Yields through a MessageChannel, because browsers throttle timers. */
@@ -313,7 +333,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   let startedAt = flushedAt;
   for (let index = span.first; index < span.end && !stopping; index++) {
     currentIndex = index;
-    timers?.open();
+    gate.open();
     taskLog.beginItem(span.end - index);
     let value = nothing;
     let error: ReturnType<typeof describeThrown> | undefined;
@@ -336,9 +356,9 @@ async function runSpan(span: SentSpan): Promise<void> {
     }
     if (timer !== undefined) nativeClearTimeout(timer);
     const isLast = index === span.end - 1;
-    if (isLast) timers?.close();
-    // Promise chains that a call leaves behind count as its time.
-    if (isLast && timers !== undefined && job.app === true) await pause();
+    if (isLast) gate.close();
+    // Promise chains that the code leaves behind count as its time.
+    if (isLast && !isIsolated(job)) await pause();
     taskLog.endItem();
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;
@@ -363,7 +383,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     }
     // After the last item the page lets the core rest, because another sandbox may get it next.
     if (owedMs >= restMsMin && !isLast) {
-      timers?.close();
+      gate.close();
       if (finished.count > 0 && credits > 0) flush();
       await sleep(owedMs);
       owedMs = 0;
@@ -373,6 +393,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   nativeClearInterval(idle);
   while (credits <= 0) await nextCredit();
   if (finished.count > 0) flush();
+  reportIdle(job);
 }
 
 const sleep = (ms: number) =>

@@ -18,6 +18,7 @@ import type {
 import { engineFiles } from './fetch-engine-files.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import { layerSources } from './layer-sources.ts';
+import { asStoppable } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {
   isPausedMessage,
@@ -189,7 +190,10 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   }
 
   return {
-    async open(job, host) {
+    async open(requested, host) {
+      const stoppable = asStoppable(requested);
+      if (!stoppable.ok) return stoppable;
+      const job = stoppable.value;
       const engine = await engineFiles(job.runtime);
       if (!engine.ok) return engine;
       const modules = await layerSources(job, host);

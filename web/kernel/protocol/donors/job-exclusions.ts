@@ -18,7 +18,8 @@ const messages = {
   },
   unloadable: { there: 'This donor cannot load the job’s code.', many: 'cannot load the code' },
   'no-engine': {
-    there: 'This donor’s tab lacks the job’s runtime. If the tab is outdated, reloading it helps.',
+    there:
+      'This donor’s tab lacks the job’s runtime. It is outdated and must be reloaded, or it is in Safari.',
     many: 'missing the runtime',
   },
   'no-data': {

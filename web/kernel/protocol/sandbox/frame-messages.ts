@@ -186,6 +186,8 @@ export type FrameToWorker =
 
 export type WorkerToFrame =
   | { readonly t: 'ready' }
+  /** Only from an app, after loading and after each span: nothing that it has started still runs. */
+  | { readonly t: 'idle' }
   | { readonly t: 'failed'; readonly error: SandboxError }
   /** `lines`: what these items wrote to their logs and was not sent yet. */
   | { readonly t: 'results'; readonly results: SandboxResults; readonly lines: readonly LogLine[] }
@@ -271,7 +273,8 @@ export function parseWorkerMessage(
   const message = record(data);
   switch (message?.['t']) {
     case 'ready':
-      return { t: 'ready' };
+    case 'idle':
+      return { t: message['t'] };
     case 'failed': {
       const error = parseError(message['error'], 0, 1);
       return error && { t: 'failed', error };

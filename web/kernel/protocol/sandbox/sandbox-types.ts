@@ -63,6 +63,10 @@ export interface SandboxJob extends Semantics {
    * (protocol/app-schemas.ts).
    */
   readonly app?: true;
+  /** The user's own trial run or reduce step, and not donated work. */
+  readonly isOwn?: true;
+  /** The code gets no `WebAssembly` global. */
+  readonly withoutWasm?: true;
 }
 
 /** The fields of a job that starting its engine depends on. */

@@ -38,6 +38,7 @@ export function openLocalSandbox(
     ...bounds,
     runtime,
     code,
+    isOwn: true,
     ...(shared.length > 0 && {
       shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
     }),
