@@ -186,6 +186,8 @@ const donorTallySchema = v.strictObject({
   succeeded: natural,
   failed: natural,
   overruled: natural,
+  /** The time that it has reported for all of them. */
+  tookMs: amount,
 });
 export type DonorTally = v.InferOutput<typeof donorTallySchema>;
 
@@ -331,8 +333,9 @@ export const ledgerContract = contract({
           long: listOf(longItemSchema, longItemsPerReplyMax),
           /** With scope 'runnable': the items that were interrupted at all. */
           interrupted: v.optional(v.array(natural)),
-          /** With scope 'runnable', if a donor has failed at any of these items. */
+          /** With scope 'runnable': the donors' records, and how many items they have to compute. */
           tallies: v.optional(v.array(donorTallySchema)),
+          items: v.optional(natural),
           /** With scope 'queueable': smaller parts would fill the ledger before the job ends. */
           partItemsMin: v.optional(positive),
         }),

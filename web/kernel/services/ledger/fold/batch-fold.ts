@@ -97,6 +97,7 @@ export class BatchFold {
     const rows = this.#byRound.get(round);
     if (rows === undefined) this.#byRound.set(round, [row]);
     else rows.push(row);
+    this.tallies.addTime(event.identity, event.body.tookMs);
     this.#fold(row, event, [first, end], acceptances, changes);
     return [...outcomesOf(event.body, [first, end])].some(({ ok }) => ok);
   }

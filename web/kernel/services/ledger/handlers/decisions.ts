@@ -7,7 +7,6 @@ import {
 } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { batchEnd } from '../fold/append-chain.ts';
-import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 /** The contract's limits for one reply. */
@@ -41,11 +40,8 @@ export function decisionHandlers(
           undecided,
           ...(scope === 'runnable' && {
             interrupted: folds.flatMap((fold) => fold.interruptedItems(from, until)),
+            ...router.talliesOf(root),
           }),
-          ...(scope === 'runnable' &&
-            undecided.some(({ failedBy }) => failedBy.length > 0) && {
-              tallies: DonorTallies.sum(folds.flatMap(({ tallies }) => tallies)),
-            }),
           long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerReplyMax),
           ...(scope === 'queueable' && { partItemsMin: router.partItemsMin(root) }),
         };

@@ -15,10 +15,16 @@ import {
   eventsPerJobMax,
   manifestsMax,
 } from '../../../limits.ts';
-import type { DecidedSpan, JobSummary, LookupScope } from '../../../protocol/contracts/ledger.ts';
+import type {
+  DecidedSpan,
+  DonorTally,
+  JobSummary,
+  LookupScope,
+} from '../../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isAudited, isShardable, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { UndecidedSpan } from '../fold/fold-types.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LocalShards } from './local-shards.ts';
@@ -63,6 +69,18 @@ export class JobRouter {
 
   logsOf(root: JobLog): JobLog[] {
     return [root, ...this.shards.of(root).map(({ log }) => log)];
+  }
+
+  /** Each donor's record in what this group computes, and how many items that is. */
+  talliesOf(root: JobLog): { tallies: DonorTally[]; items: number } {
+    const locals = this.shards.of(root);
+    // A root ledger credits a whole delivery to the member that recorded it.
+    const logs = locals.length > 0 ? locals.map(({ log }) => log) : [root];
+    const ranges = union(locals.flatMap(({ shard }) => shard.ranges));
+    return {
+      tallies: DonorTallies.sum(logs.flatMap(({ fold }) => fold.tallies)),
+      items: locals.length > 0 ? countItems(ranges) : root.fold.items,
+    };
   }
 
   undecided(root: JobLog, range: Range, max: number, scope: LookupScope): UndecidedSpan[] {

@@ -337,6 +337,11 @@ export class DonorLoop {
       }));
   }
 
+  #pendingItems(job: JobId): number {
+    const parts = [...this.#claimed.values()].filter(({ claim }) => claim.job === job);
+    return countSpanItems(parts.flatMap(({ runnable = [] }) => runnable));
+  }
+
   /** How many parts may be claimed: one to run on each core, and one ahead. */
   #claimsMax(): number {
     return 2 * this.#allowed() - this.#preemptor.blockedCores;
@@ -490,7 +495,9 @@ export class DonorLoop {
     const checked = isVoted(job.manifest);
     const runnable = checked
       ? this.#verifier.filterRunnable(job.id, pieces)
-      : await this.#deferral.filterRunnable(job, claim.record, found);
+      : await this.#deferral.filterRunnable(job, claim.record, found, () =>
+          this.#pendingItems(job.id),
+        );
     if (runnable.length === 0)
       return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
     const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;

@@ -1,7 +1,8 @@
 // Defers some items of a claimed part to other donors for a while: failed ones that another donor is
-// better placed to retry, and those that take longer than this machine usually stays idle.
+// better placed to retry, those that take longer than this machine usually stays idle, and those
+// beyond the share of an implausibly fast donor.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -11,12 +12,14 @@ import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
 import { undecidedSpansMax, type UndecidedItems } from './look-up-undecided.ts';
 import { leavesToOthers } from './retry-policy.ts';
+import { itemsAllowed } from './speed-limit.ts';
+import { countSpanItems, endAfter, spansBefore } from '../balancing/shedding-plan.ts';
 
 /**
  * Long enough for another donor to finish the parts that it holds. The limit is for one that could
  * take the item, but never does.
  */
-const failedDeferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
+const deferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
 /** The same for items that were interrupted repeatedly. */
 const longDeferralMsMax = 60_000;
 /** Failed parts come in bursts, and one survey of the group serves them all. */
@@ -36,10 +39,12 @@ export class ItemDeferral {
     this.#deferredSince.delete(record);
   }
 
+  /** `pending`: the items of the job that this tab has taken on, and not yet committed. */
   async filterRunnable(
     { id, manifest }: JobSummary,
     record: RecordId,
-    { pieces, long, tallies }: UndecidedItems,
+    { pieces, long, tallies, items }: UndecidedItems,
+    pending: () => number,
   ): Promise<UndecidedRange[]> {
     const { peer, identity: self } = this.bus.self;
     const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox
@@ -50,15 +55,29 @@ export class ItemDeferral {
         ? withoutItems(pieces, tooLong)
         : pieces
     ).slice(0, undecidedSpansMax);
+    const allowedBeside = (running: readonly { readonly identity: IdentityId }[]) =>
+      itemsAllowed({
+        self,
+        running: running.map(({ identity }) => identity),
+        tallies,
+        items,
+        itemMsMax: manifest.itemMs,
+      }) - pending();
+    // Most parts need no survey: nothing has failed, and the limit would not apply anyway.
     if (
-      candidates.every(({ failedBy }) => failedBy.length === 0) ||
-      this.#deferredMs(record) >= failedDeferralMsMax(manifest.itemMs)
+      (candidates.every(({ failedBy }) => failedBy.length === 0) &&
+        allowedBeside(otherDonors(this.members(), self)) >= countSpanItems(candidates)) ||
+      this.#deferredMs(record) >= deferralMsMax(manifest.itemMs)
     )
       return candidates;
     const able = await this.#ableDonors(id);
-    return candidates.filter(
+    const mine = candidates.filter(
       ({ failedBy }) => failedBy.length === 0 || !leavesToOthers({ self, failedBy, able, tallies }),
     );
+    const allowed = allowedBeside(able.filter(({ isRunning }) => isRunning));
+    if (allowed >= countSpanItems(mine)) return mine;
+    const ranges = mine.map(({ range }) => range);
+    return allowed <= 0 ? [] : spansBefore(mine, endAfter(ranges, allowed));
   }
 
   /** Whether another donor with a core has not failed at these items. */

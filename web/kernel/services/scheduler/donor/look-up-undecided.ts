@@ -17,8 +17,9 @@ export interface UndecidedItems {
   readonly long: readonly LongItem[];
   /** Those that were interrupted at all. */
   readonly interrupted: readonly number[];
-  /** Empty unless a donor has failed at some of the items. */
   readonly tallies: readonly DonorTally[];
+  /** How many items of the job this group has to compute. */
+  readonly items: number;
 }
 
 export async function lookUpUndecided(
@@ -34,7 +35,7 @@ export async function lookUpUndecided(
   });
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
-  const { undecided, long, interrupted = [], tallies = [] } = reply.value.body;
+  const { undecided, long, interrupted = [], tallies = [], items = 0 } = reply.value.body;
   const pieces = undecided.flatMap((span) => {
     const [first, end]: Range = [
       Math.max(span.range[0], range[0]),
@@ -42,5 +43,5 @@ export async function lookUpUndecided(
     ];
     return first < end ? [{ ...span, range: [first, end] as Range }] : [];
   });
-  return { pieces, long, interrupted, tallies };
+  return { pieces, long, interrupted, tallies, items };
 }
