@@ -9,9 +9,9 @@ import { ensureInstalled, ensureReady, orExit } from '../web/terminal/prepare.mj
 process.env['PYTHON_MIRROR'] ||= 'off';
 
 const given = process.argv.slice(2);
-// The scaling benchmark is a simulation, unlike the others.
-if (given[0] === 'bench/main.ts' && given[1] === 'scaling')
-  given.splice(0, 2, '--plain', '../web/sim/scaling/main.ts');
+// These benchmarks are simulations, unlike the others.
+if (given[0] === 'bench/main.ts' && (given[1] === 'scaling' || given[1] === 'volunteers'))
+  given.splice(0, 2, '--plain', `../web/sim/${given[1]}/main.ts`);
 const plain = given[0] === '--plain';
 const [program, ...args] = plain ? given.slice(1) : given;
 if (plain) await orExit(ensureInstalled);

@@ -46,6 +46,20 @@ export class SeededRng {
     return Math.min(max, 0.05 * (Math.pow(1 - this.fraction(), -1 / 1.3) - 1));
   }
 
+  exponential(mean: number): number {
+    return -mean * Math.log(1 - this.fraction());
+  }
+
+  /** By the Box-Muller transform. */
+  logNormal(median: number, sigma: number): number {
+    const normal = Math.sqrt(this.exponential(2)) * Math.cos(2 * Math.PI * this.fraction());
+    return median * Math.exp(sigma * normal);
+  }
+
+  weibull(median: number, shape: number): number {
+    return median * (this.exponential(1) / Math.LN2) ** (1 / shape);
+  }
+
   hex(digits: number): string {
     return Array.from({ length: digits }, () => this.int(0, 15).toString(16)).join('');
   }

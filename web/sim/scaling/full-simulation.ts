@@ -1,31 +1,14 @@
-// Runs one job on full kernels in virtual time, through the public API. Only items and the network
-// take time.
-import { startKernel } from '../../kernel/kernel.ts';
+// Runs one job on equal donors with full kernels, through the public API.
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import { memoryStorage } from '../../kernel/memory-storage.ts';
-import type { Binding } from '../../kernel/network/binding.ts';
-import type { Platform } from '../../kernel/platform.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { testCoder } from '../../kernel/testing/test-coder.ts';
-import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
-import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { ObjectBinding } from '../scale/network/object-binding.ts';
-import { ScaleDirectory } from '../scale/network/directory.ts';
-import { ScaleNetwork } from '../scale/network/network.ts';
-import { scaleBootDocument, networkName } from '../scale/world.ts';
-import { TrafficMeter } from '../scale/network/traffic-meter.ts';
-import { ProcessClock, WheelClock } from '../scale/wheel-clock.ts';
+import { Cluster } from './cluster.ts';
 import {
   deadlineMsOf,
   itemsOf,
   rampUpSecondsOf,
-  roundTripMs,
-  uplinkBytesPerMs,
   type ScalingMeasurement,
   type ScalingScenario,
 } from './scenario.ts';
@@ -33,104 +16,6 @@ import {
 const joinWithinMs = 3_000;
 const settleMs = 15_000;
 const progressEveryMs = 30_000;
-
-class Cluster {
-  readonly clock = new WheelClock();
-  readonly startsMs: number[] = [];
-  readonly bugs: string[] = [];
-  runs = 0;
-  readonly #frames = new ObjectBinding(new TrafficMeter(), false);
-  readonly #network: ScaleNetwork;
-  readonly #directory: ScaleDirectory;
-  readonly #senders: { readonly uplink: SharedUplink; readonly control: TrafficMeter }[] = [];
-
-  constructor(private readonly scenario: ScalingScenario) {
-    this.#network = new ScaleNetwork(
-      this.clock,
-      seededRandom(`${scenario.seed} network`),
-      new TrafficMeter(),
-      {
-        delayMs: 0.45 * roundTripMs,
-        jitterMs: 0.1 * roundTripMs,
-        lossShare: 0,
-        retransmitMs: 200,
-        noticeMs: 3_000,
-        frames: this.#frames,
-      },
-    );
-    this.#directory = new ScaleDirectory(this.clock, seededRandom(`${scenario.seed} directory`), {
-      groupPeersMax: scenario.groupSize,
-      delayMs: roundTripMs / 2,
-      verify: testSigner('directory').verify,
-    });
-  }
-
-  /**
-   * The uplink delays only data channels. This includes control messages, to show that they would
-   * fit too.
-   */
-  get bytesSentMax(): number {
-    return Math.max(
-      ...this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes),
-    );
-  }
-
-  async open(donating: boolean) {
-    const clock = new ProcessClock(this.clock, 0, 0);
-    const [uplink, control] = [new SharedUplink(clock, uplinkBytesPerMs), new TrafficMeter()];
-    const rank = this.#senders.push({ uplink, control });
-    const name = `${this.scenario.seed} tab ${rank}`;
-    const random = seededRandom(name);
-    let runs = 0;
-    const platform: Platform = {
-      clock,
-      random,
-      digest: testDigest,
-      coder: testCoder,
-      signer: testSigner(name),
-      storage: memoryStorage(random, { durable: true, quotaBytes: 2 ** 33 }),
-      transport: uplink.wrap(this.#network.transport()),
-      directory: this.#directory.directory(rank),
-      sandbox: scriptedSandbox(clock, (index) => {
-        if (runs++ === 0) this.startsMs.push(clock.now());
-        this.runs++;
-        return { ms: 1_000 * this.scenario.itemSeconds, value: 3 * index };
-      }),
-      machine: { cores: 2, memoryMiB: 16_384, visible: () => true, watch: () => () => undefined },
-      report: (level, message, detail) =>
-        void (level === 'bug' && this.bugs.push(`${message}: ${String(detail)}`)),
-    };
-    const binding: Binding = {
-      name: this.#frames.name,
-      encode: (frame) => {
-        control.frame(frame);
-        return this.#frames.put(frame);
-      },
-      decode: (bytes) => this.#frames.decode(bytes),
-    };
-    const kernel = unwrap(
-      await startKernel(platform, {
-        bootDocument: scaleBootDocument,
-        network: networkName,
-        bindings: [binding],
-      }),
-    );
-    unwrap(
-      await kernel.bus.ask(resourcesContract, 'limits', 'update', {
-        cores: 1,
-        idleAfterSeconds: 0,
-        whenBusy: 'ignore',
-      }),
-    );
-    unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
-    const crash = () => {
-      clock.alive = false;
-      this.#network.crash(kernel.self.peer);
-      this.#directory.crash(kernel.self.peer);
-    };
-    return { name, kernel, crash };
-  }
-}
 
 /** @throws Error if the job does not finish, a result is wrong, or a kernel reports a bug. */
 export async function simulateScaling(
@@ -140,21 +25,34 @@ export async function simulateScaling(
   const { donors, idealSeconds, itemSeconds, churn, seed } = scenario;
   const cluster = new Cluster(scenario);
   const { clock } = cluster;
-  const submitter = await clock.finish(cluster.open(false));
+  const startsMs: number[] = [];
+  let runs = 0;
+  const open = (donating: boolean) => {
+    let hasStarted = false;
+    const script = (index: number) => {
+      if (!hasStarted) startsMs.push(clock.now());
+      hasStarted = true;
+      runs++;
+      return { ms: 1_000 * itemSeconds, value: 3 * index };
+    };
+    return cluster.open({
+      donating,
+      limits: { cores: 1, idleAfterSeconds: 0 },
+      sandbox: (tabClock) => scriptedSandbox(tabClock, script),
+    });
+  };
+  const submitter = await clock.finish(open(false));
   const lull = lullOf(cluster, submitter);
   const tabs: (typeof submitter)[] = [];
   for (let n = 1; n <= donors; n++)
-    clock.after(
-      (n * joinWithinMs) / donors,
-      () => void cluster.open(true).then((tab) => tabs.push(tab)),
-    );
+    clock.after((n * joinWithinMs) / donors, () => void open(true).then((tab) => tabs.push(tab)));
   await clock.advance(settleMs);
 
   const draw = new SeededRng(`${seed} churn`);
   for (const victim of churn ? draw.sample(donors, Math.round(donors / 3)) : [])
     clock.after(1_000 * idealSeconds * draw.fraction(), () => {
       tabs[victim]!.crash();
-      void cluster.open(true);
+      void open(true);
     });
 
   const items = itemsOf(scenario);
@@ -171,13 +69,13 @@ export async function simulateScaling(
   );
   clock.setBarrier(progressEveryMs, () =>
     log(
-      `${elapsed().toFixed(0)} s: ${job.progress.committed} of ${items} items, ${cluster.runs} runs, ${cluster.startsMs.length} donors`,
+      `${elapsed().toFixed(0)} s: ${job.progress.committed} of ${items} items, ${runs} runs, ${startsMs.length} donors`,
     ),
   );
   const state = await clock.finish(job.done, deadlineMsOf(scenario));
   if (state !== 'done') throw new Error(`The job ended as ${state}: ${job.reason}`);
   const seconds = elapsed();
-  const runsPerItem = cluster.runs / items;
+  const runsPerItem = runs / items;
   const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}))
     .body.jobs[0]!;
   log(
@@ -192,7 +90,7 @@ export async function simulateScaling(
   return {
     seconds,
     runsPerItem,
-    rampUpSeconds: rampUpSecondsOf(scenario, cluster.startsMs, submittedAt),
+    rampUpSeconds: rampUpSecondsOf(scenario, startsMs, submittedAt),
     rootEvents: events,
   };
 }

@@ -1,0 +1,225 @@
+// Full kernels in virtual time, on machines that can be used, suspended and closed. Only items and
+// the network take time.
+import { startKernel, type Kernel } from '../../kernel/kernel.ts';
+import type { PeerId } from '../../kernel/lib/ids.ts';
+import { failure, unwrap, type Outcome } from '../../kernel/lib/outcome.ts';
+import { memoryStorage } from '../../kernel/memory-storage.ts';
+import type { Binding } from '../../kernel/network/binding.ts';
+import type {
+  Clock,
+  Link,
+  MachineListener,
+  Platform,
+  Sandbox,
+  Storage,
+  Transport,
+} from '../../kernel/platform.ts';
+import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
+import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
+import { testCoder } from '../../kernel/testing/test-coder.ts';
+import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
+import { ScaleDirectory } from '../scale/network/directory.ts';
+import { ScaleNetwork } from '../scale/network/network.ts';
+import { ObjectBinding } from '../scale/network/object-binding.ts';
+import { TrafficMeter } from '../scale/network/traffic-meter.ts';
+import { ProcessClock, WheelClock } from '../scale/wheel-clock.ts';
+import { networkName, scaleBootDocument } from '../scale/world.ts';
+import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
+import { SleepingClock } from './sleeping-clock.ts';
+import { SleepingDirectory } from './sleeping-directory.ts';
+
+/** Two missed pings. */
+const socketDropMs = 25_000;
+const dialFailsAfterMs = 8_000;
+
+export interface ClusterOptions {
+  readonly seed: string;
+  readonly groupSize: number;
+  /** Whether no connection comes up between these profiles. */
+  readonly isBlocked?: (a: string, b: string) => boolean;
+}
+
+export interface TabOptions {
+  /** A profile keeps its identity and its disk between visits. Default: a new one. */
+  readonly profile?: string;
+  readonly donating: boolean;
+  readonly limits: Partial<Limits> & Pick<Limits, 'cores'>;
+  readonly sandbox: (clock: Clock) => Sandbox;
+}
+
+export interface Tab {
+  readonly name: string;
+  readonly kernel: Kernel;
+  pressKey(): void;
+  sleep(): void;
+  wake(): void;
+  /** Without a word to its peers. */
+  crash(): void;
+  close(): void;
+}
+
+export class Cluster {
+  readonly clock = new WheelClock();
+  readonly bugs: string[] = [];
+  readonly #frames = new ObjectBinding(new TrafficMeter(), false);
+  readonly #network: ScaleNetwork;
+  readonly #directory: ScaleDirectory;
+  readonly #senders: { readonly uplink: SharedUplink; readonly control: TrafficMeter }[] = [];
+  readonly #disks = new Map<string, Storage>();
+  readonly #profiles = new Map<PeerId, string>();
+  /** Each sleeping tab is alone on its side of a partition. */
+  readonly #sides = new Map<PeerId, number>();
+
+  constructor(private readonly options: ClusterOptions) {
+    const { seed, groupSize } = options;
+    this.#network = new ScaleNetwork(
+      this.clock,
+      seededRandom(`${seed} network`),
+      new TrafficMeter(),
+      {
+        delayMs: 0.45 * roundTripMs,
+        jitterMs: 0.1 * roundTripMs,
+        lossShare: 0,
+        retransmitMs: 200,
+        noticeMs: 3_000,
+        frames: this.#frames,
+      },
+    );
+    this.#directory = new ScaleDirectory(this.clock, seededRandom(`${seed} directory`), {
+      groupPeersMax: groupSize,
+      delayMs: roundTripMs / 2,
+      verify: testSigner('directory').verify,
+    });
+  }
+
+  /**
+   * The uplink delays only data channels. This includes control messages, to show that they would
+   * fit too.
+   */
+  get bytesSentMax(): number {
+    return Math.max(
+      ...this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes),
+    );
+  }
+
+  async open({ donating, limits, sandbox, ...options }: TabOptions): Promise<Tab> {
+    const process = new ProcessClock(this.clock, 0, 0);
+    const clock = new SleepingClock(process);
+    const [uplink, control] = [new SharedUplink(clock, uplinkBytesPerMs), new TrafficMeter()];
+    const rank = this.#senders.push({ uplink, control });
+    const name = `${this.options.seed} tab ${rank}`;
+    const { profile = name } = options;
+    const random = seededRandom(name);
+    const wire = this.#transport(profile, clock);
+    const directory = new SleepingDirectory(clock, () => this.#directory.directory(rank));
+    if (!this.#disks.has(profile))
+      this.#disks.set(profile, memoryStorage(random, { durable: true, quotaBytes: 2 ** 33 }));
+    let user: MachineListener | undefined;
+    const platform: Platform = {
+      clock,
+      random,
+      digest: testDigest,
+      coder: testCoder,
+      signer: testSigner(profile),
+      storage: sessionOf(this.#disks.get(profile)!),
+      transport: uplink.wrap(wire),
+      directory,
+      sandbox: sandbox(clock),
+      machine: {
+        cores: limits.cores + 1,
+        memoryMiB: 16_384,
+        visible: () => true,
+        watch: (listener) => {
+          user = listener;
+          return () => (user = undefined);
+        },
+      },
+      report: (level, message, detail) =>
+        void (level === 'bug' && process.alive && this.bugs.push(`${message}: ${String(detail)}`)),
+    };
+    const binding: Binding = {
+      name: this.#frames.name,
+      encode: (frame) => {
+        control.frame(frame);
+        return this.#frames.put(frame);
+      },
+      decode: (bytes) => this.#frames.decode(bytes),
+    };
+    const kernel = unwrap(
+      await startKernel(platform, {
+        bootDocument: scaleBootDocument,
+        network: networkName,
+        bindings: [binding],
+      }),
+    );
+    const { peer } = kernel.self;
+    unwrap(
+      await kernel.bus.ask(resourcesContract, 'limits', 'update', {
+        whenBusy: 'ignore',
+        ...limits,
+      }),
+    );
+    unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
+    const crash = () => {
+      process.alive = false;
+      this.#network.crash(peer);
+      directory.stop();
+    };
+    let cancelDrop: (() => void) | undefined;
+    return {
+      name,
+      kernel,
+      pressKey: () => user?.input(),
+      sleep: () => {
+        clock.sleep();
+        this.#setSide(peer, rank);
+        cancelDrop = process.after(socketDropMs, () => directory.stop());
+      },
+      wake: () => {
+        cancelDrop?.();
+        this.#setSide(peer, 0);
+        clock.wake();
+        directory.reconnect(kernel.self.group());
+      },
+      crash,
+      close: () => {
+        if (clock.isAsleep) return crash();
+        void kernel.stop();
+        return void process.after(1, () => {
+          wire.stop();
+          crash();
+        });
+      },
+    };
+  }
+
+  #setSide(peer: PeerId, side: number): void {
+    this.#sides.set(peer, side);
+    this.#network.partition((each) => this.#sides.get(each) ?? 0);
+  }
+
+  #transport(profile: string, clock: Clock): Transport {
+    const wire = this.#network.transport();
+    const unlessBlocked = (peer: PeerId, dial: () => Promise<Outcome<Link>>) =>
+      this.options.isBlocked?.(profile, this.#profiles.get(peer) ?? '') === true
+        ? new Promise<Outcome<Link>>((resolve) => {
+            clock.after(dialFailsAfterMs, () => resolve(failure('too-late', 'No connection.')));
+          })
+        : dial();
+    return {
+      start: (self, onLink) => {
+        this.#profiles.set(self, profile);
+        return wire.start(self, onLink);
+      },
+      dial: (peer) => unlessBlocked(peer, () => wire.dial(peer)),
+      dialThrough: (peer, carry) => unlessBlocked(peer, () => wire.dialThrough(peer, carry)),
+      introduces: () => wire.introduces(),
+      answer: (peer, offer) => wire.answer(peer, offer),
+      stop: () => wire.stop(),
+    };
+  }
+}
+
+/** Closing it leaves the disk open for the profile's next visit. */
+const sessionOf = (disk: Storage): Storage => ({ ...disk, close: () => undefined });
