@@ -8,7 +8,7 @@ import { announcedIn, hashOfPacked } from '../../kernel/lib/verification/result-
 import { RangeMap } from '../../kernel/lib/collections/range-map.ts';
 import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
 import { roundValues } from '../../kernel/lib/verification/rounded-values.ts';
-import { decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue, isWellFormed } from '../../kernel/lib/encoding/value-codec.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
@@ -203,7 +203,7 @@ export class ResultReader {
       try {
         blob = await this.#blobFor(span);
       } catch (error) {
-        missing = error instanceof Error ? error.message : String(error);
+        missing = messageOf(error);
         unreadable.push(span);
         continue;
       }
@@ -284,8 +284,11 @@ export class ResultReader {
     );
     try {
       return { index, value: decode(bytes), ...origin, tookMs, ...logs };
-    } catch {
-      return undefined;
+    } catch (thrown) {
+      // Any other donor would return the same value, so this one is not to blame.
+      return isWellFormed(bytes)
+        ? this.#unreadable(index, span, `The result cannot be read here: ${messageOf(thrown)}.`)
+        : undefined;
     }
   }
 
@@ -327,12 +330,12 @@ export class ResultReader {
     return undefined;
   }
 
-  async #unreadable(index: number, span: DecidedSpan): Promise<Result> {
+  async #unreadable(index: number, span: DecidedSpan, message = invalidMessage): Promise<Result> {
     return {
       index,
       error: {
         name: 'UnreadableResult',
-        message: invalidMessage,
+        message,
         stack: '',
         input: await readItemInput(this.bus(), this.job, this.manifest, index),
       },
@@ -432,5 +435,6 @@ const donorsOf = ({ by, checked }: DecidedSpan) => [
   by,
   ...(checked?.others.map((other) => other.by) ?? []),
 ];
+const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 const amountOf = (ms: number) => (Number.isFinite(ms) && ms > 0 ? ms : 0);
 const acceptanceKey = (span: DecidedSpan) => `${span.event}/${span.range[0]}-${span.range[1]}`;

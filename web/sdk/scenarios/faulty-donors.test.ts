@@ -112,6 +112,18 @@ test('results that cannot be decoded are errors if there is no other donor', asy
   ]);
 });
 
+test('an honest result that the reader refuses excludes no donor', async () => {
+  const [value, cause] = [10n ** 20_000n, 'over 10 000 digits'];
+  const net = await groupOf('refused', 3, (index) => ({ ms: 100, value: index === 1 ? value : 0 }));
+  await net.clock.advance(5_000);
+  expect(await net.settle((await net.map(3)).results())).toMatchObject([
+    { value: 0 },
+    { error: { name: 'UnreadableResult', message: expect.stringContaining(cause) as string } },
+    { value: 0 },
+  ]);
+  expect(net.tabs.flatMap(({ started }) => started)).toHaveLength(3);
+});
+
 test('a home member that knows of no work cannot hide a job from another group', async () => {
   // With this seed it is both the elected coordinator and the other group's first contact.
   const mute = 1;

@@ -300,3 +300,19 @@ export const decodeUnbounded = decodeNested;
 
 /** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
 export const decodeForPython = (bytes: Uint8Array): unknown => decoderForPython.decode(bytes);
+
+/**
+ * Whether `encodeValue` could have written these bytes. A reader may still refuse them, for a limit
+ * or for a type that it lacks.
+ */
+export function isWellFormed(bytes: Uint8Array): boolean {
+  try {
+    new Decoder({
+      maxArrayLength: bytes.length,
+      extensionCodec: { tryToEncode: () => null, decode: () => null },
+    }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
