@@ -154,12 +154,7 @@ export class Cluster {
       }),
     );
     const { peer } = kernel.self;
-    unwrap(
-      await kernel.bus.ask(resourcesContract, 'limits', 'update', {
-        whenBusy: 'ignore',
-        ...limits,
-      }),
-    );
+    unwrap(await kernel.bus.ask(resourcesContract, 'limits', 'update', limits));
     unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
     const crash = () => {
       process.alive = false;

@@ -37,7 +37,7 @@ export async function simulateScaling(
     };
     return cluster.open({
       donating,
-      limits: { cores: 1, idleAfterSeconds: 0 },
+      limits: { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' },
       sandbox: (tabClock) => scriptedSandbox(tabClock, script),
     });
   };

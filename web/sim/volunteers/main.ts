@@ -6,7 +6,7 @@ import { simulateVolunteers } from './run.ts';
 
 const usage = `Runs one job on uneven donors who come and go, in virtual time, beside an ideal central queue.
 
-  --donors N   tabs that are open at any time (default 50)
+  --donors N   tabs that are open at any time (default 30)
   --group N    tabs per group (default ${groupPeersMax})
   --item S     mean seconds per item (default 20)
   --ideal S    seconds that the job would take without any waste (default 600)
@@ -25,7 +25,7 @@ function parseOptions() {
       ...texts
     } = parseArgs({
       options: {
-        donors: option(50),
+        donors: option(30),
         group: option(groupPeersMax),
         item: option(20),
         ideal: option(600),

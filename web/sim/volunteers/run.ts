@@ -9,6 +9,7 @@ import {
   donatedMs,
   drawItemTimes,
   drawVisits,
+  freeIntervalsOf,
   isBlocked,
   leadMs,
   quietMs,
@@ -54,16 +55,22 @@ export async function simulateVolunteers(scenario: VolunteerScenario): Promise<V
   const computing =
     (speed: number) =>
     (index: number): Computed => ({ ms: Math.ceil(itemTimes[index]! / speed), value: 3 * index });
-  const honest = (speed: number) => (clock: Clock) => scriptedSandbox(clock, computing(speed));
 
   const cluster = new Cluster({ seed, groupSize, isBlocked });
   const { clock } = cluster;
   const limits = { cores: 1 };
   const submitter = await clock.finish(
-    cluster.open({ donating: false, limits, sandbox: honest(1) }),
+    cluster.open({ donating: false, limits, sandbox: (own) => scriptedSandbox(own, computing(1)) }),
   );
   const submittedAt = clock.now() + leadMs;
-  for (const visit of visits) play(cluster, visit, submittedAt, honest(visit.speed));
+  for (const visit of visits)
+    play(cluster, visit, submittedAt, (index) => {
+      // Otherwise the efficiency would count time that was never offered.
+      const now = clock.now() - submittedAt;
+      if (!freeIntervalsOf(visit).some(([from, end]) => from - 2 <= now && now <= end + 2))
+        cluster.bugs.push(`${visit.profile} began an item at ${now} ms, and was not free.`);
+      return computing(visit.speed)(index);
+    });
   for (const [n, oddity] of odd.entries())
     clock.after((5_000 * (n + 0.5)) / odd.length, () => {
       const sandbox = (tabClock: Clock) => oddDonors[oddity](tabClock, computing(1));
@@ -102,21 +109,22 @@ function play(
   cluster: Cluster,
   { profile, cores, during, pauses }: Visit,
   submittedAt: number,
-  sandbox: (clock: Clock) => ReturnType<typeof scriptedSandbox>,
+  compute: (index: number) => Computed,
 ): void {
   const { clock } = cluster;
   const at = (ms: number, act: () => void) =>
     void clock.after(Math.max(0, Math.round(submittedAt + ms - clock.now())), act);
   const visit = async () => {
     const limits = { cores, idleAfterSeconds: quietMs / 1_000 };
+    const sandbox = (own: Clock) => scriptedSandbox(own, compute);
     const tab = await cluster.open({ profile, donating: true, limits, sandbox });
     at(during[1], tab.close);
     for (const { kind, during: pause } of pauses) {
       const [from, end] = pause;
-      if (kind === 'keyboard')
-        for (let ms = from; ms === from || ms <= end - quietMs; ms += keyEveryMs)
-          at(ms, tab.pressKey);
-      else {
+      if (kind === 'keyboard') {
+        for (let ms = from; ms < end - quietMs; ms += keyEveryMs) at(ms, tab.pressKey);
+        at(Math.max(from, end - quietMs), tab.pressKey);
+      } else {
         at(from, tab.sleep);
         if (end < during[1]) at(end, tab.wake);
       }
