@@ -21,6 +21,7 @@ import { layerSources } from './layer-sources.ts';
 import { asStoppable } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {
+  flushEveryMs,
   isPausedMessage,
   parseFrameMessage,
   parseWorkerRequest,
@@ -333,6 +334,8 @@ function createInstance(
   let loadMsMax = loadTimeLimitMs(job, engine !== undefined);
   /** The percentage of time spent computing. Pauses do not count as stalling. */
   let shareOfTime = 100;
+  /** The time of the latest results, for which the Worker pauses before its next item. */
+  let lastTookMs = 0;
   let state: 'loading' | 'ready' | 'running' | 'still' | 'dead' = 'loading';
   let next = 0;
   let end = 0;
@@ -363,8 +366,8 @@ function createInstance(
   };
   const expected = (): ExpectedResults | undefined =>
     state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
-  const limitMs = () =>
-    state === 'loading' ? loadMsMax : (job.itemMs * 100) / shareOfTime + itemGraceMs;
+  const pauseMs = () => (Math.min(lastTookMs, job.itemMs) + flushEveryMs) * (100 / shareOfTime - 1);
+  const limitMs = () => (state === 'loading' ? loadMsMax : job.itemMs + pauseMs() + itemGraceMs);
   const busy = () => state === 'loading' || state === 'running';
 
   const loadsLate = () => state === 'loading' && clock.now() - busySince >= loadMsMax;
@@ -466,6 +469,7 @@ function createInstance(
         return finish(event);
       case 'results':
         next += event.results.ends.length;
+        lastTookMs = event.results.tookMs.reduce((sum, ms) => sum + ms, 0);
         if (message.lines !== undefined && message.lines.length > 0)
           host.event({ type: 'log', lines: message.lines });
         send({ t: 'taken', messages: 1 });
@@ -530,6 +534,7 @@ function createInstance(
       next = span.first;
       end = span.end;
       careful = span.careful;
+      lastTookMs = 0;
       shareOfTime = span.pace?.shareOfTime ?? 100;
       const { restored, ...rest } = span;
       preload(restored ?? []);

@@ -36,6 +36,13 @@ describe('the Donate page', () => {
     );
   });
 
+  it('says that it pauses for the share of time, and not that there is no work', () => {
+    const limited = state({ limits: { ...state({}).limits, shareOfTime: 10 } });
+    expect(donationStatusOf(limited, [{ ...run, phase: 'waiting' }], 0, '').sentence).toMatch(
+      /to stay within your share of time\.$/,
+    );
+  });
+
   it('counts down to resuming, and fills the ring meanwhile', () => {
     const status = donationStatusOf(
       state({

@@ -15,6 +15,8 @@ export interface DonationStatus {
 
 export const secondTabHeading = 'Lull is already open in another tab';
 
+const pausingMessage = 'It pauses between parts, to stay within your share of time.';
+
 const cores = (n: number) => (n === 1 ? '1 core' : `${n} cores`);
 
 /** @param ageMs how long ago `resources` was published */
@@ -26,7 +28,9 @@ export function donationStatusOf(
 ): DonationStatus {
   // Nothing limits the user's own job while it is computed anyway.
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
-  const status = mainStatus(resources, running, ageMs, waitingFor);
+  const isPausing =
+    resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
+  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : waitingFor);
   const otherReasons = others.map(({ sentence }) => sentence);
   return { ...status, otherReasons };
 }

@@ -6,7 +6,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { networkContract } from '../../kernel/protocol/contracts/network.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
-import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
+import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
 const callMs = 100;
@@ -128,6 +128,30 @@ test('loading the code counts against the share of time', async () => {
   });
   await network.settle((await network.map(2)).values());
   expect(startedAt[1]! - startedAt[0]!).toBeGreaterThanOrEqual(2 * itemMs + loadMs);
+});
+
+async function donorAtTenPercent(script: () => Scripted, loadMs: number) {
+  const network = await TestNetwork.open('ten percent', { groups: 0 });
+  const sandbox = scriptedSandbox(network.clock, script, { loadMs });
+  await network.join('user', false);
+  const donor = await network.join('donor', true, { sandbox });
+  await network.setLimits([donor], { cores: 1, shareOfTime: 10 });
+  return { network, sandbox };
+}
+
+test('an item that times out counts against the share of time', async () => {
+  const { network } = await donorAtTenPercent(() => 'hang', 20);
+  const beganAt = network.clock.now();
+  const job = await network.map(1, { limits: { itemMs: 4_000 } });
+  expect(await network.settle(job.results())).toMatchObject([{ error: {} }]);
+  // The first two of its three attempts are followed by a pause.
+  expect(network.clock.now() - beganAt).toBeGreaterThan(2 * 40_000);
+});
+
+test('a sandbox that is slow to load outlasts the pause that its loading causes', async () => {
+  const { network, sandbox } = await donorAtTenPercent(() => ({ ms: 100, value: 0 }), 3_000);
+  await network.settle((await network.map(40)).values());
+  expect(sandbox.opened).toHaveLength(1);
 });
 
 test.each([0, 3])(

@@ -323,6 +323,9 @@ export class Run {
           ),
         ),
       );
+      // An item that ends without a result has used the core too.
+      if (end.type === 'dead')
+        this.#computedMs += Math.min(itemMs, this.deps.clock.now() - this.#itemSince);
       this.#itemSince = this.#stoppable = undefined;
       // `stop` is saving the state, and kills the sandbox afterwards.
       if (this.#isSuspending) await this.#slot.unlessStopped(new Promise(() => undefined));

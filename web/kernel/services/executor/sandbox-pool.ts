@@ -147,7 +147,9 @@ export class SandboxPool {
           listen = (event) => {
             if (event.type === 'dead') this.#drop(opened);
           };
-          const cancelIdle = this.clock.after(idleSandboxMs, () => {
+          // It must outlast the core's cooldown, or all the allowed time would go into loading.
+          const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
+          const cancelIdle = this.clock.after(idleMs, () => {
             this.#drop(opened);
             opened.kill();
           });
