@@ -84,6 +84,31 @@ test('donors that are too slow to load the code leave the job to one that is not
   expect(await net.settle((await net.map(20)).values())).toEqual(tripled(20));
 });
 
+test.each([1, 3])(
+  '%i donors that are too busy to load the code return to it soon',
+  async (donors) => {
+    const net = await groupOf('busy', 0);
+    let isBusy = false;
+    for (let n = 0; n < donors; n++) {
+      const load = () => (isBusy ? 'time-out' : 'ready');
+      const script = (index: number) => ({ ms: 1_000, value: 3 * index });
+      await addDonors(net, 1, {
+        sandbox: scriptedSandbox(net.clock, script, { loadMs: 4_000, load }),
+      });
+    }
+    const job = await net.map(20 * donors);
+    await net.clock.advance(10_000);
+    // A pause ends the sandboxes.
+    await net.settle(job.pause());
+    await net.clock.advance(15_000);
+    isBusy = true;
+    await net.settle(job.resume());
+    await net.clock.advance(30_000);
+    isBusy = false;
+    expect(await net.settle(job.values(), 90_000)).toEqual(tripled(20 * donors));
+  },
+);
+
 test.each([1, 3])('code that none of %i donors loads in time fails the job', async (donors) => {
   const net = await groupOf('never loads', 0);
   await net.kill(net.tabs);

@@ -568,7 +568,7 @@ export class DonorLoop {
           ?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
-    if (timedOut) await this.#onLoadTimeout(job.id, message);
+    if (timedOut) await this.#onLoadTimeout(job.id, message, workerMs);
     else if (ended === 'unloadable')
       await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
     else if (ended === 'no-engine')
@@ -608,11 +608,16 @@ export class DonorLoop {
     await this.#finish(claimedPart, complete, failures, free);
   }
 
-  /** A slow machine is not broken code, so only the last donor that could run the job reports it. */
-  async #onLoadTimeout(job: JobId, message: string): Promise<void> {
+  /**
+   * A slow machine is not broken code, and may only be busy for now. So it tries again later, and
+   * reports the time-out only if the code has never run and no other donor could run it.
+   */
+  async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
     // Comes first, so that of two donors that time out together, one sees that the other has.
-    this.#backoff.backOffFor(job, unloadableBackoffMs, 1, 'unloadable', message);
+    this.#backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
     this.#stopRuns(({ claim }) => claim.job === job && !this.#shedder.hasBegun(claim.record));
+    if ((this.#jobs.get(job)?.committed ?? 0) > 0 || this.#shedder.itemMs(job) !== undefined)
+      return;
     const able = await findAbleDonors(this.context, this.#members, job);
     if (able.length === 0) await this.#unloadable.report(job, message, false);
   }

@@ -18,10 +18,10 @@ export class JobBackoff {
 
   constructor(private readonly clock: Clock) {}
 
-  /** The delay grows with each consecutive failure. */
-  backOff(job: JobId, code: JobBackoffCode, why: string): void {
+  /** The delay grows with each consecutive failure, from `firstMs` to `msMax`. */
+  backOff(job: JobId, code: JobBackoffCode, why: string, firstMs = 1_000, msMax = 30_000): void {
     const times = (this.#entries.get(job)?.times ?? 0) + 1;
-    this.backOffFor(job, backoffMs(times, 1_000, 30_000), times, code, why);
+    this.backOffFor(job, backoffMs(times, firstMs, msMax), times, code, why);
   }
 
   backOffFor(job: JobId, ms: number, times: number, code: JobBackoffCode, why: string): void {
