@@ -9,12 +9,14 @@ const engineSeconds = 60;
 const secondsPerMiB = 6;
 
 export function loadTimeLimitMs(
-  { code, shared = [] }: Pick<SandboxJob, 'code' | 'shared'>,
+  { code, shared = [], loadTimeouts = 0 }: Pick<SandboxJob, 'code' | 'shared' | 'loadTimeouts'>,
   hasEngine: boolean,
 ): number {
   const bytes = shared
     .filter(({ role }) => role !== 'data')
     .reduce((sum, file) => sum + file.bytes, code.length);
   const extraSeconds = Math.floor((secondsPerMiB * bytes) / 2 ** 20);
-  return 1_000 * ((hasEngine ? engineSeconds : scriptSeconds) + extraSeconds);
+  // A busy machine can need more than that just to start a Worker.
+  const seconds = Math.min(engineSeconds, scriptSeconds * 2 ** loadTimeouts);
+  return 1_000 * ((hasEngine ? engineSeconds : seconds) + extraSeconds);
 }

@@ -109,6 +109,15 @@ test.each([1, 3])(
   },
 );
 
+test('a donor allows more time for loading after a time-out', async () => {
+  const net = await groupOf('allows more', 0);
+  const sandbox = scriptedSandbox(net.clock, (index) => ({ ms: 100, value: 3 * index }), {
+    load: ({ loadTimeouts }) => (loadTimeouts === undefined ? 'time-out' : 'ready'),
+  });
+  await addDonors(net, 1, { sandbox });
+  expect(await net.settle((await net.map(4)).values())).toEqual(tripled(4));
+});
+
 test.each([1, 3])('code that none of %i donors loads in time fails the job', async (donors) => {
   const net = await groupOf('never loads', 0);
   await net.kill(net.tabs);

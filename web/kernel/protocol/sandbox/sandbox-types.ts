@@ -63,6 +63,8 @@ export interface SandboxJob extends Semantics {
    * (protocol/app-schemas.ts).
    */
   readonly app?: true;
+  /** How often its code was too slow to load in this tab. Absent: never. */
+  readonly loadTimeouts?: number;
   /** The user's own trial run or reduce step, and not donated work. */
   readonly isOwn?: true;
   /** The code gets no `WebAssembly` global. */

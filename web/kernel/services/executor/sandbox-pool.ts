@@ -1,5 +1,6 @@
 // Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run
 // of the same job. It is never reused for another job.
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { hasTrait } from '../../lib/jobs/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
@@ -67,6 +68,7 @@ export class SandboxHandle {
 
 export class SandboxPool {
   readonly #idle: IdleSandbox[] = [];
+  readonly #loadTimeouts = new Map<string, number>();
   #latest: EngineKind | undefined;
 
   /** `pace` is read at the start of every span. */
@@ -122,8 +124,13 @@ export class SandboxPool {
   ): Promise<Outcome<SandboxLoadResult>> {
     const { runtime, memoryMiB } = job;
     this.#latest = { runtime, ...(memoryMiB !== undefined && { memoryMiB }) };
+    const loadTimeouts = this.#loadTimeouts.get(key) ?? 0;
     return new Promise((resolve) => {
       let listen: Listener = (event) => {
+        if (event.type === 'failed' && event.timedOut) {
+          this.#loadTimeouts.set(key, loadTimeouts + 1);
+          evictOldest(this.#loadTimeouts, 256);
+        }
         if (event.type === 'ready') resolve(success({ state: 'ready', sandbox }));
         if (event.type === 'failed')
           resolve(
@@ -158,7 +165,11 @@ export class SandboxPool {
         kill: () => instance?.kill(),
       };
       void this.sandbox
-        .open(job, { event: (event) => listen(event), probe: this.onProbe, read })
+        .open(loadTimeouts > 0 ? { ...job, loadTimeouts } : job, {
+          event: (event) => listen(event),
+          probe: this.onProbe,
+          read,
+        })
         .then(
           (opened) => {
             if (!opened.ok) return resolve(opened);
