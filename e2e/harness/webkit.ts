@@ -2,7 +2,12 @@
 // so the tab gets a stand-in that never connects.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer as createHttpServer, get, type Server as HttpServer } from 'node:http';
+import {
+  createServer as createHttpServer,
+  get,
+  type IncomingMessage,
+  type Server as HttpServer,
+} from 'node:http';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -35,14 +40,18 @@ async function proxyWithStandIn(sitePort: number): Promise<HttpServer> {
   const proxy = createHttpServer(({ url, headers }, response) => {
     if (url === '/stand-in.js')
       return void response.setHeader('Content-Type', 'text/javascript').end(standIn);
-    const plain = { ...headers, 'accept-encoding': 'identity' };
-    return void get({ port: sitePort, path: url, headers: plain }, async (reply) => {
+    const relay = async (reply: IncomingMessage) => {
       const body = await buffer(reply);
       const { 'content-length': _, ...rest } = reply.headers;
       const script = '<script src="/stand-in.js"></script>';
       response.writeHead(reply.statusCode!, rest);
       response.end(url === '/' ? String(body).replace('<script', `${script}<script`) : body);
-    }).on('error', () => response.destroy());
+    };
+    const fail = () => response.destroy();
+    const plain = { ...headers, 'accept-encoding': 'identity' };
+    return void get({ port: sitePort, path: url, headers: plain })
+      .on('response', (reply) => void relay(reply).catch(fail))
+      .on('error', fail);
   });
   proxy.on('upgrade', ({ url, headers }, socket) => {
     const site = connect(sitePort);
