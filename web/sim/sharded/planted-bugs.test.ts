@@ -74,7 +74,8 @@ test("all parts of a delivery resolve to its first part's result", async () => {
       spans: reply.spans.map((span) => ({ ...span, result: firstOf(span).result })),
     };
   });
-  expect(await violated(plans.plain, plant)).toContain('S1');
+  // The reader rejects a result of other items, and so never gets these.
+  expect(await violated(plans.plain, plant)).toContain('S6');
 });
 
 test('one vote decides a checked item', async () => {

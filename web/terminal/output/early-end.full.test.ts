@@ -144,14 +144,11 @@ test.each(cases)(
           : { ms: durations[index]!, value: local[index] };
       },
     });
-    const peers = [
-      await group.start('submitter'),
-      await group.start('a'),
-      await group.start('b'),
-      await group.start('c'),
-    ];
+    // An item fails once three donors have tried it, and one more is busy with the straggler.
+    const peers = [];
+    for (const name of ['submitter', 'a', 'b', 'c', 'd']) peers.push(await group.start(name));
     for (const donor of peers.slice(1)) await group.donate(donor);
-    await group.joined(peers, 3);
+    await group.joined(peers, 4);
     const lull = lullOf(group, peers[0]!);
     const submitted = new Promise<{ job: Job }>((resolve) => {
       const map = (...[code, inputs, options]: Parameters<typeof lull.map>) => {
