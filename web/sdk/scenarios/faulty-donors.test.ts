@@ -139,6 +139,18 @@ test.each([24, 3])(
   },
 );
 
+test('quick items do not wait for long ones that make their donor look too fast', async () => {
+  const itemMs = 3_600_000;
+  let runs = 0;
+  const net = await groupOf('uneven', 3, (index) => ({
+    ms: runs++ < 2 ? itemMs - 1_000 : 100,
+    value: 3 * index,
+  }));
+  await net.clock.advance(5_000);
+  const job = await net.map(30, { limits: { itemMs } });
+  expect(await net.settle(job.values(), 480_000)).toEqual(tripled(30));
+});
+
 test('results that cannot be decoded are errors if there is no other donor', async () => {
   const net = await groupOf('only garbage', 1, () => garbage);
   expect(await net.settle((await net.map(1)).results(), 30_000)).toMatchObject([

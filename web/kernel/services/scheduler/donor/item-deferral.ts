@@ -22,6 +22,8 @@ import { countSpanItems, endAfter, spansBefore } from '../balancing/shedding-pla
 const deferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
 /** The same for items that were interrupted repeatedly. */
 const longDeferralMsMax = 60_000;
+/** A job's items may really differ a hundredfold, and its quick ones must not wait for hours. */
+const speedLimitMsMax = 300_000;
 /** Failed parts come in bursts, and one survey of the group serves them all. */
 const surveyValidMs = 1_000;
 
@@ -75,7 +77,7 @@ export class ItemDeferral {
       ({ failedBy }) => failedBy.length === 0 || !leavesToOthers({ self, failedBy, able, tallies }),
     );
     const allowed = allowedBeside(able.filter(({ isRunning }) => isRunning));
-    if (allowed >= countSpanItems(mine)) return mine;
+    if (allowed >= countSpanItems(mine) || this.#deferredMs(record) >= speedLimitMsMax) return mine;
     const ranges = mine.map(({ range }) => range);
     return allowed <= 0 ? [] : spansBefore(mine, endAfter(ranges, allowed));
   }
