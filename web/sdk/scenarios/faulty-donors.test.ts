@@ -151,6 +151,21 @@ test('quick items do not wait for long ones that make their donor look too fast'
   expect(await net.settle(job.values(), 480_000)).toEqual(tripled(30));
 });
 
+test('a quick item that was claimed behind a long one goes to an idle donor', async () => {
+  const itemMs = 3_600_000;
+  const script = (index: number) => ({ ms: index === 1 ? itemMs - 1_000 : 1, value: 0 });
+  const net = await groupOf('behind', 1, script);
+  const job = await net.map(1, { open: true, limits: { itemMs } });
+  for (const item of [1, 2]) {
+    await net.clock.advance(2_000);
+    await net.settle(job.append({ range: [item, item + 1] }));
+  }
+  await net.clock.advance(2_000);
+  expect(job.progress.committed).toBe(1);
+  await addDonors(net, 1, {});
+  expect(job.progress.committed).toBe(2);
+});
+
 test('results that cannot be decoded are errors if there is no other donor', async () => {
   const net = await groupOf('only garbage', 1, () => garbage);
   expect(await net.settle((await net.map(1)).results(), 30_000)).toMatchObject([

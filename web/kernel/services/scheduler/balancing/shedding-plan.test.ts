@@ -36,6 +36,7 @@ const situation = (more: Partial<SheddingInputs> = {}): SheddingInputs => ({
   rank: 0,
   lastShedAt: -Infinity,
   rttMs: 0,
+  busyMs: 0,
   held: [held(1)],
   ...more,
 });

@@ -44,6 +44,8 @@ export interface SheddingInputs {
   readonly lastShedAt: number;
   /** The round trip between members. */
   readonly rttMs: number;
+  /** How long every core here has been running its current part; 0 if one is not. */
+  readonly busyMs: number;
   /** In the order in which they were claimed. */
   readonly held: readonly PartProgress[];
 }
@@ -67,6 +69,7 @@ export function planShedding({
   rank,
   lastShedAt,
   rttMs,
+  busyMs,
   held,
 }: SheddingInputs): SheddingPlan | undefined {
   const minMs = Math.max(shedMsMin, shedRoundTrips * rttMs);
@@ -74,7 +77,10 @@ export function planShedding({
   if (waiting > 0 || idle === 0 || now - lastShedAt < shedCooldownMs) return undefined;
   if (now - idleSince < idleSettleMs + Math.max(0, rank - idle + 1) * shedRankDelayMs)
     return undefined;
-  const ahead = held.filter(({ begun, items, itemMs }) => !begun && items * itemMs >= minMs);
+  // Even a short part is worth shedding if it waits behind long ones.
+  const ahead = held.filter(
+    ({ begun, items, itemMs }) => !begun && Math.max(items * itemMs, busyMs) >= minMs,
+  );
   if (ahead.length > 0 && idleElsewhere > 0)
     return { kind: 'whole', records: ahead.slice(-idleElsewhere).map(({ record }) => record) };
   let longest: PartProgress | undefined;

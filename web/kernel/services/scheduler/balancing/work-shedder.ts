@@ -133,6 +133,7 @@ export class WorkShedder<T extends SheddablePart> {
       rank,
       lastShedAt: this.#lastShedAt,
       rttMs: medianRttMs(this.host.members()),
+      busyMs: this.#busyMs(now),
       held,
     });
     if (plan === undefined) return;
@@ -165,6 +166,11 @@ export class WorkShedder<T extends SheddablePart> {
     ).length;
     const rank = rendezvousRank('gift', this.context.self.peer, busy);
     return { idleHere: Math.max(0, this.host.allowed() - claimedParts), idleElsewhere, rank };
+  }
+
+  #busyMs(now: number): number {
+    const starts = [...this.#runningSince.values()];
+    return starts.length < Math.max(1, this.host.allowed()) ? 0 : now - Math.max(...starts);
   }
 
   #progressOf(one: T, now: number): PartProgress | undefined {
