@@ -61,8 +61,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (
     sent.set(peer, sentToPeer);
     for (const { identity, at } of updates) sentToPeer.set(identity, at);
     const reply = await context.ask(namesContract, 'told', 'update', { names: updates }, { peer });
-    // Do not retry a tab that lacks this service.
-    if (reply.ok || reply.fault.code === 'unknown-uri' || cancels.length === 0) return;
+    if (reply.ok || cancels.length === 0) return;
     for (const { identity } of updates) sentToPeer.delete(identity);
     retryTimer ??= clock.after(retryMs, () => {
       retryTimer = undefined;
