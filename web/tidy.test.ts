@@ -89,19 +89,24 @@ const layers: readonly {
   readonly types?: readonly string[];
 }[] = [
   { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
+  { layer: 'runtime', files: /^web\/kernel\/runtime\//, uses: ['lib'], types: ['platform'] },
   { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
   {
     layer: 'platform',
     files:
       /^web\/kernel\/(platform|service|group-caller|detect-outdated-tab|find-store-nodes|store-node-backups)\.ts$/,
-    uses: ['lib', 'protocol'],
+    uses: ['lib', 'runtime', 'protocol'],
   },
-  { layer: 'services', files: /^web\/kernel\/services\//, uses: ['lib', 'protocol', 'platform'] },
+  {
+    layer: 'services',
+    files: /^web\/kernel\/services\//,
+    uses: ['lib', 'runtime', 'protocol', 'platform'],
+  },
   {
     layer: 'managers',
     files:
       /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
-    uses: ['lib', 'protocol', 'platform'],
+    uses: ['lib', 'runtime', 'protocol', 'platform'],
   },
   {
     layer: 'kernel',
@@ -128,9 +133,14 @@ const layers: readonly {
   {
     layer: 'sdk',
     files: /^web\/sdk\//,
-    uses: ['lib', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
+    uses: ['lib', 'runtime', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
   },
-  { layer: 'embed', files: /^web\/embed\//, uses: ['lib', 'protocol', 'platform', 'sdk', 'api'] },
+  {
+    layer: 'embed',
+    files: /^web\/embed\//,
+    uses: ['lib', 'protocol', 'platform', 'sdk', 'api'],
+    types: ['runtime'],
+  },
   {
     layer: 'starter',
     files: /^web\/startup\/kernel-starter\.ts$/,

@@ -9,7 +9,8 @@ import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import { netMethods, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
-import { CallSemaphore } from '../sdk/lib/call-semaphore.ts';
+import type { Semaphore } from '../kernel/runtime/semaphore.ts';
+import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, snapshotOf } from './state-mirror.ts';
@@ -87,7 +88,7 @@ export class EmbedHost {
   /** Cached, because a handle signs its credential once. */
   readonly #apps = new Map<string, App>();
   #admitted: Promise<unknown> = Promise.resolve();
-  readonly #puts: CallSemaphore;
+  readonly #puts: Semaphore;
   #cancelPush: Cancel | undefined;
   #unwatch: Cancel = () => undefined;
   #up = false;
@@ -104,7 +105,7 @@ export class EmbedHost {
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
     this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
     this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
-    this.#puts = new CallSemaphore(this.#limits.putsAtOnceMax);
+    this.#puts = callSemaphore(this.#limits.putsAtOnceMax);
     options.port.addEventListener('message', ({ data }) => this.#onMessage(data));
     options.port.addEventListener('messageerror', () => this.#onMessage(undefined));
     options.port.addEventListener('close', () => this.stop());

@@ -21,7 +21,7 @@ import { PendingCopies } from './storage/copy-retrier.ts';
 import { copyToAnyOf, storingNeighbours } from './storage/remote-copies.ts';
 import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
-import { CallSemaphore } from './lib/call-semaphore.ts';
+import { callSemaphore } from './lib/call-semaphore.ts';
 import type { Job, Lull } from './types.ts';
 import { wrap } from './submit/wrap.ts';
 
@@ -42,9 +42,9 @@ export function createLull(host: KernelHost): Lull {
   const bus = () => host.bus();
   const createdAt = host.clock.now();
   const isNewPage = () => host.clock.now() - createdAt <= newPageMs;
-  const puts = new CallSemaphore(concurrentTransfersMax);
-  const gets = new CallSemaphore(concurrentTransfersMax);
-  const finds = new CallSemaphore(concurrentFindsMax);
+  const puts = callSemaphore(concurrentTransfersMax);
+  const gets = callSemaphore(concurrentTransfersMax);
+  const finds = callSemaphore(concurrentFindsMax);
   const kernel = new KernelMonitor();
   const jobs = new JobRegistry(host, kernel);
   const pendingCopies = new PendingCopies(bus, host.clock);

@@ -17,7 +17,7 @@ import {
   type ToHost,
   type ToPage,
 } from './port-protocol.ts';
-import { CallSemaphore } from '../lib/call-semaphore.ts';
+import { callSemaphore } from '../lib/call-semaphore.ts';
 
 /** The subset of MessagePort that is used. */
 export interface Port {
@@ -57,8 +57,8 @@ interface Batch {
 
 export class PortCalls {
   readonly #pending = new Map<number, PendingCall>();
-  readonly #calls = new CallSemaphore(concurrentCallsMax);
-  readonly #streams = new CallSemaphore(concurrentStreamsMax);
+  readonly #calls = callSemaphore(concurrentCallsMax);
+  readonly #streams = callSemaphore(concurrentStreamsMax);
   #next = 1;
   #methods: readonly string[] | undefined;
   #endError: LullError | undefined;

@@ -8,7 +8,7 @@ import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
-import { CallSemaphore } from '../lib/call-semaphore.ts';
+import { callSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
 import type {
   GroupInfo,
@@ -59,7 +59,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   let kept = false;
   let nextKey = 1;
   let nextList = 1;
-  const lists = new CallSemaphore(concurrentListsMax);
+  const lists = callSemaphore(concurrentListsMax);
   const quota = new JobQuota(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
   const { promise: up, resolve, reject } = deferred<void>();
   up.catch(() => undefined);

@@ -21,7 +21,7 @@ import { storingNeighbours } from '../storage/remote-copies.ts';
 import { needsStandby } from '../storage/replication-check.ts';
 import { JobQuota } from './job-quota.ts';
 import { checkSpec } from './validate-spec.ts';
-import { CallSemaphore } from '../lib/call-semaphore.ts';
+import { callSemaphore } from '../lib/call-semaphore.ts';
 import type { JobSpec } from '../types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 
@@ -35,7 +35,7 @@ const closablePollMs = 100;
 const concurrentSubmissionsMax = 16;
 
 export class JobSubmitter {
-  readonly #submissions = new CallSemaphore(concurrentSubmissionsMax);
+  readonly #submissions = callSemaphore(concurrentSubmissionsMax);
   readonly #quota: JobQuota;
   readonly #uploadDeps: JobUploadDeps;
 

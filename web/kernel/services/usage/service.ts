@@ -4,7 +4,7 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { Semaphore } from '../../lib/async/semaphore.ts';
+import { Semaphore } from '../../runtime/semaphore.ts';
 import type { Cancel } from '../../platform.ts';
 import { roundUsed } from '../../lib/usage/resource-usage.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';

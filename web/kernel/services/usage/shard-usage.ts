@@ -4,7 +4,7 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { Semaphore } from '../../lib/async/semaphore.ts';
+import { Semaphore } from '../../runtime/semaphore.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
 import {

@@ -2,7 +2,7 @@
 // within its own group. Responses are verified against the requested hash, so the sender need not
 // be trusted.
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
-import { Semaphore } from '../../../lib/async/semaphore.ts';
+import { Semaphore } from '../../../runtime/semaphore.ts';
 import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';

@@ -2,7 +2,7 @@
 // references. Repair then spreads them in the group.
 import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
-import { Semaphore } from '../../../lib/async/semaphore.ts';
+import { Semaphore } from '../../../runtime/semaphore.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';

@@ -1,4 +1,7 @@
-import { FaultError } from '../outcome.ts';
+import { FaultError } from '../lib/outcome.ts';
+
+const queueIsFull = (): Error =>
+  new FaultError('overloaded', 'Too many requests are queued in this tab. Try again later.');
 
 /** Runs a bounded number of tasks at once, first come, first served. */
 export class Semaphore {
@@ -8,18 +11,15 @@ export class Semaphore {
   constructor(
     private readonly runningMax: number,
     private readonly waitingMax = Infinity,
+    private readonly overloaded: () => Error = queueIsFull,
   ) {}
 
-  /** @throws FaultError 'overloaded' if the queue is full */
+  /** @throws `overloaded` if the queue is full */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#running < this.runningMax) this.#running++;
     else if (this.#waiting.length < this.waitingMax)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    else
-      throw new FaultError(
-        'overloaded',
-        'Too many requests are queued in this tab. Try again later.',
-      );
+    else throw this.overloaded();
     try {
       return await task();
     } finally {
@@ -27,5 +27,15 @@ export class Semaphore {
       if (next === undefined) this.#running--;
       else next();
     }
+  }
+
+  /**
+   * For work that is not one function: resolves with the function that releases the permit.
+   * @throws `overloaded` if the queue is full
+   */
+  acquire(): Promise<() => void> {
+    return new Promise((resolve, reject) => {
+      this.run(() => new Promise<void>((release) => resolve(release))).catch(reject);
+    });
   }
 }
