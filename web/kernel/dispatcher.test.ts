@@ -75,7 +75,6 @@ function setUp() {
       },
     },
     start: () => undefined,
-    stop: () => undefined,
   };
   const registered = dispatcher.register(desk);
   const signer = testSigner('bob');

@@ -11,6 +11,7 @@ import type { Cancel, Platform } from './platform.ts';
 import type { Contract, Operation } from './protocol/contract.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
 import { makeUri, parseUri } from './protocol/transport/uri.ts';
+import { Scope } from './runtime/scope.ts';
 import type { SecurityManager } from './security-manager.ts';
 import {
   WithBuffers,
@@ -111,9 +112,17 @@ export class Dispatcher {
 
   /** Like `context`, for a caller that has a service's factory but not yet its contract. */
   contextOf<C extends Contract>(name: string): ServiceContext<C> {
+    const bus = this.bus(name);
+    const scope = new Scope(this.platform.clock);
     return {
-      ...this.bus(name),
-      platform: this.platform,
+      ...bus,
+      scope,
+      platform: { ...this.platform, clock: scope },
+      watch: (contract, publication, listener, options) => {
+        const cancel = bus.watch(contract, publication, listener, options);
+        scope.defer(cancel);
+        return cancel;
+      },
       publish: (publication, body) => this.#publish(`${name}/${publication}`, body),
     };
   }

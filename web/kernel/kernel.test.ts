@@ -8,7 +8,7 @@ import type { Platform } from './platform.ts';
 import { contract, operation } from './protocol/contract.ts';
 import { membershipContract } from './protocol/contracts/membership.ts';
 import { empty } from './protocol/schemas.ts';
-import { serviceCatalogue } from './service-catalogue.ts';
+import { serviceCatalogue, type AnyServiceFactory } from './service-catalogue.ts';
 import { MemoryDirectory } from './testing/memory-directory.ts';
 import { MemoryNetwork } from './testing/memory-transport.ts';
 import { testPlatform } from './testing/test-kernel.ts';
@@ -75,7 +75,6 @@ const greeter: ServiceFactory<typeof greetings> = (context) => ({
     },
   },
   start: () => undefined,
-  stop: () => undefined,
 });
 const quiet = contract({
   name: 'quiet',
@@ -109,11 +108,13 @@ test('services start in dependency order and stop in reverse; stop is idempotent
   const order: string[] = [];
   const recorder =
     (name: string): ServiceFactory<typeof quiet> =>
-    () => ({
+    ({ scope }) => ({
       contract: { ...quiet, name: name as 'quiet' },
       handlers: { nothing: { get: () => ({}) } },
-      start: () => void order.push(`+${name}`),
-      stop: () => void order.push(`-${name}`),
+      start: () => {
+        order.push(`+${name}`);
+        scope.defer(() => void order.push(`-${name}`));
+      },
     });
   const catalogue = new Map(['first', 'second', 'third'].map((name) => [name, recorder(name)]));
   const kernel = await clock.finish(
@@ -130,16 +131,52 @@ test('services start in dependency order and stop in reverse; stop is idempotent
   expect(order).toEqual(['+first', '+second', '+third', '-third', '-second', '-first']);
 });
 
+test('no timer or subscription of a service outlives it', async () => {
+  const { clock, platform } = setUp();
+  const calls: string[] = [];
+  const listener: ServiceFactory<typeof quiet> = (context) => ({
+    contract: quiet,
+    handlers: { nothing: { get: () => ({}) } },
+    start: () => {
+      context.platform.clock.after(1_000, () => calls.push('timer'));
+      context.watch(greetings, 'said', ({ text }) => calls.push(text));
+    },
+  });
+  const lastWord: ServiceFactory<typeof greetings> = (context) => ({
+    ...greeter(context),
+    start: () => {
+      context.publish('said', { text: 'hello' });
+      context.scope.defer(() => context.publish('said', { text: 'goodbye' }));
+    },
+  });
+  const kernel = await clock.finish(
+    startKernel(platform, {
+      bootDocument: localOnly('<service name="greeter"/><service name="quiet" needs="greeter"/>'),
+      network: 'public',
+      catalogue: new Map<string, AnyServiceFactory>([
+        ['greeter', lastWord],
+        ['quiet', listener],
+      ]),
+    }),
+  );
+  if (!kernel.ok) throw new Error(kernel.fault.message);
+  await kernel.value.stop();
+  await clock.advance(2_000);
+  expect(calls).toEqual(['hello']);
+});
+
 test('a service that fails or hangs at start stops the others and yields a fault', async () => {
   const { clock, platform, reports } = setUp();
   const order: string[] = [];
   const make =
     (name: string, start: () => Promise<void>): ServiceFactory<typeof quiet> =>
-    () => ({
+    ({ scope }) => ({
       contract: { ...quiet, name: name as 'quiet' },
       handlers: { nothing: { get: () => ({}) } },
-      start,
-      stop: () => void order.push(`-${name}`),
+      start: () => {
+        scope.defer(() => void order.push(`-${name}`));
+        return start();
+      },
     });
   const boot = (bad: () => Promise<void>) =>
     startKernel(platform, {

@@ -215,10 +215,11 @@ class Boot {
   }
 
   async #startService(name: string, dispatcher: Dispatcher): Promise<Outcome<void>> {
+    const context = dispatcher.contextOf(name);
     let service: Service;
     try {
       const factory = this.catalogue.get(name)!;
-      service = factory(dispatcher.contextOf(name));
+      service = factory(context);
     } catch (error) {
       this.platform.report('bug', `${name} could not be created`, error);
       return failure('internal', `The service "${name}" could not be created.`);
@@ -228,7 +229,7 @@ class Boot {
     this.#stops.push({
       what: name,
       stop: async () => {
-        await service.stop();
+        await context.scope.close();
         registered.value.remove();
       },
     });

@@ -4,6 +4,7 @@ import type { Outcome } from './lib/outcome.ts';
 import type { Cancel, Platform } from './platform.ts';
 import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
 import type { Answer, Verb } from './protocol/transport/message.ts';
+import type { Scope } from './runtime/scope.ts';
 
 export interface Call {
   readonly from: PeerId;
@@ -105,20 +106,25 @@ export interface Bus {
   ): Cancel;
 }
 
-export interface ServiceContext<C extends Contract> extends Bus {
+export interface ScopedBus extends Bus {
+  /** Closes when the service stops, which also ends its subscriptions. */
+  readonly scope: Scope;
+}
+
+export interface ServiceContext<C extends Contract> extends ScopedBus {
+  /** Its clock is `scope`, so no timer of the service outlives it. */
   readonly platform: Platform;
   publish<P extends keyof C['publishes'] & string>(publication: P, body: PublicationOf<C, P>): void;
 }
 
 /**
- * A service of the kernel, reached by its URI. `start` and `stop` may be called twice; after `stop`
- * none of its timers runs.
+ * A service of the kernel, reached by its URI. It is started once, and stopped by closing its
+ * scope: whatever else must happen then is registered with `scope.defer`.
  */
 export interface Service<C extends Contract = Contract> {
   readonly contract: C;
   readonly handlers: Handlers<C>;
   start(): Promise<void> | void;
-  stop(): Promise<void> | void;
 }
 
 /** Creates the service, which must do nothing before `start`. */

@@ -101,7 +101,6 @@ const shelf: ServiceFactory<typeof shelfContract> = () => ({
     },
   },
   start: () => undefined,
-  stop: () => undefined,
 });
 
 test('a tab that lists SOAP uses it with one that does not, including buffers', async () => {

@@ -58,7 +58,6 @@ const shelf: ServiceFactory<typeof shelfContract> = (context) => ({
     },
   },
   start: () => undefined,
-  stop: () => undefined,
 });
 
 const pattern = (bytes: number) =>

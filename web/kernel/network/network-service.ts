@@ -48,6 +48,5 @@ export function networkService(
       clock: { get: () => ({ nowMs: clock.now() }) },
     },
     start: () => undefined,
-    stop: () => undefined,
   };
 }

@@ -21,7 +21,6 @@ test.each([
   timer[method](ms);
   await clock.advance(100);
   expect(times).toEqual(expected);
-  expect(timer.isPending).toBe(false);
 });
 
 test('can be started again from its own call, until it is cancelled', async () => {
@@ -38,7 +37,7 @@ test('can be started again from its own call, until it is cancelled', async () =
   expect(calls).toBe(3);
 });
 
-test('does not run after its scope has closed, but still counts as pending', async () => {
+test('does not run after its scope has closed', async () => {
   const clock = new VirtualClock();
   const scope = new Scope(clock);
   let calls = 0;
@@ -46,5 +45,5 @@ test('does not run after its scope has closed, but still counts as pending', asy
   timer.start(10);
   await scope.close();
   await clock.advance(100);
-  expect([calls, timer.isPending]).toEqual([0, true]);
+  expect(calls).toBe(0);
 });

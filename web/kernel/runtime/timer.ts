@@ -10,14 +10,9 @@ export class Timer {
     private readonly run: () => void,
   ) {}
 
-  /** Stays true if the scope closed first, so that a cleanup can do the outstanding work. */
-  get isPending(): boolean {
-    return this.#cancel !== undefined;
-  }
-
   /** Does nothing if a call is pending. */
   start(ms: number): void {
-    if (!this.isPending) this.restart(ms);
+    if (this.#cancel === undefined) this.restart(ms);
   }
 
   /** Brings a pending call forward, but never postpones it. */

@@ -6,11 +6,11 @@ import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { membershipContract, type GroupView } from '../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
 import type { PublicationOf } from '../protocol/contract.ts';
-import type { Service } from '../service.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { ConnectedDispatchers, type DispatcherTab } from './connected-dispatchers.ts';
 import { fakeResourceState } from './fake-resources.ts';
 import { seededRandom } from './seeded-random.ts';
+import type { StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export const day = 24 * 3_600_000;
@@ -19,7 +19,7 @@ type Usage = PublicationOf<typeof blocksContract, 'usage'>;
 
 export interface BlocksTab {
   readonly tab: DispatcherTab;
-  readonly service: Service<typeof blocksContract>;
+  readonly service: StoppableService<typeof blocksContract>;
   donating: boolean;
   storageMiB: number;
   suspect: boolean;
@@ -49,7 +49,7 @@ export class BlocksCluster {
     tab.bus.watch(blocksContract, 'usage', (next) => void (usage = next));
     const blocksTab: BlocksTab = {
       tab,
-      service: service as unknown as Service<typeof blocksContract>,
+      service,
       donating: options.donating ?? true,
       storageMiB: options.storageMiB ?? 100,
       suspect: false,

@@ -14,6 +14,7 @@ import type { Contract } from '../protocol/contract.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testCoder } from './test-coder.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
+import { stoppableService, type StoppableService } from './stoppable-service.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 
 export interface DispatcherTabOptions {
@@ -38,7 +39,7 @@ export interface DispatcherTab {
   group: GroupId;
   /** A 'dead' tab is unreachable; a 'frozen' one accepts messages but never responds. */
   state: 'live' | 'frozen' | 'dead';
-  serve<C extends Contract>(factory: ServiceFactory<C>): Service<C>;
+  serve<C extends Contract>(factory: ServiceFactory<C>): StoppableService<C>;
 }
 
 export class ConnectedDispatchers {
@@ -102,7 +103,7 @@ export class ConnectedDispatchers {
       serve: (factory) => {
         const service = factory(dispatcher.contextOf('unnamed') as never);
         // A factory has no side effects, so it can be called again with the right context.
-        const named = factory(dispatcher.context(service.contract));
+        const named = stoppableService(factory, dispatcher.context(service.contract));
         const registered = dispatcher.register(named as unknown as Service);
         if (!registered.ok) throw new Error(registered.fault.message);
         return named;

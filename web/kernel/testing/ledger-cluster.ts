@@ -16,6 +16,7 @@ import { SecurityManager } from '../security-manager.ts';
 import type { Bus, Service, ServiceContext } from '../service.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
+import { stoppableService, type StoppableService } from './stoppable-service.ts';
 import type { VirtualClock } from './virtual-clock.ts';
 import { ledgerService } from '../services/ledger/service.ts';
 import { manifestOf } from './fake-jobs.ts';
@@ -29,7 +30,7 @@ export interface LedgerTab {
   readonly storage: Storage;
   readonly dispatcher: Dispatcher;
   readonly bus: Bus;
-  readonly ledger: Service;
+  readonly ledger: StoppableService;
   readonly membership: ServiceContext<typeof membershipContract>;
   readonly reports: string[];
   alive: boolean;
@@ -97,7 +98,7 @@ export class LedgerCluster {
       network: 'public',
       group: () => group,
     });
-    const ledger = ledgerService(dispatcher.context(ledgerContract)) as unknown as Service;
+    const ledger = stoppableService(ledgerService, dispatcher.context(ledgerContract));
     const membership = dispatcher.context(membershipContract);
     const tab: LedgerTab = {
       name,
@@ -119,7 +120,6 @@ export class LedgerCluster {
         contract: membershipContract,
         handlers: {},
         start: () => undefined,
-        stop: () => undefined,
       } as unknown as Service),
     );
     dispatcher.connect({

@@ -16,6 +16,7 @@ import type { Service, ServiceContext } from '../service.ts';
 import { queueService } from '../services/queue/service.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
+import { stoppableService, type StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 export const theJob = jobId('ab'.repeat(32));
@@ -26,7 +27,7 @@ export interface QueueTab {
   readonly peer: PeerId;
   readonly storage: Storage;
   readonly dispatcher: Dispatcher;
-  readonly queue: Service;
+  readonly queue: StoppableService;
   readonly membership: ServiceContext<typeof membershipContract>;
   readonly ledger: ServiceContext<typeof ledgerContract>;
   readonly lost: RecordId[];
@@ -82,7 +83,7 @@ export class QueueCluster {
       network: 'public',
       group: () => group,
     });
-    const queue = queueService(dispatcher.context(queueContract));
+    const queue = stoppableService(queueService, dispatcher.context(queueContract));
     const ledgerStandIn = {
       contract: ledgerContract,
       handlers: {

@@ -35,6 +35,7 @@ import { WithBuffers, type Service, type ServiceContext } from '../service.ts';
 import { fakeResourceState, type ResourceChanges } from './fake-resources.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
+import { stoppableService, type StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { schedulerService } from '../services/scheduler/service.ts';
 
@@ -271,7 +272,7 @@ export class SchedulerTab {
   readonly identity: IdentityId;
   readonly peer: PeerId;
   readonly dispatcher: Dispatcher;
-  readonly scheduler: Service;
+  readonly scheduler: StoppableService;
   readonly membership: ServiceContext<typeof membershipContract>;
   readonly ledger: ServiceContext<typeof ledgerContract>;
   readonly queue: ServiceContext<typeof queueContract>;
@@ -316,7 +317,7 @@ export class SchedulerTab {
       network: 'public',
       group: () => group,
     });
-    this.scheduler = schedulerService(this.dispatcher.context(schedulerContract));
+    this.scheduler = stoppableService(schedulerService, this.dispatcher.context(schedulerContract));
     this.membership = this.dispatcher.context(membershipContract);
     this.ledger = this.dispatcher.context(ledgerContract);
     this.queue = this.dispatcher.context(queueContract);

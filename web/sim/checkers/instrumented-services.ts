@@ -98,7 +98,6 @@ function instrumentQueue(
         });
         return service.start();
       },
-      stop: () => service.stop(),
       handlers: {
         ...handlers,
         records: {
@@ -302,7 +301,6 @@ function instrumentLedger(
     return {
       contract: service.contract,
       start: () => service.start(),
-      stop: () => service.stop(),
       handlers: {
         ...handlers,
         events: {

@@ -48,7 +48,6 @@ export function withForgedSlices(
     return {
       ...service,
       start: () => service.start(),
-      stop: () => service.stop(),
       handlers: { ...handlers, ...forged },
     } as unknown as Service;
   };

@@ -35,7 +35,6 @@ export function patchHandler(
         return {
           contract: original.contract,
           start: () => original.start(),
-          stop: () => original.stop(),
           handlers: { ...handlers, [resource]: { ...handlers[resource], [verb]: planted } },
         } as unknown as Service;
       };

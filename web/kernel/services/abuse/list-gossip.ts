@@ -7,12 +7,12 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
 import { denyListRequestEveryMs } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { SignedDenyList } from '../../protocol/operator/deny-list.ts';
 import type { ListKind } from '../../protocol/operator/signed-lists.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 
 /** How long to avoid a peer whose list was rejected. */
@@ -26,7 +26,7 @@ export class ListGossip {
   #bridges: readonly PeerId[] = [];
   readonly #avoided = new Map<PeerId, number>();
   readonly #inFlight = new Set<PeerId>();
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
   #hasMetPeers = false;
 
   constructor(
@@ -37,20 +37,17 @@ export class ListGossip {
      * Resolves to true if the list was adopted, false if it was rejected or is the current version.
      */
     private readonly accept: (list: SignedDenyList, by: PeerId) => Promise<boolean>,
-  ) {}
+  ) {
+    this.#timer = new Timer(context.scope, () => this.#queryRandomPeer());
+  }
 
   start(): void {
     this.#schedule(denyListRequestEveryMs);
   }
 
-  stop(): void {
-    this.#timer?.();
-    this.#timer = undefined;
-  }
-
   setMembers(members: readonly Member[]): void {
     this.#members = members.filter(({ peer }) => peer !== this.context.self.peer);
-    if (this.#hasMetPeers || this.#members.length === 0 || this.#timer === undefined) return;
+    if (this.#hasMetPeers || this.#members.length === 0) return;
     this.#hasMetPeers = true;
     this.#schedule(firstQueryMs);
   }
@@ -85,18 +82,19 @@ export class ListGossip {
         );
   }
 
-  #schedule(everyMs: number): void {
-    const { clock, random } = this.context.platform;
-    this.#timer?.();
-    this.#timer = clock.after(everyMs * (0.75 + random.fraction() / 2), () => {
-      this.#schedule(denyListRequestEveryMs);
-      const candidates = [
-        ...this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
-        ...this.#bridges,
-      ];
-      const peer = candidates[Math.floor(random.fraction() * candidates.length)];
-      if (peer !== undefined) void this.#fetchFrom(peer);
-    });
+  #schedule(ms: number): void {
+    this.#timer.restart(ms * (0.75 + this.context.platform.random.fraction() / 2));
+  }
+
+  #queryRandomPeer(): void {
+    this.#schedule(denyListRequestEveryMs);
+    const candidates = [
+      ...this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
+      ...this.#bridges,
+    ];
+    const peer =
+      candidates[Math.floor(this.context.platform.random.fraction() * candidates.length)];
+    if (peer !== undefined) void this.#fetchFrom(peer);
   }
 
   async #fetchFrom(peer: PeerId): Promise<void> {

@@ -4,9 +4,11 @@ import { backoffMs } from '../../lib/async/backoff.ts';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { reportsWaitingMax } from '../../limits.ts';
-import type { Cancel, OperatorClient, Platform } from '../../platform.ts';
+import type { OperatorClient, Platform } from '../../platform.ts';
 import { signedReportSchema, type SignedReport } from '../../protocol/operator/deny-list.ts';
 import { listOf } from '../../protocol/schemas.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { Timer } from '../../runtime/timer.ts';
 
 export const reportsKey = 'abuse/reports';
 const storedReportsSchema = listOf(signedReportSchema, reportsWaitingMax);
@@ -33,35 +35,29 @@ export function mergedReports(before: unknown, since: unknown): Uint8Array {
 
 export class ReportOutbox {
   #waiting: SignedReport[] = [];
-  #timer: Cancel | undefined;
+  readonly #retry: Timer;
   #attempts = 0;
   #sending = false;
-  #running = false;
 
   constructor(
-    private readonly platform: Pick<Platform, 'clock' | 'storage' | 'report'>,
+    private readonly scope: Scope,
+    private readonly platform: Pick<Platform, 'storage' | 'report'>,
     private readonly client: OperatorClient,
     private readonly changed: () => void,
-  ) {}
+  ) {
+    this.#retry = new Timer(scope, () => void this.#send());
+  }
 
   get waiting(): number {
     return this.#waiting.length;
   }
 
   async start(): Promise<void> {
-    this.#running = true;
     const stored = await this.platform.storage.get('meta', reportsKey);
-    if (!this.#running) return;
     this.#waiting = [...reportsIn(stored.ok ? stored.value : undefined), ...this.#waiting].slice(
       -reportsWaitingMax,
     );
-    if (this.#waiting.length > 0) this.#retryAfter(0);
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#timer?.();
-    this.#timer = undefined;
+    if (this.#waiting.length > 0) this.#retry.start(0);
   }
 
   /**
@@ -88,7 +84,7 @@ export class ReportOutbox {
     try {
       for (
         let next = this.#waiting[0];
-        next !== undefined && this.#running;
+        next !== undefined && !this.scope.isClosed;
         next = this.#waiting[0]
       ) {
         const sent = await this.client.sendReport(next);
@@ -106,17 +102,9 @@ export class ReportOutbox {
       this.#sending = false;
     }
     await this.#persist();
-    if (this.#waiting.length > 0) this.#retryAfter(backoffMs(++this.#attempts, 30_000, 600_000));
+    if (this.#waiting.length > 0) this.#retry.start(backoffMs(++this.#attempts, 30_000, 600_000));
     this.changed();
     return why;
-  }
-
-  #retryAfter(ms: number): void {
-    if (!this.#running) return;
-    this.#timer ??= this.platform.clock.after(ms, () => {
-      this.#timer = undefined;
-      void this.#send();
-    });
   }
 
   async #persist(): Promise<void> {

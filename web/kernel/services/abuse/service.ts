@@ -5,7 +5,6 @@ import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import { abuseContract, type DeniedState } from '../../protocol/contracts/abuse.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
@@ -34,14 +33,12 @@ type AbuseApi = typeof abuseContract;
 
 export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseApi> => {
   const { operator, clock, random } = context.platform;
-  const cancels: Cancel[] = [];
-  let running = false;
-  let fetchTimer: Cancel | undefined;
+  const { scope } = context;
 
   const outbox =
     operator === undefined
       ? undefined
-      : new ReportOutbox(context.platform, operator, () => publish());
+      : new ReportOutbox(scope, context.platform, operator, () => publish());
   const denyList = follow(denyListKind);
   const accessList = follow(accessListKind);
   const codePolicy = follow(codePolicyKind);
@@ -54,7 +51,7 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
         ? undefined
         : new SignedListStore(context.platform, operator.key, kind);
     const accept = async (list: SignedDenyList, by: PeerId | null) => {
-      const accepted = running && (await keeper?.offer(list, by)) === true;
+      const accepted = !scope.isClosed && (await keeper?.offer(list, by)) === true;
       publish();
       return accepted;
     };
@@ -91,7 +88,7 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
   });
   let published = '';
   function publish(): void {
-    if (!running) return;
+    if (scope.isClosed) return;
     const now = state();
     const stamp = `${lists.map(({ keeper }) => keeper?.version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
     if (stamp === published) return;
@@ -99,12 +96,6 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
     context.publish('denied', now);
   }
 
-  function fetchAfter(ms: number): void {
-    fetchTimer = clock.after(ms, () => {
-      fetchAfter(denyListFetchEveryMs * (0.75 + random.fraction() / 2));
-      void fetchLists();
-    });
-  }
   const fetchLists = () => Promise.all(lists.map(({ fetch }) => fetch()));
 
   return {
@@ -148,29 +139,22 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
       },
     },
     start: async () => {
-      if (running) return;
-      running = true;
-      published = '';
       for (const { keeper } of lists) await keeper?.load();
       publish();
-      if (operator === undefined || !running) return;
+      if (operator === undefined) return;
       await outbox!.start();
       for (const { gossip } of lists) {
         gossip.start();
-        cancels.push(
-          context.watch(membershipContract, 'view', ({ members }) => gossip.setMembers(members)),
-          context.watch(groupsContract, 'view', (view) => gossip.setGroups(view)),
-        );
+        context.watch(membershipContract, 'view', ({ members }) => gossip.setMembers(members));
+        context.watch(groupsContract, 'view', (view) => gossip.setGroups(view));
       }
-      fetchAfter(random.fraction() * firstFetchMsMax);
-    },
-    stop: () => {
-      running = false;
-      for (const cancel of cancels.splice(0)) cancel();
-      fetchTimer?.();
-      fetchTimer = undefined;
-      for (const { gossip } of lists) gossip.stop();
-      outbox?.stop();
+      scope.after(random.fraction() * firstFetchMsMax, () => {
+        scope.every(
+          () => denyListFetchEveryMs * (0.75 + random.fraction() / 2),
+          () => void fetchLists(),
+        );
+        void fetchLists();
+      });
     },
   };
 };

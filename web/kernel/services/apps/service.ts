@@ -5,13 +5,13 @@
 //   keeper   is a Raft member (keeper/, raft/) and applies the log to a running instance (replica/)
 //   caller   sends calls (client/caller.ts) to the primary that the registry names (registry/)
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
-import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { appsContract } from '../../protocol/contracts/apps.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../find-store-nodes.ts';
 import { CoreLeases } from './replica/core-leases.ts';
@@ -37,12 +37,11 @@ const findOwnEveryMs = 30_000;
 const findStoresEveryMs = 15_000;
 
 export const appsService: ServiceFactory<typeof appsContract> = (context) => {
-  const { self, platform } = context;
+  const { self, platform, scope } = context;
   const { clock } = platform;
   const stores = { peers: [] as readonly PeerId[], searchAt: -Infinity };
-  const cancels: Cancel[] = [];
   let resources: ResourceState | undefined;
-  let tickTimer: Cancel | undefined;
+  const tickTimer = new Timer(scope, () => tick());
   let findOwnAt = -Infinity;
   let loaded: Promise<unknown> = Promise.resolve();
 
@@ -97,7 +96,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     () => publish(),
     (id) => runningKeepers.get(id)?.primary,
   );
-  const primaries = new PrimaryRouter(clock, registry);
+  const primaries = new PrimaryRouter(scope, registry);
   const owner = new AppOwner(context, registry, primaries, (app) => rules.whyNotHosted(app));
 
   const publish = () => {
@@ -117,8 +116,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   };
 
   const tick = () => {
-    tickTimer?.();
-    tickTimer = clock.after(tickEveryMs, tick);
+    tickTimer.restart(tickEveryMs);
     if (registry.evictExpired()) publish();
     if (clock.now() >= findOwnAt) {
       findOwnAt = clock.now() + findOwnEveryMs;
@@ -171,28 +169,25 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       ...createAppReplicationHandlers({ ...shared, forks, dropState }),
     },
     start: () => {
-      if (cancels.length > 0) return;
-      primaries.running = true;
-      cancels.push(
-        context.watch(membershipContract, 'view', ({ members }) => {
-          if (registry.setGroupMembers(members) && registry.all.length > 0) publish();
-        }),
-        context.watch(groupsContract, 'view', ({ neighbours }) => {
-          registry.neighbourMembers = neighbours
-            .filter(({ up }) => up)
-            .map(({ members }) => members.map(({ peer }) => peer));
-        }),
-        context.watch(abuseContract, 'denied', (state) => {
-          rules.update(state);
-          publish();
-        }),
-        context.watch(executorContract, 'running', ({ running }) => cores.setRuns(running)),
-        context.watch(resourcesContract, 'state', (state) => {
-          resources = state;
-          cores.limit(state.workersAllowed, state.limits.shareOfTime);
-          if (runningKeepers.size > 0) tick();
-        }),
-      );
+      scope.defer(() => keepers.close());
+      context.watch(membershipContract, 'view', ({ members }) => {
+        if (registry.setGroupMembers(members) && registry.all.length > 0) publish();
+      });
+      context.watch(groupsContract, 'view', ({ neighbours }) => {
+        registry.neighbourMembers = neighbours
+          .filter(({ up }) => up)
+          .map(({ members }) => members.map(({ peer }) => peer));
+      });
+      context.watch(abuseContract, 'denied', (state) => {
+        rules.update(state);
+        publish();
+      });
+      context.watch(executorContract, 'running', ({ running }) => cores.setRuns(running));
+      context.watch(resourcesContract, 'state', (state) => {
+        resources = state;
+        cores.limit(state.workersAllowed, state.limits.shareOfTime);
+        if (runningKeepers.size > 0) tick();
+      });
       findOwnAt = clock.now() + findOwnEveryMs;
       loaded = Promise.all([keepers.open(), registry.load()]);
       void loaded.then(() => {
@@ -201,12 +196,6 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       });
       tick();
       publish();
-    },
-    stop: () => {
-      primaries.running = false;
-      for (const cancel of cancels.splice(0)) cancel();
-      tickTimer?.();
-      keepers.close();
     },
   };
 };

@@ -10,7 +10,7 @@ import {
   type Member,
 } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
-import type { Cancel, Clock } from '../../platform.ts';
+import type { Clock } from '../../platform.ts';
 import type { Bus } from '../../service.ts';
 
 /** How many forgers are remembered; the oldest are evicted. */
@@ -67,9 +67,9 @@ export class MemberView {
    * Calls `changed` when members, links or storage consent change. The rest of an offer changes
    * constantly and is ignored.
    */
-  watch(changed: () => void): Cancel {
+  watch(changed: () => void): void {
     let previous: readonly Member[] = [];
-    return this.bus.watch(membershipContract, 'view', (view: GroupView) => {
+    this.bus.watch(membershipContract, 'view', (view: GroupView) => {
       const same =
         previous.length === view.members.length &&
         previous.every((member, i) => hasSamePlacementState(member, view.members[i]!));

@@ -3,11 +3,11 @@
 // the lifecycle and publishes the usage.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { storeReadMsMax } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { Denied } from '../../protocol/operator/deny-list.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { createBlocksComponents, type BlocksState } from './create-components.ts';
 import { createBundleHandlers } from './handlers/bundles.ts';
@@ -19,45 +19,37 @@ const sweepEveryMs = 60_000;
 const MiB = 1024 * 1024;
 
 export const blocksService: ServiceFactory<typeof blocksContract> = (context) => {
-  const { platform, self } = context;
-  const { clock } = platform;
+  const { platform, self, scope } = context;
   const isStoreNode = platform.profileRole === 'store';
 
-  let running = false;
   /**
    * Published once, to warn a store node's operator: data that the node refuses may not last long
    * anywhere else.
    */
   let refusal = '';
-  let cancels: Cancel[] = [];
-  let cancelUsage: Cancel | undefined;
-  let cancelSweep: Cancel | undefined;
   let isLoaded = false;
   const state: BlocksState = { donating: false, mayUpload: true, loaded: Promise.resolve() };
 
-  const publishSoon = () => {
-    if (!running) return;
-    cancelUsage ??= clock.after(250, () => {
-      cancelUsage = undefined;
-      const repairStatus = repair.status();
-      const usage = store.usage();
-      context.tell(
-        resourcesContract,
-        'activity',
-        'update',
-        { storedBytes: usage.usedBytes },
-        self.peer,
-      );
-      context.publish('usage', {
-        ...usage,
-        ...(refusal !== '' && { problem: refusal }),
-        durable: own.store() !== null,
-        repair: repairStatus,
-        forgers: [...members.lastForgers()],
-      });
-      refusal = '';
+  const publishTimer = new Timer(scope, () => {
+    const repairStatus = repair.status();
+    const usage = store.usage();
+    context.tell(
+      resourcesContract,
+      'activity',
+      'update',
+      { storedBytes: usage.usedBytes },
+      self.peer,
+    );
+    context.publish('usage', {
+      ...usage,
+      ...(refusal !== '' && { problem: refusal }),
+      durable: own.store() !== null,
+      repair: repairStatus,
+      forgers: [...members.lastForgers()],
     });
-  };
+    refusal = '';
+  });
+  const publishSoon = () => publishTimer.start(250);
 
   const onOverShare = () => {
     if (!isStoreNode) return;
@@ -83,7 +75,6 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   } = components;
 
   const sweep = () => {
-    cancelSweep = clock.after(sweepEveryMs, sweep);
     void store.sweep();
     admission.sweep();
     reader.sweep();
@@ -102,30 +93,30 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     },
 
     async start() {
-      if (running) return;
-      running = true;
       state.loaded = store.load();
-      cancels = [
-        context.watch(resourcesContract, 'state', ({ donating, reasons, limits }) => {
-          state.donating = donating;
-          state.mayUpload = !donating || !reasons.some(({ code }) => code === 'upload-used');
-          store.limit(limits.storageMiB * MiB);
-        }),
-        context.watch(
-          abuseContract,
-          'denied',
-          ({ entries }) => void admission.deny(new Denied(entries), state.loaded),
-        ),
-        locations.watch(),
-        members.watch(() => {
-          if (!isLoaded) return;
-          holdings.onView();
-          repair.onView();
-        }),
-      ];
-      cancelSweep = clock.after(sweepEveryMs, sweep);
+      context.watch(resourcesContract, 'state', ({ donating, reasons, limits }) => {
+        state.donating = donating;
+        state.mayUpload = !donating || !reasons.some(({ code }) => code === 'upload-used');
+        store.limit(limits.storageMiB * MiB);
+      });
+      context.watch(
+        abuseContract,
+        'denied',
+        ({ entries }) => void admission.deny(new Denied(entries), state.loaded),
+      );
+      locations.watch();
+      members.watch(() => {
+        if (!isLoaded) return;
+        holdings.onView();
+        repair.onView();
+      });
+      scope.every(sweepEveryMs, sweep);
+      scope.defer(() => {
+        handover.stop();
+        uploads.clear();
+      });
       const begin = () => {
-        if (!running || isLoaded) return;
+        if (scope.isClosed) return;
         isLoaded = true;
         holdings.start();
         repair.start();
@@ -137,22 +128,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       begun.catch((error: unknown) =>
         platform.report('bug', 'The store could not be read.', error),
       );
-      await waitAtMost(clock, storeReadMsMax, begun);
-    },
-
-    stop() {
-      running = false;
-      isLoaded = false;
-      handover.stop();
-      announcer.stop();
-      repair.stop();
-      holdings.stop();
-      for (const cancel of cancels) cancel();
-      cancels = [];
-      cancelUsage?.();
-      cancelSweep?.();
-      cancelUsage = cancelSweep = undefined;
-      uploads.clear();
+      await waitAtMost(scope, storeReadMsMax, begun);
     },
   };
 };

@@ -5,7 +5,7 @@ import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
 import { stateBytesMax } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
+import { Timer } from '../../runtime/timer.ts';
 import { loadableOf, type RunDeps } from './run.ts';
 import { SandboxHandle } from './sandbox-pool.ts';
 
@@ -20,14 +20,16 @@ const prefetchedBytesMax = 3 * stateBytesMax;
 export class MigrationPrefetch {
   readonly #chunks = new Map<ObjectId, Uint8Array>();
   #handle: SandboxHandle | undefined;
-  #expiry: Cancel | undefined;
+  readonly #expiry: Timer;
 
   constructor(
     private readonly deps: Pick<
       RunDeps,
       'clock' | 'pool' | 'manifest' | 'code' | 'fetchAhead' | 'shared' | 'state'
     >,
-  ) {}
+  ) {
+    this.#expiry = new Timer(deps.clock, () => this.clear());
+  }
 
   /** @throws FaultError */
   async prefetch(job: JobId, objects: readonly ObjectId[]): Promise<void> {
@@ -35,7 +37,7 @@ export class MigrationPrefetch {
       throw new FaultError('overloaded', 'Another item is already moving to this tab.');
     const { deps } = this;
     const handle = (this.#handle = new SandboxHandle());
-    this.#expiry?.();
+    this.#expiry.cancel();
     try {
       const manifest = await deps.manifest(job);
       const code = await deps.code(manifest);
@@ -52,7 +54,7 @@ export class MigrationPrefetch {
     } finally {
       if (this.#handle === handle) {
         this.#handle = undefined;
-        this.#expiry = deps.clock.after(expiryMs, () => this.clear());
+        this.#expiry.restart(expiryMs);
       }
     }
   }
@@ -65,7 +67,7 @@ export class MigrationPrefetch {
   }
 
   clear(): void {
-    this.#expiry?.();
+    this.#expiry.cancel();
     this.#handle?.kill();
     this.#handle = undefined;
     this.#chunks.clear();

@@ -31,6 +31,7 @@ import {
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
+import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { crashesPerRunMax } from './run.ts';
 import { idleSandboxMs } from './sandbox-pool.ts';
@@ -180,7 +181,7 @@ async function setUp(world: World = {}) {
         limits: { whenBusy: 'ignore', shareOfTime: world.shareOfTime ?? 100 },
       }),
     );
-  const service = executorService(dispatcher.context(executorContract));
+  const service = stoppableService(executorService, dispatcher.context(executorContract));
   dispatcher.register(service as Service);
   await service.start();
   const bus = dispatcher.bus('test');
@@ -212,7 +213,6 @@ function register(
     contract: contract({ name, resources, publishes } as never),
     handlers,
     start: () => undefined,
-    stop: () => undefined,
   } as never);
 }
 

@@ -2,12 +2,12 @@
 // worker that the donor allows, and stops them the moment the donor returns.
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../runtime/timer.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
@@ -57,14 +57,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   /** In order of starting and of arrival, respectively. */
   let running: readonly RunTicket[] = [];
   let waiting: readonly RunTicket[] = [];
-  let unwatch: Cancel | undefined;
-  let unwatchJobs: Cancel | undefined;
-  let publishTimer: Cancel | undefined;
+  const publishTimer = new Timer(clock, () => publish());
   let publishedAt = -Infinity;
 
   const publish = () => {
-    publishTimer?.();
-    publishTimer = undefined;
+    publishTimer.cancel();
     publishedAt = clock.now();
     const runs = [...entries.values()].map(({ run }) => run.status());
     const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
@@ -80,7 +77,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     if (immediately) return publish();
     const waitMs = publishedAt + publishEveryMs - clock.now();
     if (waitMs <= 0) return publish();
-    publishTimer ??= clock.after(waitMs, publish);
+    publishTimer.start(waitMs);
   };
 
   const cores = new SharedCores(clock, {
@@ -272,32 +269,23 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       ...localRuns.handlers,
     },
     start() {
-      unwatch ??= context.watch(
-        resourcesContract,
-        'state',
-        ({ workersAllowed, finishing, reason, limits }) => {
-          pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
-          allow(workersAllowed, reason.sentence);
-          isFinishing = finishing;
-          if (finishing) stopWaiting(reason.sentence);
-          for (const { run } of entries.values())
-            run.stopAtCheckpoint(finishing ? reason.sentence : '');
-        },
-      );
-      unwatchJobs ??= context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
+      context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
+        pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
+        allow(workersAllowed, reason.sentence);
+        isFinishing = finishing;
+        if (finishing) stopWaiting(reason.sentence);
+        for (const { run } of entries.values())
+          run.stopAtCheckpoint(finishing ? reason.sentence : '');
+      });
+      context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
       publish();
-    },
-    stop() {
-      unwatch?.();
-      unwatchJobs?.();
-      unwatch = unwatchJobs = undefined;
-      allow(0, 'The tab is closing.');
-      // Unlike `stop`, this does not wait for stoppable items to save their state.
-      for (const { run } of entries.values()) run.kill('The tab is closing.');
-      localRuns.killAll();
-      cores.stop();
-      publishTimer?.();
-      publishTimer = undefined;
+      context.scope.defer(() => {
+        allow(0, 'The tab is closing.');
+        // Unlike `stop`, this does not wait for stoppable items to save their state.
+        for (const { run } of entries.values()) run.kill('The tab is closing.');
+        localRuns.killAll();
+        cores.stop();
+      });
     },
   };
 };

@@ -5,7 +5,8 @@
 // and jobs alternate on the last core.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
-import type { Cancel, Clock } from '../../platform.ts';
+import type { Clock } from '../../platform.ts';
+import { Timer } from '../../runtime/timer.ts';
 
 /** Most parts end sooner than this, so preemption rarely wastes work. */
 const graceMs = 2_000;
@@ -38,12 +39,14 @@ export class SharedCores {
   /** How often each job was preempted before it had made any progress. */
   readonly #backoff = new Map<JobId, number>();
   #isJobsTurn = false;
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
 
   constructor(
     private readonly clock: Clock,
     private readonly runs: CoreSharingHost,
-  ) {}
+  ) {
+    this.#timer = new Timer(clock, () => runs.changed());
+  }
 
   get leased(): number {
     return this.#leases.size;
@@ -90,7 +93,6 @@ export class SharedCores {
   /** Grants leases to waiting apps. */
   schedule(): void {
     const now = this.clock.now();
-    this.#timer?.();
     this.#cooldowns = this.#cooldowns.filter((until) => until > now);
     let dueAt = Infinity;
     while (this.#requests.length > 0) {
@@ -115,9 +117,7 @@ export class SharedCores {
       } else if (running.length > 0) this.runs.preempt();
       break;
     }
-    dueAt = Math.min(dueAt, ...this.#cooldowns);
-    this.#timer =
-      dueAt === Infinity ? undefined : this.clock.after(dueAt - now, () => this.runs.changed());
+    this.#timer.restart(Math.min(dueAt, ...this.#cooldowns) - now);
   }
 
   stop(): void {

@@ -111,11 +111,6 @@ export class BridgeConnector {
     this.#dials.clear();
   }
 
-  stop(): void {
-    for (const state of [this.#dials, this.#failures, this.#requestedAt, this.#inFlight])
-      state.clear();
-  }
-
   get #now(): number {
     return this.context.platform.clock.now();
   }
@@ -135,7 +130,7 @@ export class BridgeConnector {
       timeoutMs: bridgeHeartbeatMs,
     });
     this.#inFlight.delete(peer);
-    if (!this.local.running || this.local.id !== from) return;
+    if (this.context.scope.isClosed || this.local.id !== from) return;
     const accepted =
       reply.ok &&
       this.local.neighbours.onBridgeMessage(
@@ -167,7 +162,7 @@ export class BridgeConnector {
       { timeoutMs: 2 * connectTimeoutMs },
     );
     attempt.inProgress = false;
-    if (!this.local.running) return;
+    if (this.context.scope.isClosed) return;
     if (!reply.ok) {
       this.#backOff(peer);
       // Try the next peer immediately.

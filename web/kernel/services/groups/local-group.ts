@@ -17,7 +17,6 @@ import { NeighbourTable, detailsVersionOf, type NeighbourEntry } from './neighbo
 import { groupLoadOf, encodeMemberStates } from './group-load.ts';
 
 export class LocalGroup {
-  running = false;
   id: GroupId;
   members: GroupView['members'] = [];
   memberPeers: ReadonlySet<PeerId> = new Set();
@@ -25,7 +24,7 @@ export class LocalGroup {
   waitingFunctions = 0;
   /** Until then the members are not known yet, and every tab would elect itself as a bridge. */
   settledAt = 0;
-  neighbours: NeighbourTable;
+  readonly neighbours: NeighbourTable;
   readonly aliases: GroupAliases;
   #contacts: { readonly list: GroupDetails['neighbours']; readonly at: number } = {
     list: [],

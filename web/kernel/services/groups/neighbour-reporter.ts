@@ -122,10 +122,6 @@ export class NeighbourReporter {
     this.#memberVersions.clear();
   }
 
-  stop(): void {
-    for (const state of [this.#lastSent, this.#memberVersions, this.#bridged]) state.clear();
-  }
-
   get #now(): number {
     return this.context.platform.clock.now();
   }
@@ -148,7 +144,7 @@ export class NeighbourReporter {
       isFirst ? { ...one, details: null } : this.#deltaFor(peer, one),
     );
     await this.#send(peer, own, sent);
-    if (!this.local.running || !this.#memberVersions.has(peer)) return;
+    if (this.context.scope.isClosed || !this.#memberVersions.has(peer)) return;
     const more = updates
       .filter((_, at) => !hasDetails(sent[at]!))
       .map((one) => this.#deltaFor(peer, one));

@@ -4,7 +4,6 @@
 import { isHex32, type GroupId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { bridgeHeartbeatMs } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import {
   groupAliasesMax,
   groupsContract,
@@ -13,8 +12,8 @@ import {
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { NeighbourTable } from './neighbour-table.ts';
 import { loadMagnitudes } from './group-load.ts';
 import { BridgeConnector, groupsTickMs } from './bridge-connector.ts';
 import { LocalGroup } from './local-group.ts';
@@ -28,13 +27,10 @@ const metaKey = 'absorbed';
 type Neighbourhood = PublicationOf<typeof membershipContract, 'neighbourhood'>;
 
 export const groupsService: ServiceFactory<typeof groupsContract> = (context) => {
-  const { platform, self } = context;
+  const { platform, scope } = context;
   const { clock } = platform;
 
-  let cancels: Cancel[] = [];
-  let cancelTick: Cancel | undefined;
-  let cancelView: Cancel | undefined;
-  let cancelIdle: Cancel | undefined;
+  const publishTimer = new Timer(scope, () => publish());
   let publishedAt = -Infinity;
   let publishedFingerprint = '';
   let neighbourhood: Neighbourhood | undefined;
@@ -60,8 +56,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     `${local.aliases.list(now).join(' ')}|${local.neighbours.fingerprint(now)}`;
 
   const publish = () => {
-    cancelView?.();
-    cancelView = undefined;
+    publishTimer.cancel();
     publishedAt = clock.now();
     const body = view();
     publishedFingerprint = fingerprint(publishedAt);
@@ -69,10 +64,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 
   /** Schedules a publication, at most one every `viewEveryMs`. */
-  const changed = () => {
-    if (local.running)
-      cancelView ??= clock.after(Math.max(0, publishedAt + viewEveryMs - clock.now()), publish);
-  };
+  const changed = () => publishTimer.start(publishedAt + viewEveryMs - clock.now());
 
   /** Minor changes, such as exact loads, are published periodically. */
   const changedIfNew = () => {
@@ -80,7 +72,6 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
   };
 
   const tick = () => {
-    cancelTick = clock.after(groupsTickMs * (0.9 + 0.2 * platform.random.fraction()), tick);
     const now = clock.now();
     local.neighbours.tick(now);
     for (const entry of local.neighbours.entries.values()) connector.connect(entry);
@@ -102,11 +93,6 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     const text = JSON.stringify(pinned);
     if (text !== lastPinned) void context.ask(networkContract, 'links', 'update', pinned);
     lastPinned = text;
-  };
-
-  const closeIdle = () => {
-    cancelIdle = clock.after(idleCheckEveryMs, closeIdle);
-    void context.ask(networkContract, 'links', 'drop', {});
   };
 
   const persistAliases = () => {
@@ -168,7 +154,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       },
       bridges: {
         query: (theirs, call) => {
-          if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
+          if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
           if (call.local || theirs.group === local.id || local.isMember(call.from))
             throw new FaultError(
               'conflict',
@@ -184,7 +170,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       },
       neighbours: {
         insert: ({ group: theirs, answersFor: groups, neighbours }, call) => {
-          if (!local.running) throw new FaultError('refused', 'This tab is leaving.');
+          if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
           if (theirs !== local.id || !local.isMember(call.from))
             throw new FaultError('conflict', 'This tab is in another group.');
           local.aliases.onGossip(call.from, groups, clock.now());
@@ -197,42 +183,24 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     },
 
     async start() {
-      if (local.running) return;
-      local.running = true;
-      local.id = self.group();
-      local.neighbours = new NeighbourTable(self.peer, local.id);
       local.aliases.mergeAbsorbed(local.id, []);
       const loaded = await platform.storage.get('meta', metaKey);
       storedAliases = loaded.ok ? parseStoredAliases(loaded.value) : undefined;
-      if (!local.running) return;
-      cancels.push(
-        context.watch(membershipContract, 'view', onMembershipView),
-        context.watch(membershipContract, 'neighbourhood', (next) => {
-          neighbourhood = next;
-          applyDirectoryList();
-        }),
-        context.watch(networkContract, 'links', ({ links: open }) => {
-          local.links = new Map(open.map((link) => [link.peer, link]));
-          local.neighbours.setLinks(new Set(local.links.keys()));
-          changed();
-        }),
-      );
-      cancelIdle = clock.after(idleCheckEveryMs, closeIdle);
+      if (scope.isClosed) return;
+      context.watch(membershipContract, 'view', onMembershipView);
+      context.watch(membershipContract, 'neighbourhood', (next) => {
+        neighbourhood = next;
+        applyDirectoryList();
+      });
+      context.watch(networkContract, 'links', ({ links: open }) => {
+        local.links = new Map(open.map((link) => [link.peer, link]));
+        local.neighbours.setLinks(new Set(local.links.keys()));
+        changed();
+      });
+      scope.every(idleCheckEveryMs, () => void context.ask(networkContract, 'links', 'drop', {}));
+      scope.every(() => groupsTickMs * (0.9 + 0.2 * platform.random.fraction()), tick);
       tick();
       publish();
-    },
-
-    stop() {
-      if (!local.running) return;
-      local.running = false;
-      for (const cancel of cancels) cancel();
-      cancels = [];
-      cancelTick?.();
-      cancelView?.();
-      cancelIdle?.();
-      cancelTick = cancelView = cancelIdle = undefined;
-      connector.stop();
-      reporter.stop();
     },
   };
 };

@@ -2,10 +2,11 @@
 // delay, and progress at most every `jobsPublishEveryMs`.
 import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
-import type { Cancel, Platform } from '../../platform.ts';
+import type { Platform } from '../../platform.ts';
 import type { JobSummary, ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { trackerContract, type RunningJob } from '../../protocol/contracts/tracker.ts';
 import type { Range } from '../../protocol/schemas.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
 import type { JobLog } from './storage/job-log.ts';
@@ -24,10 +25,8 @@ export class JobPublisher {
   readonly #summaries = new Map<JobId, JobSummary>();
   readonly #changed = new Set<JobId>();
   #order: JobId[] | undefined;
-  #cancel: Cancel | undefined;
-  #dueMs = Number.POSITIVE_INFINITY;
+  readonly #timer: Timer;
   #lastMs = Number.NEGATIVE_INFINITY;
-  #stopped = false;
 
   constructor(
     private readonly platform: Platform,
@@ -35,10 +34,12 @@ export class JobPublisher {
     private readonly store: LedgerStore,
     /** The summary fields that depend on this tab and its group. */
     private readonly describe: (log: JobLog) => Partial<JobSummary>,
-  ) {}
+  ) {
+    this.#timer = new Timer(context.scope, () => this.#publish());
+  }
 
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void {
-    if (this.#stopped) return;
+    if (this.context.scope.isClosed) return;
     this.#changed.add(log.id);
     const isNew = !this.#summaries.has(log.id);
     if (isNew) this.#order = undefined;
@@ -56,7 +57,7 @@ export class JobPublisher {
     this.#summaries.delete(job);
     this.#changed.delete(job);
     this.#order = undefined;
-    if (!this.#stopped) this.#schedule(jobsPublishEveryMs);
+    this.#schedule(jobsPublishEveryMs);
   }
 
   /** All jobs, newest first. */
@@ -78,15 +79,7 @@ export class JobPublisher {
     return this.#order.map((id) => this.#summaries.get(id)!);
   }
 
-  stop(): void {
-    this.#stopped = true;
-    this.#cancel?.();
-    this.#cancel = undefined;
-  }
-
   start(): void {
-    this.#stopped = false;
-    this.#dueMs = Number.POSITIVE_INFINITY;
     this.#schedule(0);
   }
 
@@ -95,25 +88,21 @@ export class JobPublisher {
    * postpones a scheduled one.
    */
   #schedule(everyMs: number): void {
-    const nowMs = this.platform.clock.now();
-    const dueMs = Math.max(nowMs, this.#lastMs + everyMs);
-    if (dueMs >= this.#dueMs) return;
-    this.#cancel?.();
-    this.#dueMs = dueMs;
-    this.#cancel = this.platform.clock.after(dueMs - nowMs, () => {
-      this.#dueMs = Number.POSITIVE_INFINITY;
-      this.#lastMs = this.platform.clock.now();
-      const jobs = this.jobs();
-      this.context.publish('jobs', { jobs });
-      this.context.tell(
-        trackerContract,
-        'jobs',
-        'replace',
-        { jobs: jobs.flatMap(asRunning) },
-        this.context.self.peer,
-      );
-      if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
-    });
+    this.#timer.startWithin(Math.max(0, this.#lastMs + everyMs - this.platform.clock.now()));
+  }
+
+  #publish(): void {
+    this.#lastMs = this.platform.clock.now();
+    const jobs = this.jobs();
+    this.context.publish('jobs', { jobs });
+    this.context.tell(
+      trackerContract,
+      'jobs',
+      'replace',
+      { jobs: jobs.flatMap(asRunning) },
+      this.context.self.peer,
+    );
+    if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
   }
 }
 

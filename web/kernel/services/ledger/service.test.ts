@@ -795,10 +795,9 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('may be started and stopped twice, and runs no timer afterwards', async () => {
+  it('may be stopped twice, and runs no timer afterwards', async () => {
     const group = cluster('stop');
-    const [ada, bob] = await group.of('ada', 'bob');
-    await ada!.ledger.start();
+    const [, bob] = await group.of('ada', 'bob');
     await group.stop();
     await group.stop();
     group.sent.length = 0;

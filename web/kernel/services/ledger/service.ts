@@ -6,7 +6,6 @@ import type { JobId, PeerId } from '../../lib/ids.ts';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
@@ -42,7 +41,7 @@ import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './events/event-writer.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
-  const { platform, self } = context;
+  const { platform, self, scope } = context;
   const members = new LedgerMembers(self, platform.clock);
   const roles = new JobRoles(self, platform.profileRole === 'store');
   const election = new LeaderElection(context, members);
@@ -69,7 +68,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
-  const writer = new EventWriter(platform, self, store, (log, events) =>
+  const writer = new EventWriter(platform, scope, self, store, (log, events) =>
     members.broadcast(
       (peer) => send(peer, log, events),
       (peer) => context.tell(ledgerContract, 'events', 'insert', { job: log.id, ...events }, peer),
@@ -88,9 +87,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     relations,
   );
   let loading: Promise<void> | undefined;
-  let running = false;
   let isLoadingSlowly = false;
-  let unwatch: Cancel[] = [];
 
   function describe(log: JobLog): Partial<JobSummary> {
     const placement = router.describe(log);
@@ -169,27 +166,25 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   /** Runs once the ledger is loaded. */
   function begin(): void {
     isLoadingSlowly = false;
-    if (!running || unwatch.length > 0) return;
+    if (scope.isClosed) return;
     publisher.start();
     antiEntropy.start();
     replication.start();
     finder.start();
-    unwatch = [
-      context.watch(abuseContract, 'denied', (state) => {
-        store.restrict(new Restrictions(state));
-        void deny(new Denied(state.entries));
-      }),
-      context.watch(membershipContract, 'view', (view) => {
-        for (const member of members.replace(view.members)) antiEntropy.onJoin(member.peer);
-      }),
-      context.watch(groupsContract, 'view', (view) => {
-        const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
-        roles.view = view;
-        shards.sweep();
-        if (hasMoved) for (const log of store.logs()) roleChanged(log);
-      }),
-      context.watch(blocksContract, 'handover', ({ to }) => replication.handOverTo(to)),
-    ];
+    context.watch(abuseContract, 'denied', (state) => {
+      store.restrict(new Restrictions(state));
+      void deny(new Denied(state.entries));
+    });
+    context.watch(membershipContract, 'view', (view) => {
+      for (const member of members.replace(view.members)) antiEntropy.onJoin(member.peer);
+    });
+    context.watch(groupsContract, 'view', (view) => {
+      const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
+      roles.view = view;
+      shards.sweep();
+      if (hasMoved) for (const log of store.logs()) roleChanged(log);
+    });
+    context.watch(blocksContract, 'handover', ({ to }) => replication.handOverTo(to));
   }
 
   const deps: LedgerHandlerDeps = {
@@ -227,28 +222,18 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     contract: ledgerContract,
     handlers,
     start: () => {
-      loading ??= store.load().then(async (loaded) => {
+      loading = store.load().then(async (loaded) => {
         // An unreadable store does not stop the tab: it syncs from peers, and does not acknowledge
         // what it cannot write.
         if (!loaded.ok)
           platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
         await shards.load();
       });
-      running = true;
       const begun = loading.then(begin);
       begun.catch((error: unknown) =>
         platform.report('bug', 'The ledger could not be read.', error),
       );
       return waitAtMost(platform.clock, storeReadMsMax, begun, () => (isLoadingSlowly = true));
-    },
-    stop: () => {
-      running = false;
-      for (const cancel of unwatch) cancel();
-      unwatch = [];
-      antiEntropy.stop();
-      replication.stop();
-      finder.stop();
-      publisher.stop();
     },
   };
 };

@@ -21,11 +21,8 @@ const indirectPingTimeoutMs = probeEveryMs - 100;
 const pingReqsMax = 32;
 
 export interface ProberHost {
-  isRunning(): boolean;
-  /** Returns a check that turns false when the service stops or restarts. */
-  guard(): () => boolean;
   group(): GroupId;
-  swim(): Swim;
+  readonly swim: Swim;
   feed(event: SwimEvent): void;
   /** The peer has replied that it is in another group. */
   onForeign(peer: PeerId): void;
@@ -35,18 +32,17 @@ const bodyOf = ({ rumours, seen, view }: GossipPayload) => ({ rumours: [...rumou
 
 export function createProber(context: ServiceContext<typeof membershipContract>, host: ProberHost) {
   const { clock } = context.platform;
-  const { self } = context;
+  const { self, scope } = context;
   let servedPingReqs = 0;
 
   /** `all` requests the target's full member list. */
   const ping = async (target: PeerId, gossip: GossipPayload, all: boolean): Promise<void> => {
-    const isCurrent = host.guard();
     const sentAt = clock.now();
     const reportTimeout = async () => {
       const transfers = await context.ask(networkContract, 'transfers', 'query', {
         peers: [target],
       });
-      if (!isCurrent()) return;
+      if (scope.isClosed) return;
       const heardMsAgo = transfers.ok
         ? (transfers.value.body.links[0]?.heardMsAgo ?? Infinity)
         : Infinity;
@@ -68,7 +64,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       timeoutMs: lateAckMsMax,
     });
     cancelTimeout();
-    if (!isCurrent()) return;
+    if (scope.isClosed) return;
     if (!ack.ok && ack.fault.code === 'conflict') return host.onForeign(target);
     if (!ack.ok) return timedOut ? undefined : reportTimeout();
     return host.feed({ type: 'ack', target, rttMs: clock.now() - sentAt, gossip: ack.value.body });
@@ -76,7 +72,6 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
 
   /** Asks each of the `helpers` to ping the target. */
   const pingReq = async (target: PeerId, helpers: readonly PeerId[]): Promise<void> => {
-    const isCurrent = host.guard();
     const pingThrough = async (peer: PeerId) => {
       const reply = await context.ask(
         membershipContract,
@@ -85,7 +80,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
         { target },
         { peer, timeoutMs: 2 * ackTimeoutMs },
       );
-      if (isCurrent() && reply.ok && reply.value.body.alive)
+      if (!scope.isClosed && reply.ok && reply.value.body.alive)
         host.feed({ type: 'indirect-ack', target });
     };
     await Promise.all(helpers.map(pingThrough));
@@ -93,23 +88,23 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
 
   const handlers: Handlers<typeof membershipContract>['probes'] = {
     query: ({ group, rumours, seen, view, all }, call) => {
-      if (!host.isRunning()) throw new FaultError('refused', 'This tab is leaving.');
+      if (scope.isClosed) throw new FaultError('refused', 'This tab is leaving.');
       if (group !== host.group()) throw new FaultError('conflict', 'This tab is in another group.');
-      const isNew = !host.swim().isMember(call.from);
+      const isNew = !host.swim.isMember(call.from);
       // The sender cannot claim another identity than its link has proved.
       const valid = rumours.filter(
         ({ peer, identity }) => peer !== call.from || identity === call.identity,
       );
       host.feed({ type: 'ping', from: call.from, gossip: { rumours: valid, seen, view } });
-      return { group, ...bodyOf(host.swim().gossipFor(call.from, all === true || isNew)) };
+      return { group, ...bodyOf(host.swim.gossipFor(call.from, all === true || isNew)) };
     },
     lookup: async ({ target }, call) => {
-      if (!host.isRunning() || servedPingReqs >= pingReqsMax)
+      if (scope.isClosed || servedPingReqs >= pingReqsMax)
         throw new FaultError('overloaded', 'This tab is already serving too many indirect pings.');
       if (target === self.peer || target === call.from) return { alive: target === self.peer };
       servedPingReqs++;
       try {
-        const request = { group: host.group(), ...bodyOf(host.swim().gossipFor(target, false)) };
+        const request = { group: host.group(), ...bodyOf(host.swim.gossipFor(target, false)) };
         const ack = await context.ask(membershipContract, 'probes', 'query', request, {
           peer: target,
           timeoutMs: indirectPingTimeoutMs,

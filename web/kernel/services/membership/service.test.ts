@@ -3,16 +3,16 @@ import { FaultError } from '../../lib/outcome.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
 import { networkContract, type LinkInfo } from '../../protocol/contracts/network.ts';
-import type { Directory } from '../../platform.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 import { ConnectedDispatchers, type DispatcherTab } from '../../testing/connected-dispatchers.ts';
 import { MemoryDirectory } from '../../testing/memory-directory.ts';
+import type { StoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { membershipService } from './service.ts';
 
 interface Member {
   readonly tab: DispatcherTab;
-  readonly service: Service<typeof membershipContract>;
+  readonly service: StoppableService<typeof membershipContract>;
   view(): GroupView;
   views: GroupView[];
 }
@@ -99,7 +99,6 @@ class Group {
           clock: { get: () => ({ nowMs: this.clock.now() }) },
         },
         start: () => undefined,
-        stop: () => undefined,
       };
     };
 
@@ -111,15 +110,7 @@ class Group {
       readonly storage?: DispatcherTab['storage'];
     } = {},
   ): Promise<Member> {
-    // One session per start.
-    let session = this.directory.directory();
-    const directory: Directory = {
-      start: (join, listener) => {
-        session = this.directory.directory();
-        session.start(join, listener);
-      },
-      stop: () => session.stop(),
-    };
+    const directory = this.directory.directory();
     const tab = this.tabs.add(name, { ...options, directory });
     if (options.network ?? true) {
       const service = this.network(tab)(tab.dispatcher.context(networkContract));
@@ -255,12 +246,6 @@ describe('membership', () => {
     const sent = [...two!.tab.sent.values()].reduce((a, b) => a + b, 0);
     await group.clock.advance(20_000);
     expect([...two!.tab.sent.values()].reduce((a, b) => a + b, 0)).toBe(sent);
-    await group.clock.finish(Promise.resolve(two!.service.start()));
-    await group.clock.until(
-      () => one!.view().members.length === 3 && two!.view().members.length === 3,
-      5_000,
-      'its return',
-    );
   });
 
   it('keeps working while the directory is down, reports that, and admits new tabs afterwards', async () => {

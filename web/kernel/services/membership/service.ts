@@ -2,7 +2,7 @@
 // publishes who is there. It drives the SWIM state machine (swim.ts) and carries out its effects.
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
-import type { Cancel, Neighbourhood } from '../../platform.ts';
+import type { Neighbourhood } from '../../platform.ts';
 import {
   lookingForOthers,
   membershipContract,
@@ -20,18 +20,13 @@ import { ViewPublisher } from './view-publisher.ts';
 type Signaling = GroupView['signaling'];
 
 export const membershipService: ServiceFactory<typeof membershipContract> = (context) => {
-  const { platform, self } = context;
+  const { platform, self, scope } = context;
   const { clock } = platform;
   // Null unless this tab is the leader of a durable store.
   const store =
     platform.storage.durable && platform.profileRole !== 'second' ? platform.storage.store : null;
   const contact: PeerContact = { peer: self.peer, identity: self.identity, store };
 
-  let running = false;
-  /** Incremented on start and stop, so that work begun before a stop has no effect after it. */
-  let generation = 0;
-  let cancels: Cancel[] = [];
-  let cancelTick: Cancel | undefined;
   let group: GroupId = self.group();
   let placed = false;
   /**
@@ -41,14 +36,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   let signaling: Signaling = 'none';
   let signalingReason = '';
   let openLinks: readonly PeerContact[] = [];
-  const createSwim = (incarnation: number) =>
-    new Swim(contact, () => platform.random.fraction(), clock.now(), incarnation);
-  let swim = createSwim(1);
-
-  const guard = () => {
-    const startedIn = generation;
-    return () => running && startedIn === generation;
-  };
+  const swim = new Swim(contact, () => platform.random.fraction(), clock.now(), 1);
 
   const view = (): GroupView => {
     const waiting = signaling === 'up' && !placed;
@@ -70,28 +58,26 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const dialler = new MemberDialler(
     context,
     clock,
-    () => running && mayDial(),
+    () => !scope.isClosed && mayDial(),
     (peer) => {
       if (barrier.giveUp(peer)) barrier.check(placed);
     },
   );
   const prober = createProber(context, {
-    isRunning: () => running,
-    guard,
     group: () => group,
-    swim: () => swim,
+    swim,
     feed: (event) => feed(event),
     onForeign: (peer) => removePeer({ type: 'foreign', peer }),
   });
 
   const onViewChanged = (urgent: boolean) => {
-    if (!running) return;
+    if (scope.isClosed) return;
     if (urgent) views.publishNow();
     else views.publishSoon();
   };
 
   const feed = (event: SwimEvent) => {
-    if (!running) return;
+    if (scope.isClosed) return;
     const effects = swim.handle(event, clock.now());
     for (const effect of effects) if (effect.type !== 'changed') void perform(effect);
     const changes = effects.filter((effect) => effect.type === 'changed');
@@ -111,7 +97,6 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   };
 
   const tick = () => {
-    cancelTick = clock.after(tickEveryMs, tick);
     feed({ type: 'tick' });
     if (mayDial()) {
       for (const peer of swim.alive()) dialler.planner.onGossip(peer, clock.now());
@@ -141,6 +126,13 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       .slice(1)
       .map(({ peer }) => peer);
 
+  const leave = async () => {
+    if (signaling === 'none') return;
+    const goodbye = sendGoodbye(otherMembers(), false);
+    platform.directory.stop();
+    await goodbye;
+  };
+
   const publishNeighbourhood = ({ absorbed, neighbours }: Neighbourhood) => {
     context.publish('neighbourhood', {
       group,
@@ -157,7 +149,6 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     members: readonly { readonly peer: PeerId }[],
     neighbourhood: Neighbourhood,
   ) => {
-    const isCurrent = guard();
     if (placed && next !== group) {
       const newMembers = new Set(members.map(({ peer }) => peer));
       // Notifies the members left behind, so that they need not detect it. Those that move too
@@ -177,7 +168,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       const replaced = await context.ask(networkContract, 'group', 'replace', { group: next });
       if (!replaced.ok) platform.report('warning', 'The group could not be set', replaced.fault);
       const links = await context.ask(networkContract, 'links', 'query', {});
-      if (!isCurrent() || group !== next) return;
+      if (scope.isClosed || group !== next) return;
       if (links.ok) onLinks(links.value.body.links);
       void platform.storage
         .write([{ table: 'meta', key: 'group', value: next }])
@@ -249,17 +240,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     },
 
     async start() {
-      if (running) return;
-      running = true;
-      generation++;
-      const isCurrent = guard();
-      // After a restart with the same peer id, the other members accept this tab only at a higher
-      // incarnation.
-      swim = createSwim(swim.incarnation + (generation > 1 ? 1 : 0));
-      dialler.reset();
-      if (!placed) group = self.group();
+      scope.defer(leave);
       const links = await context.ask(networkContract, 'links', 'query', {});
-      if (!isCurrent()) return;
+      if (scope.isClosed) return;
       if (!links.ok) {
         signaling = 'none';
         signalingReason = 'This tab runs alone.';
@@ -270,13 +253,14 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       signalingReason = lookingForOthers;
       views.publishNow();
       const stored = await platform.storage.get('meta', 'group');
-      if (!isCurrent()) return;
+      if (scope.isClosed) return;
       const storedGroup =
         stored.ok && typeof stored.value === 'string' && isHex32(stored.value)
           ? groupId(stored.value)
           : null;
-      cancels.push(context.watch(networkContract, 'links', (body) => onLinks(body.links)));
+      context.watch(networkContract, 'links', (body) => onLinks(body.links));
       onLinks(links.value.body.links);
+      scope.every(tickEveryMs, tick);
       tick();
       platform.directory.start(
         {
@@ -293,42 +277,28 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
         },
         {
           welcome: (next, members, _siteVersion, neighbourhood) => {
-            if (isCurrent()) void enterGroup(next, members, neighbourhood);
+            if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
           },
           moved: (next, members, neighbourhood) => {
-            if (isCurrent()) void enterGroup(next, members, neighbourhood);
+            if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
           },
           around: (neighbourhood) => {
-            if (isCurrent() && placed) publishNeighbourhood(neighbourhood);
+            if (!scope.isClosed && placed) publishNeighbourhood(neighbourhood);
           },
           joined: ({ peer }) => {
-            if (isCurrent()) dialler.planner.onJoined(peer, clock.now());
+            if (!scope.isClosed) dialler.planner.onJoined(peer, clock.now());
           },
           left: (peer) => {
-            if (!isCurrent()) return;
+            if (scope.isClosed) return;
             dialler.planner.remove(peer);
             barrier.giveUp(peer);
             feed({ type: 'left', peer });
           },
           state: (state, reason) => {
-            if (isCurrent()) setSignaling(state, reason);
+            if (!scope.isClosed) setSignaling(state, reason);
           },
         },
       );
-    },
-
-    async stop() {
-      if (!running) return;
-      const leaving = signaling === 'none' ? undefined : sendGoodbye(otherMembers(), false);
-      if (signaling !== 'none') platform.directory.stop();
-      running = false;
-      generation++;
-      for (const cancel of cancels) cancel();
-      cancels = [];
-      cancelTick?.();
-      views.cancel();
-      cancelTick = undefined;
-      await leaving;
     },
   };
 };

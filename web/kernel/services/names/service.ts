@@ -7,7 +7,6 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
 import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
-import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import {
@@ -17,6 +16,7 @@ import {
   nameStatement,
   type SignedName,
 } from '../../protocol/contracts/names.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 
 /** Delay before resending to an unreachable tab. */
@@ -25,9 +25,8 @@ const retryMs = 5_000;
 export const namesService: ServiceFactory<typeof namesContract> = (
   context,
 ): Service<typeof namesContract> => {
-  const { self } = context;
-  const { signer, clock } = context.platform;
-  const cancels: Cancel[] = [];
+  const { self, scope } = context;
+  const { signer } = context.platform;
   /** Ordered from least to most recently updated. */
   const cached = new Map<IdentityId, SignedName>();
   /** Names received over a bridge, which this tab forwards to its own group. */
@@ -36,7 +35,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (
   const sent = new Map<PeerId, Map<IdentityId, number>>();
   let members: readonly Member[] = [];
   let bridges: readonly PeerId[] = [];
-  let retryTimer: Cancel | undefined;
+  const retry = new Timer(scope, () => sendAll());
 
   const isMember = (peer: PeerId) => members.some((member) => member.peer === peer);
 
@@ -62,12 +61,9 @@ export const namesService: ServiceFactory<typeof namesContract> = (
     for (const { identity, at } of updates) sentToPeer.set(identity, at);
     const reply = await context.ask(namesContract, 'told', 'update', { names: updates }, { peer });
     // Do not retry a tab that lacks this service.
-    if (reply.ok || reply.fault.code === 'unknown-uri' || cancels.length === 0) return;
+    if (reply.ok || reply.fault.code === 'unknown-uri') return;
     for (const { identity } of updates) sentToPeer.delete(identity);
-    retryTimer ??= clock.after(retryMs, () => {
-      retryTimer = undefined;
-      sendAll();
-    });
+    retry.start(retryMs);
   };
 
   const publish = () => {
@@ -127,28 +123,20 @@ export const namesService: ServiceFactory<typeof namesContract> = (
       },
     },
     start: () => {
-      if (cancels.length > 0) return;
       publish();
-      cancels.push(
-        context.watch(membershipContract, 'view', (view) => {
-          members = view.members;
-          pruneSent();
-          sendAll();
-        }),
-        context.watch(groupsContract, 'view', ({ neighbours }) => {
-          bridges = neighbours.flatMap(({ up, bridges: between }) => {
-            const speaking = up ? activeBridgeOf(between) : undefined;
-            return speaking?.here === self.peer ? [speaking.there] : [];
-          });
-          pruneSent();
-          sendAll();
-        }),
-      );
-    },
-    stop: () => {
-      for (const cancel of cancels.splice(0)) cancel();
-      retryTimer?.();
-      retryTimer = undefined;
+      context.watch(membershipContract, 'view', (view) => {
+        members = view.members;
+        pruneSent();
+        sendAll();
+      });
+      context.watch(groupsContract, 'view', ({ neighbours }) => {
+        bridges = neighbours.flatMap(({ up, bridges: between }) => {
+          const speaking = up ? activeBridgeOf(between) : undefined;
+          return speaking?.here === self.peer ? [speaking.there] : [];
+        });
+        pruneSent();
+        sendAll();
+      });
     },
   };
 };

@@ -13,7 +13,7 @@ const headStartMs = 1_500;
 
 export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
   const { context, records, jobs, group, holder, claimant, appender, hints, checkpoints } = deps;
-  const { whenLoaded, changed, remove, schedule } = deps;
+  const { whenLoaded, changed, remove } = deps;
   const { clock } = context.platform;
 
   /**
@@ -29,11 +29,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       { owned: [], released: [record], ended: [] },
       heir,
     );
-    schedule(
-      `heir ${record}`,
-      headStartMs,
-      () => claimant.ownerOf(record) === null && hints.released(record),
-    );
+    clock.after(headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
   }
 
   function viewOf(entry: QueuedRecord, now: number): RecordView {

@@ -49,8 +49,8 @@ export class JobSummaryCache {
    * them, or receive them in a moment.
    */
   async awaitInput(job: JobId, end: number): Promise<void> {
-    const { clock } = this.context.platform;
-    const until = clock.now() + appendWaitMs;
+    const { scope } = this.context;
+    const until = scope.now() + appendWaitMs;
     for (;;) {
       const summary = this.#jobs.get(job);
       if (summary === undefined || !summary.open || end <= summary.items) return;
@@ -62,14 +62,9 @@ export class JobSummaryCache {
       if (!reply.ok) return;
       const { items } = reply.value.body;
       if (items > summary.items) this.#jobs.set(job, { ...summary, items });
-      if (end <= items || clock.now() >= until) return;
-      await new Promise<void>((resolve) => {
-        const cancel = clock.after(until - clock.now(), resolve);
-        this.#waiters.add(() => {
-          cancel();
-          resolve();
-        });
-      });
+      if (end <= items || scope.now() >= until) return;
+      const published = new Promise<true>((resolve) => this.#waiters.add(() => resolve(true)));
+      if (!(await Promise.race([published, scope.sleep(until - scope.now())]))) return;
     }
   }
 }

@@ -27,6 +27,4 @@ export interface QueueDeps {
   readonly changed: () => void;
   /** Removes records from memory and storage. With `ended`, they are not accepted again. */
   readonly remove: (ids: readonly RecordId[], ended: boolean) => void;
-  /** Does nothing if the service is stopped, or a timer of that name is pending. */
-  readonly schedule: (name: string, ms: number, run: () => void) => void;
 }

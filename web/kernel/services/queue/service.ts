@@ -12,12 +12,12 @@ import {
 } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { partsPerSubmitterMax } from '../../limits.ts';
-import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 import { RecordAppender } from './records/appender.ts';
 import { RecordIndex, type QueuedRecord } from './records/record-index.ts';
@@ -39,6 +39,7 @@ const changedDelayMs = 20;
 export const queueService: ServiceFactory<typeof queueContract> = (
   context,
 ): Service<typeof queueContract> => {
+  const { scope } = context;
   const { clock, random, storage, profileRole } = context.platform;
   const jobs = new JobSummaryCache(context);
   const records = new RecordIndex();
@@ -78,6 +79,9 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     changed();
   };
   const forgeries = new ForgeryLog();
+  const forgeriesTimer = new Timer(scope, () =>
+    context.publish('forgeries', { forgeries: forgeries.list() }),
+  );
   const reportForgery = (
     what: 'slice' | 'label',
     identity: IdentityId,
@@ -90,9 +94,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
         `Received a forged ${what} of a part from ${identity.slice(0, 8)}.`,
         { record, store },
       );
-    schedule('forgeries', changedDelayMs, () =>
-      context.publish('forgeries', { forgeries: forgeries.list() }),
-    );
+    forgeriesTimer.start(changedDelayMs);
   };
   const claimant = new Claimant(context, records, group, hints, {
     lost: (ids) => context.publish('lost', { records: [...ids] }),
@@ -148,10 +150,8 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     },
   });
 
-  let running = false;
   let ready: Promise<void> = Promise.resolve();
-  const cancels: Cancel[] = [];
-  const timers = new Map<string, Cancel>();
+  const backlogTimer = new Timer(scope, publishBacklog);
   let publishedAt = -Infinity;
 
   const whenLoaded = () => ready;
@@ -168,83 +168,49 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     whenLoaded,
     changed,
     remove,
-    schedule,
   };
   const sync = new RecordSync(context, group, holder, appender, changed);
   const sweeper = new RecordSweeper(deps, sync);
-
-  function schedule(name: string, ms: number, run: () => void): void {
-    if (!running || timers.has(name)) return;
-    timers.set(
-      name,
-      clock.after(ms, () => {
-        timers.delete(name);
-        run();
-      }),
-    );
-  }
 
   /**
    * Publishes changes in batches. With other claimants even the first change is delayed, because
    * its holders may not have the part yet and would refuse the claim.
    */
   function changed(): void {
-    const waitMs =
-      group.claimants().length > 1
-        ? changedDelayMs
-        : Math.max(0, publishedAt + changedDelayMs - clock.now());
-    schedule('changed', waitMs, () => {
-      publishedAt = clock.now();
-      const open = records.jobs().filter((id) => {
-        const summary = jobs.get(id);
-        return summary === undefined || (!hasEnded(summary) && summary.state !== 'paused');
-      });
-      const backlog = { waiting: claimant.waiting(open) };
-      context.publish('changed', backlog);
-      context.tell(groupsContract, 'backlog', 'replace', backlog, context.self.peer);
-    });
+    backlogTimer.start(
+      group.claimants().length > 1 ? changedDelayMs : publishedAt + changedDelayMs - clock.now(),
+    );
   }
 
-  function sweep(): void {
-    schedule('sweep', sweepEveryMs, sweep);
-    void sweeper.sweep();
+  function publishBacklog(): void {
+    publishedAt = clock.now();
+    const open = records.jobs().filter((id) => {
+      const summary = jobs.get(id);
+      return summary === undefined || (!hasEnded(summary) && summary.state !== 'paused');
+    });
+    const backlog = { waiting: claimant.waiting(open) };
+    context.publish('changed', backlog);
+    context.tell(groupsContract, 'backlog', 'replace', backlog, context.self.peer);
   }
 
   return {
     contract: queueContract,
     handlers: queueHandlers(deps),
     start: async () => {
-      if (running) return;
-      running = true;
-      sync.start();
-      sweeper.start();
       ready = holder.load().then(() => checkpoints.load());
-      appender.start();
       claimant.start();
-      cancels.push(
-        context.watch(membershipContract, 'view', (view) => {
-          claimant.onStoresBack(group.update(view));
-          sync.onView(ready);
-          changed();
-        }),
-        context.watch(ledgerContract, 'jobs', (publication) =>
-          jobs.replace(publication.jobs, (job) => sweeper.dropJob(job)),
-        ),
-        context.watch(ledgerContract, 'decided', (decided) => sweeper.onDecided(decided)),
+      context.watch(membershipContract, 'view', (view) => {
+        claimant.onStoresBack(group.update(view));
+        sync.onView(ready);
+        changed();
+      });
+      context.watch(ledgerContract, 'jobs', (publication) =>
+        jobs.replace(publication.jobs, (job) => sweeper.dropJob(job)),
       );
-      schedule('sweep', sweepEveryMs, sweep);
+      context.watch(ledgerContract, 'decided', (decided) => sweeper.onDecided(decided));
+      scope.every(sweepEveryMs, () => void sweeper.sweep());
       await ready;
       changed();
-    },
-    stop: () => {
-      running = false;
-      sync.stop();
-      for (const cancel of cancels.splice(0)) cancel();
-      for (const cancel of timers.values()) cancel();
-      timers.clear();
-      hints.stop();
-      claimant.stop();
-      appender.stop();
     },
   };
 };

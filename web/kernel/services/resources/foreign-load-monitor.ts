@@ -1,8 +1,9 @@
 // Detects other programs that compete for the processor, and feeds aimd-worker-limit.ts. It uses
 // three signals: the probes in our workers, a scout (a briefly busy thread) when those are missing
 // because no worker runs or items are long, and the lag of the page's timers.
-import type { Cancel, Clock, Machine } from '../../platform.ts';
+import type { Clock, Machine } from '../../platform.ts';
 import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../runtime/timer.ts';
 import { isForeignPressure } from './blocking-constraints.ts';
 import {
   afterContention,
@@ -93,7 +94,8 @@ export interface ForeignLoadDeps {
 export class ForeignLoadMonitor {
   #state: YieldingState = initialYieldingState;
   #active = false;
-  #tick: Cancel | undefined;
+  readonly #timer: Timer;
+  #tickDueAt = 0;
   #scouting = false;
   #scoutedAt = -Infinity;
   #followUps = 0;
@@ -105,7 +107,9 @@ export class ForeignLoadMonitor {
   #workingSince: number | undefined;
   #notifiedShare: number | null = null;
 
-  constructor(private readonly deps: ForeignLoadDeps) {}
+  constructor(private readonly deps: ForeignLoadDeps) {
+    this.#timer = new Timer(deps.clock, () => this.#tick());
+  }
 
   get window(): number {
     return this.#state.window;
@@ -134,8 +138,7 @@ export class ForeignLoadMonitor {
       return;
     }
     this.#leftAt = now;
-    this.#tick?.();
-    this.#tick = undefined;
+    this.#timer.cancel();
   }
 
   /** The donor has chosen not to yield, so all throttling is lifted. */
@@ -175,13 +178,16 @@ export class ForeignLoadMonitor {
   }
 
   #scheduleTick(): void {
-    const due = this.deps.clock.now() + tickMs;
-    this.#tick = this.deps.clock.after(tickMs, () => {
-      this.#scheduleTick();
-      this.onLag(this.deps.clock.now() - due);
-      void this.#scout();
-      if (this.taken !== this.#notifiedShare) this.#notify();
-    });
+    this.#tickDueAt = this.deps.clock.now() + tickMs;
+    this.#timer.restart(tickMs);
+  }
+
+  #tick(): void {
+    const lagMs = this.deps.clock.now() - this.#tickDueAt;
+    this.#scheduleTick();
+    this.onLag(lagMs);
+    void this.#scout();
+    if (this.taken !== this.#notifiedShare) this.#notify();
   }
 
   async #scout(): Promise<void> {

@@ -17,6 +17,7 @@ import { fakeResourceState } from '../../testing/fake-resources.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
+import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { defaultLimits } from '../../protocol/donors/default-limits.ts';
 import { resourcesService } from './service.ts';
@@ -91,9 +92,8 @@ function tab({ storage, profileRole = 'speaker', cores = 4 }: TabOptions = {}) {
       },
     },
     start: () => undefined,
-    stop: () => undefined,
   });
-  const service = resourcesService(dispatcher.contextOf('resources') as never);
+  const service = stoppableService(resourcesService, dispatcher.context(resourcesContract));
   register(service);
   const bus = dispatcher.bus('test');
   const states: ResourceState[] = [];
@@ -377,9 +377,8 @@ test('a stalled store does not turn a choice that took effect into an error', as
   expect(last().donating).toBe(true);
 });
 
-test('runs no timer and ignores input after stop; start and stop are idempotent', async () => {
+test('runs no timer and ignores input after stop, which is idempotent', async () => {
   const { service, clock, ask, input, states, watched, offers } = tab();
-  await service.start();
   await service.start();
   await ask(true);
   input();

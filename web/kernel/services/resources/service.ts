@@ -5,7 +5,6 @@ import * as v from 'valibot';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import type { Cancel } from '../../platform.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import {
   pauseMsMax,
@@ -15,6 +14,7 @@ import {
   type WorkerCounts,
 } from '../../protocol/contracts/resources.ts';
 import type { Offer } from '../../protocol/donors/offer.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
 import {
   chosenLimitsSchema,
@@ -92,8 +92,6 @@ class ResourcesService implements Service<typeof resourcesContract> {
     },
     consent: { replace: ({ donating, finish }) => this.#replaceConsent(donating, finish === true) },
   };
-  #started = false;
-  readonly #cancels: Cancel[] = [];
   #consent: boolean | null = null;
   #chosen: ChosenLimits = {};
   #openedAt = 0;
@@ -109,7 +107,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   readonly #foreignLoad: ForeignLoadMonitor;
   readonly #traffic: TrafficMeter;
   #published: ResourceState | undefined;
-  #timer: Cancel | undefined;
+  readonly #updateTimer: Timer;
   #counts: WorkerCounts = { claimed: 0, running: 0, stopping: 0 };
   #itemsPerSecond = 0;
   /** By the whole site, its other networks included. */
@@ -119,11 +117,12 @@ class ResourcesService implements Service<typeof resourcesContract> {
   #storedBytes = 0;
   #offered: Offer | undefined;
   #offeredAt = -Infinity;
-  #offerTimer: Cancel | undefined;
-  #estimateTimer: Cancel | undefined;
+  readonly #offerTimer: Timer;
 
   constructor(private readonly context: ServiceContext<typeof resourcesContract>) {
     const { clock, machine } = context.platform;
+    this.#updateTimer = new Timer(clock, () => this.#update());
+    this.#offerTimer = new Timer(clock, () => this.#offerSoon());
     this.#foreignLoad = new ForeignLoadMonitor({
       clock,
       machine,
@@ -142,13 +141,12 @@ class ResourcesService implements Service<typeof resourcesContract> {
   }
 
   async start(): Promise<void> {
-    if (this.#started) return;
-    this.#started = true;
-    const { platform } = this.context;
+    const { platform, scope } = this.context;
     this.#openedAt = platform.clock.now();
     await this.#restore();
-    if (!this.#started) return;
-    this.#cancels.push(
+    if (scope.isClosed) return;
+    scope.defer(() => this.#foreignLoad.setActive(false));
+    scope.defer(
       platform.machine.watch({
         input: () => this.#onInteraction('input'),
         visible: () => this.#onInteraction('view'),
@@ -159,17 +157,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#userWasActive = this.#signals().person === 'active';
     this.#traffic.start();
     this.#update();
-    void this.#estimateStorage();
-  }
-
-  stop(): void {
-    if (!this.#started) return;
-    this.#started = false;
-    for (const cancel of this.#cancels.splice(0)) cancel();
-    for (const timer of [this.#timer, this.#offerTimer, this.#estimateTimer]) timer?.();
-    this.#timer = this.#offerTimer = this.#estimateTimer = undefined;
-    this.#foreignLoad.setActive(false);
-    this.#traffic.stop();
+    void this.#watchStorage();
   }
 
   async #restore(): Promise<void> {
@@ -294,14 +282,11 @@ class ResourcesService implements Service<typeof resourcesContract> {
   #update(): ResourceState {
     const before = this.#memory;
     const { memory, state, againInMs } = this.#decideNow();
-    this.#timer?.();
-    this.#timer = undefined;
-    if (!this.#started) return state;
+    if (this.context.scope.isClosed) return state;
     this.#memory = memory;
     this.#published = state;
     this.context.publish('state', state);
-    if (againInMs !== null)
-      this.#timer = this.context.platform.clock.after(againInMs, () => this.#update());
+    this.#updateTimer.restart(againInMs ?? Infinity);
     this.#foreignLoad.setActive(memory.started && state.limits.whenBusy === 'yield');
     if (before.started && !memory.started && before.startedAtMs !== null && state.donating)
       this.#onIdlePeriodEnded(before.startedAtMs);
@@ -404,7 +389,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   }
 
   #offerSoon(): void {
-    if (!this.#started) return;
+    if (this.context.scope.isClosed) return;
     const offer = this.#offer();
     const before = this.#offered;
     if (before !== undefined && sameOffer(before, offer)) return;
@@ -415,13 +400,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       before.sandbox.workersAllowed !== offer.sandbox.workersAllowed;
     const { clock } = this.context.platform;
     const wait = this.#offeredAt + offerEveryMs - clock.now();
-    if (!urgent && wait > 0) {
-      this.#offerTimer ??= clock.after(wait, () => {
-        this.#offerTimer = undefined;
-        this.#offerSoon();
-      });
-      return;
-    }
+    if (!urgent && wait > 0) return this.#offerTimer.start(wait);
     this.#offered = offer;
     this.#offeredAt = clock.now();
     void this.context.ask(membershipContract, 'offer', 'replace', offer).then((outcome) => {
@@ -434,15 +413,13 @@ class ResourcesService implements Service<typeof resourcesContract> {
     });
   }
 
-  async #estimateStorage(): Promise<void> {
-    const { usedBytes, quotaBytes } = await this.context.platform.storage.estimate();
-    this.#usedBytes = usedBytes;
-    this.#quotaBytes = quotaBytes;
-    if (!this.#started) return;
-    this.#update();
-    this.#estimateTimer = this.context.platform.clock.after(
-      30_000,
-      () => void this.#estimateStorage(),
-    );
+  async #watchStorage(): Promise<void> {
+    const { platform, scope } = this.context;
+    do {
+      const { usedBytes, quotaBytes } = await platform.storage.estimate();
+      this.#usedBytes = usedBytes;
+      this.#quotaBytes = quotaBytes;
+      this.#update();
+    } while (await scope.sleep(30_000));
   }
 }

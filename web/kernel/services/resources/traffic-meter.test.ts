@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { success } from '../../lib/outcome.ts';
 import { memoryStorage } from '../../memory-storage.ts';
+import { Scope } from '../../runtime/scope.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import type { LinkBytes } from './daily-traffic.ts';
@@ -9,7 +10,9 @@ import { TrafficMeter } from './traffic-meter.ts';
 test("adds up the day's traffic across polls, reopened links and reloads, until midnight", async () => {
   const clock = new VirtualClock();
   let links: LinkBytes[] = [];
+  const scope = new Scope(clock);
   const context = {
+    scope,
     platform: { clock, storage: memoryStorage(seededRandom('traffic')) },
     watch: () => () => undefined,
     ask: async () => success({ body: { links } }),
@@ -35,7 +38,7 @@ test("adds up the day's traffic across polls, reopened links and reloads, until 
     links = [{ peer: 'a', openedAt, bytesOut: up * 2 ** 20, bytesIn: down * 2 ** 20 }];
     await clock.advance(10_000);
   }
-  meter.stop();
+  await scope.close();
   expect(changes).toBe(3);
   expect((await load()).today()).toEqual({ uploadMiB: 7, downloadMiB: 70 });
   await clock.advance(86_400_000);

@@ -1,7 +1,6 @@
 // Meters this profile's upload and download for today. The totals are stored, so that a reload does
 // not reset them.
 import * as v from 'valibot';
-import type { Cancel } from '../../platform.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
@@ -24,9 +23,6 @@ export class TrafficMeter {
   #counted: LinkCounters = new Map();
   #lastStored = '';
   #lastNotified = '';
-  #running = false;
-  #timer: Cancel | undefined;
-  #unwatch: Cancel | undefined;
 
   constructor(
     private readonly context: ServiceContext<typeof resourcesContract>,
@@ -41,17 +37,9 @@ export class TrafficMeter {
   }
 
   start(): void {
-    this.#running = true;
     // Also counts when a link opens or closes, because a closed link's counters are gone.
-    this.#unwatch = this.context.watch(networkContract, 'links', ({ links }) => this.#count(links));
-    this.#schedulePoll();
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#timer?.();
-    this.#unwatch?.();
-    this.#timer = this.#unwatch = undefined;
+    this.context.watch(networkContract, 'links', ({ links }) => this.#count(links));
+    this.context.scope.every(10_000, () => void this.#poll());
   }
 
   today(): { readonly uploadMiB: number; readonly downloadMiB: number } {
@@ -62,16 +50,9 @@ export class TrafficMeter {
     };
   }
 
-  #schedulePoll(): void {
-    this.#timer = this.context.platform.clock.after(10_000, () => {
-      this.#schedulePoll();
-      void this.#poll();
-    });
-  }
-
   async #poll(): Promise<void> {
     const reply = await this.context.ask(networkContract, 'links', 'query', {});
-    if (!this.#running || !reply.ok) return;
+    if (this.context.scope.isClosed || !reply.ok) return;
     this.#count(reply.value.body.links);
     const stored = JSON.stringify(this.#traffic);
     if (stored === this.#lastStored) return;

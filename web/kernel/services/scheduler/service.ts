@@ -10,7 +10,6 @@
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import type { Cancel } from '../../platform.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -18,6 +17,7 @@ import { membershipContract, type Member } from '../../protocol/contracts/member
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 import { Allocations } from './planning/member-allocation.ts';
 import { localJobStatus, groupJobStatus } from './job-status-report.ts';
@@ -31,39 +31,26 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   context,
 ): Service<typeof schedulerContract> => {
   const { clock } = context.platform;
-  const cancels: Cancel[] = [];
-  let running = false;
-  let publishTimer: Cancel | undefined;
-  let idleTimer: Cancel | undefined;
   let published = '';
   const contribution = () => ({
     ...donor.contribution.read(clock.now()),
     waitingFor: donor.idleReason().slice(0, 200),
   });
-  const changed = () => {
-    if (!running) return;
-    publishTimer ??= clock.after(250, () => {
-      publishTimer = undefined;
-      const now = contribution();
-      const serialized = JSON.stringify(now);
-      if (serialized === published) return;
-      published = serialized;
-      context.publish('given', now);
-      context.tell(
-        resourcesContract,
-        'activity',
-        'update',
-        { itemsPerSecond: now.itemsPerSecond },
-        context.self.peer,
-      );
-    });
-  };
-  const tick = () => {
-    idleTimer = clock.after(republishEveryMs, () => {
-      tick();
-      changed();
-    });
-  };
+  const publishTimer = new Timer(clock, () => {
+    const now = contribution();
+    const serialized = JSON.stringify(now);
+    if (serialized === published) return;
+    published = serialized;
+    context.publish('given', now);
+    context.tell(
+      resourcesContract,
+      'activity',
+      'update',
+      { itemsPerSecond: now.itemsPerSecond },
+      context.self.peer,
+    );
+  });
+  const changed = () => publishTimer.start(250);
   const allocations = new Allocations();
   const donor = new DonorLoop(context, changed, allocations);
   const stewardship = new Stewardship(context, allocations, donor.declines);
@@ -125,50 +112,36 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       },
     },
     start: () => {
-      if (running) return;
-      running = true;
       donor.start();
-      stewardship.start();
-      tick();
-      cancels.push(
-        context.watch(resourcesContract, 'state', (state) => {
-          forcedJob = state.anyway?.job;
-          stewardship.setWorkers(state.workersAllowed);
-          donor.setResources(state);
-        }),
-        context.watch(membershipContract, 'view', (view) => {
-          members = view.members;
-          allocations.setMembers(members);
-          stewardship.setMembers(members);
-          donor.setMembers(members);
-        }),
-        context.watch(groupsContract, 'view', (view) => stewardship.setGroups(view)),
-        context.watch(ledgerContract, 'jobs', (publication) => {
-          const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));
-          knownJobs = jobs;
-          stewardship.setJobs(jobs);
-          donor.setJobs(jobs);
-          const forced = forcedJob && jobs.get(forcedJob);
-          if (forcedJob && (!forced || hasEnded(forced)))
-            void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
-          changed();
-        }),
-        context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {
-          if (!ended) void stewardship.onDecided(job, ranges);
-        }),
-        context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting)),
-        context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs)),
-        context.watch(queueContract, 'lost', ({ records }) => donor.onClaimsLost(records)),
-      );
-    },
-    stop: () => {
-      running = false;
-      for (const cancel of cancels.splice(0)) cancel();
-      publishTimer?.();
-      idleTimer?.();
-      publishTimer = idleTimer = undefined;
-      stewardship.stop();
-      donor.stop();
+      context.scope.every(republishEveryMs, changed);
+      context.watch(resourcesContract, 'state', (state) => {
+        forcedJob = state.anyway?.job;
+        stewardship.setWorkers(state.workersAllowed);
+        donor.setResources(state);
+      });
+      context.watch(membershipContract, 'view', (view) => {
+        members = view.members;
+        allocations.setMembers(members);
+        stewardship.setMembers(members);
+        donor.setMembers(members);
+      });
+      context.watch(groupsContract, 'view', (view) => stewardship.setGroups(view));
+      context.watch(ledgerContract, 'jobs', (publication) => {
+        const jobs = new Map<JobId, JobSummary>(publication.jobs.map((job) => [job.id, job]));
+        knownJobs = jobs;
+        stewardship.setJobs(jobs);
+        donor.setJobs(jobs);
+        const forced = forcedJob && jobs.get(forcedJob);
+        if (forcedJob && (!forced || hasEnded(forced)))
+          void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
+        changed();
+      });
+      context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {
+        if (!ended) void stewardship.onDecided(job, ranges);
+      });
+      context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting));
+      context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs));
+      context.watch(queueContract, 'lost', ({ records }) => donor.onClaimsLost(records));
     },
   };
 };

@@ -5,6 +5,7 @@ import { failure, type Outcome } from '../../lib/outcome.ts';
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import type { Clock } from '../../platform.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { Bus } from '../../service.ts';
 
 const probeEveryMs = 10_000;
@@ -28,12 +29,13 @@ export function whileResponsive<T>(
       );
       if (!reply.ok && ['unreachable', 'too-late'].includes(reply.fault.code))
         resolve(failure('unreachable', 'The tab stopped responding.'));
-      else if (isPending) cancel = clock.after(probeEveryMs, () => void probe());
+      else if (isPending) timer.start(probeEveryMs);
     };
-    let cancel = clock.after(probeEveryMs, () => void probe());
+    const timer = new Timer(clock, () => void probe());
+    timer.start(probeEveryMs);
     void call.then(resolve, reject).finally(() => {
       isPending = false;
-      cancel();
+      timer.cancel();
     });
   });
 }

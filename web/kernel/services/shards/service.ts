@@ -2,7 +2,6 @@
 // them.
 import { GroupCaller } from '../../group-caller.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import type { Cancel } from '../../platform.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
@@ -28,7 +27,6 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
   };
   const home = new HomeGroup(host);
   const agent = new ShardAgent(host);
-  let cancels: Cancel[] = [];
 
   /**
    * Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no
@@ -37,33 +35,26 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
   function loop(
     tick: () => Promise<void>,
     nextMs: () => number | undefined,
-  ): { wake: (ms: number) => void; cancel: Cancel } {
-    let timer: Cancel | undefined;
-    const wake = (ms: number | undefined) => {
-      if (ms === undefined || cancels.length === 0) return;
-      timer ??= context.platform.clock.after(ms, () => {
-        void retryLater(host, tick()).then(() => {
-          timer = undefined;
-          wake(nextMs());
-        });
-      });
+  ): (ms: number) => Promise<void> {
+    let isAwake = false;
+    return async (ms: number | undefined) => {
+      if (isAwake) return;
+      isAwake = true;
+      for (; ms !== undefined && (await context.scope.sleep(ms)); ms = nextMs())
+        await retryLater(host, tick());
+      isAwake = false;
     };
-    const cancel = () => {
-      timer?.();
-      timer = undefined;
-    };
-    return { wake, cancel };
   }
 
   const hasJobs = () =>
     [...host.jobs.values()].some(
       (job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0),
     );
-  const homeLoop = loop(
+  const wakeHome = loop(
     () => home.tick(),
     () => (hasJobs() || !home.isIdle ? tickMs : undefined),
   );
-  const agentLoop = loop(
+  const wakeAgent = loop(
     () => agent.tick(),
     () => (agent.isBusy ? busyTickMs : hasJobs() ? tickMs : undefined),
   );
@@ -72,30 +63,22 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     contract: shardsContract,
     handlers: home.handlers,
     start: () => {
-      if (cancels.length > 0) return;
-      cancels = [
-        homeLoop.cancel,
-        agentLoop.cancel,
-        context.watch(ledgerContract, 'jobs', ({ jobs }) => {
-          host.jobs = new Map(
-            jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]),
-          );
-          home.demand.update();
-          if (hasJobs()) for (const { wake } of [homeLoop, agentLoop]) wake(busyTickMs);
-        }),
-        context.watch(membershipContract, 'view', ({ members }) => (host.members = members)),
-        context.watch(groupsContract, 'view', (next) => {
-          host.view = next;
-          agentLoop.wake(0);
-        }),
-        context.watch(trackerContract, 'demand', ({ groups }) => {
-          agent.setDemand(groups);
-          agentLoop.wake(0);
-        }),
-      ];
-    },
-    stop: () => {
-      for (const cancel of cancels.splice(0)) cancel();
+      context.watch(ledgerContract, 'jobs', ({ jobs }) => {
+        host.jobs = new Map(
+          jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]),
+        );
+        home.demand.update();
+        if (hasJobs()) for (const wake of [wakeHome, wakeAgent]) void wake(busyTickMs);
+      });
+      context.watch(membershipContract, 'view', ({ members }) => (host.members = members));
+      context.watch(groupsContract, 'view', (next) => {
+        host.view = next;
+        void wakeAgent(0);
+      });
+      context.watch(trackerContract, 'demand', ({ groups }) => {
+        agent.setDemand(groups);
+        void wakeAgent(0);
+      });
     },
   };
 };

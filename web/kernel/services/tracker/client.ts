@@ -1,12 +1,13 @@
 // Sends requests to the tracker within its rate limit, and matches results to queries.
 import { TokenBucket } from '../../lib/async/token-bucket.ts';
-import type { Cancel, Clock, TrackerPort } from '../../platform.ts';
+import type { Clock, TrackerPort } from '../../platform.ts';
 import {
   trackerRequestRate,
   type TrackerQuery,
   type TrackerRequest,
   type TrackerResult,
 } from '../../protocol/signaling/tracker.ts';
+import { Timer } from '../../runtime/timer.ts';
 
 /**
  * Shorter than the default timeout of a call, so that callers get the offline result instead of a
@@ -21,7 +22,7 @@ export class TrackerClient {
   readonly #pending = new Map<number, (result: TrackerResult) => void>();
   readonly #inFlight = new Map<string, Promise<TrackerResult>>();
   readonly #bucket: TokenBucket;
-  #cancelDrain: Cancel | undefined;
+  readonly #drainTimer: Timer;
   #nextId = 0;
 
   constructor(
@@ -30,6 +31,7 @@ export class TrackerClient {
   ) {
     this.#state = port === undefined ? 'offline' : 'connecting';
     this.#bucket = new TokenBucket(trackerRequestRate, () => clock.now());
+    this.#drainTimer = new Timer(clock, () => this.#drain());
   }
 
   get online(): boolean {
@@ -39,7 +41,7 @@ export class TrackerClient {
   setOnline(online: boolean): void {
     this.#state = online ? 'online' : 'offline';
     if (online) return this.#drain();
-    this.#cancelDrain?.();
+    this.#drainTimer.cancel();
     this.#outbox.clear();
     for (const settle of this.#pending.values()) settle({});
   }
@@ -84,14 +86,10 @@ export class TrackerClient {
   }
 
   #drain(): void {
-    this.#cancelDrain?.();
+    this.#drainTimer.cancel();
     for (const request of this.#outbox) {
-      if (!this.#bucket.take()) {
-        this.#cancelDrain = this.clock.after(Math.ceil(1_000 / trackerRequestRate.perSecond), () =>
-          this.#drain(),
-        );
-        return;
-      }
+      if (!this.#bucket.take())
+        return this.#drainTimer.start(Math.ceil(1_000 / trackerRequestRate.perSecond));
       this.#outbox.delete(request);
       this.port?.send(request);
     }

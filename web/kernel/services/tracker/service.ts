@@ -6,7 +6,6 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { GroupId } from '../../lib/ids.ts';
 import { sample } from '../../lib/collections/random-sample.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import type { Cancel } from '../../platform.ts';
 import { groupStatsOf } from '../../protocol/signaling/census.ts';
 import {
   contactsMax,
@@ -22,6 +21,7 @@ import {
   type RunningJob,
 } from '../../protocol/contracts/tracker.ts';
 import type { TrackerFrame, TrackerResult } from '../../protocol/signaling/tracker.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { storeNodeKey } from '../../find-store-nodes.ts';
 import { AnnouncedKeys } from './announced-keys.ts';
@@ -41,15 +41,18 @@ const storeNodesCachedMs = 2_000;
 const successorKey = (group: GroupId) => `group ${group}`;
 
 export const trackerService: ServiceFactory<typeof trackerContract> = (context) => {
-  const { self } = context;
+  const { self, scope } = context;
   const { clock, random, directory } = context.platform;
   const hash = (key: string) =>
     hexOf(sha256(encodeWire([self.trackerSalt ?? self.network, key])), 0, 16);
   const client = new TrackerClient(clock, directory.tracker);
   const keys = new AnnouncedKeys(hash);
   const cachedContacts = new Map<GroupId, GroupContacts>();
-  const timers = new Map<() => void, Cancel>();
-  let subscriptions: Cancel[] = [];
+  const timers = {
+    sync: new Timer(scope, () => sync()),
+    stats: new Timer(scope, () => reportStats()),
+    quota: new Timer(scope, () => retryRejected()),
+  };
 
   let view: GroupsView | undefined;
   let members: readonly Member[] = [];
@@ -64,14 +67,9 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   const newSession = () => ({ elected: false, demand: null as string | null, stats: '' });
   let session = newSession();
 
-  /** Does nothing if `task` is already scheduled. Going offline cancels it. */
-  const schedule = (ms: number, task: () => void) => {
-    if (!client.online || timers.has(task)) return;
-    const cancel = clock.after(Math.max(0, ms), () => {
-      timers.delete(task);
-      task();
-    });
-    timers.set(task, cancel);
+  /** Going offline cancels the timers. */
+  const schedule = (timer: Timer, ms: number) => {
+    if (client.online) timer.start(ms);
   };
 
   const sync = () => {
@@ -81,7 +79,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     session.demand = demand;
     syncedAt = clock.now();
   };
-  const syncSoon = () => schedule(syncedAt + syncEveryMs - clock.now(), sync);
+  const syncSoon = () => schedule(timers.sync, syncedAt + syncEveryMs - clock.now());
 
   const retryRejected = () => {
     keys.restoreQuota();
@@ -93,12 +91,11 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     const text = JSON.stringify([self.group(), stats]);
     if (session.stats !== text) client.send({ type: 'announce', change: { stats } });
     session.stats = text;
-    schedule(statsEveryMs, reportStats);
+    schedule(timers.stats, statsEveryMs);
   };
 
   const onState = (online: boolean) => {
-    for (const cancel of timers.values()) cancel();
-    timers.clear();
+    for (const timer of Object.values(timers)) timer.cancel();
     session = newSession();
     storeNodes = undefined;
     keys.reset();
@@ -117,7 +114,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
         return syncSoon();
       case 'rejected':
         keys.rejected(frame.keys);
-        schedule(quotaRetryMs, retryRejected);
+        schedule(timers.quota, quotaRetryMs);
         return syncSoon();
       case 'demand':
         return subscribed ? context.publish('demand', { groups: frame.groups }) : undefined;
@@ -244,18 +241,13 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     },
 
     start() {
-      if (subscriptions.length > 0) return;
-      subscriptions = [
-        context.watch(groupsContract, 'view', onView),
-        context.watch(membershipContract, 'view', (next) => (members = next.members)),
-      ];
+      context.watch(groupsContract, 'view', onView);
+      context.watch(membershipContract, 'view', (next) => (members = next.members));
       directory.tracker?.listen({ state: onState, frame: onFrame });
-    },
-
-    stop() {
-      for (const cancel of subscriptions.splice(0)) cancel();
-      directory.tracker?.listen(undefined);
-      onState(false);
+      scope.defer(() => {
+        directory.tracker?.listen(undefined);
+        onState(false);
+      });
     },
   };
 };

@@ -16,7 +16,7 @@ import {
   type Statement,
 } from '../../protocol/contracts/usage.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../service.ts';
+import type { ScopedBus } from '../../service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { OverdueRunDetector, type ObservedRun } from './anomalies/overdue-runs.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
@@ -60,7 +60,7 @@ export class JobUsage {
   #all: Promise<Monitor> | undefined;
 
   constructor(
-    private readonly bus: Bus,
+    private readonly bus: ScopedBus,
     private readonly platform: Platform,
     private readonly job: JobId,
     private readonly histories: AnomalyHistoryStore,
@@ -199,7 +199,7 @@ export class JobUsage {
     }
   }
 
-  #yieldToEventLoop(): Promise<void> {
-    return new Promise((resolve) => void this.platform.clock.after(0, resolve));
+  async #yieldToEventLoop(): Promise<void> {
+    await this.bus.scope.sleep(0);
   }
 }

@@ -5,11 +5,11 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
-import type { Cancel } from '../../platform.ts';
 import { roundUsed } from '../../lib/usage/resource-usage.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { measures, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
+import { Timer } from '../../runtime/timer.ts';
 import { WithBuffers, type Service, type ServiceFactory } from '../../service.ts';
 import { StatementArchive } from './statement-archive.ts';
 import { AppSamples } from './anomalies/app-samples.ts';
@@ -28,7 +28,7 @@ const jobsInMemoryMax = 32;
 export const usageService: ServiceFactory<typeof usageContract> = (
   context,
 ): Service<typeof usageContract> => {
-  const { platform, self } = context;
+  const { platform, self, scope } = context;
   const { clock } = platform;
   const inMemory = new Map<JobId, JobUsage>();
   const histories = new AnomalyHistoryStore(platform);
@@ -40,9 +40,8 @@ export const usageService: ServiceFactory<typeof usageContract> = (
    */
   const cancelledHere = new Set<JobId>();
   let opening: Promise<StatementArchive> | undefined;
-  let unwatch: Cancel[] = [];
   let apps: readonly AppView[] = [];
-  let archiveTimer: Cancel | undefined;
+  const archiveTimer = new Timer(scope, archiveQuietWork);
 
   const archive = () => (opening ??= StatementArchive.open(platform));
   const finals = new FinalStatements(context, archive);
@@ -180,7 +179,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
    */
   async function archiveJob(job: JobSummary): Promise<void> {
     const isOwn = job.manifest.submitter === self.identity;
-    for (let before = Infinity; unwatch.length > 0;) {
+    for (let before = Infinity; !scope.isClosed;) {
       await update(job, self.identity, deadline(), isOwn);
       const unread = (await archive()).entries.get(job.id)?.statement.unread;
       if (!isOwn || unread === undefined || unread >= before) return;
@@ -222,20 +221,17 @@ export const usageService: ServiceFactory<typeof usageContract> = (
     }
   }
 
-  function scheduleArchiving(): void {
-    archiveTimer ??= clock.after(archiveEveryMs, () => {
-      archiveTimer = undefined;
-      void archiveJobs(
-        ({ events, ratePerSecond }, archivedEvents) =>
-          ratePerSecond === 0 && events !== archivedEvents,
-      );
-      const own = apps.filter(
-        ({ here, manifest, history }) =>
-          history.members.length > 0 && (here || manifest.owner === self.identity),
-      );
-      for (const app of own) void updateApp(app);
-      if (own.some(({ standing }) => standing?.asleep === false)) scheduleArchiving();
-    });
+  function archiveQuietWork(): void {
+    void archiveJobs(
+      ({ events, ratePerSecond }, archivedEvents) =>
+        ratePerSecond === 0 && events !== archivedEvents,
+    );
+    const own = apps.filter(
+      ({ here, manifest, history }) =>
+        history.members.length > 0 && (here || manifest.owner === self.identity),
+    );
+    for (const app of own) void updateApp(app);
+    if (own.some(({ standing }) => standing?.asleep === false)) archiveTimer.start(archiveEveryMs);
   }
 
   return {
@@ -313,33 +309,23 @@ export const usageService: ServiceFactory<typeof usageContract> = (
       suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slowDonors() }) },
     },
     start: () => {
-      if (unwatch.length > 0) return;
       let live = new Set<JobId>();
-      unwatch = [
-        context.watch(appsContract, 'apps', (publication) => {
-          apps = publication.apps;
-          if (apps.length > 0) scheduleArchiving();
-        }),
-        context.watch(ledgerContract, 'jobs', ({ jobs }) => {
-          // The events of a job that was just cancelled are only in memory, so this cannot wait.
-          const cancelled = new Set(
-            jobs
-              .filter(({ id, state }) => state === 'cancelled' && live.has(id))
-              .map(({ id }) => id),
-          );
-          live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
-          for (const { id, manifest } of jobs)
-            if (cancelled.has(id) && manifest.submitter === self.identity) cancelledHere.add(id);
-          evictOldest(cancelledHere, 1_000);
-          if (cancelled.size > 0) void archiveJobs(({ id }) => cancelled.has(id));
-          if (jobs.length > 0) scheduleArchiving();
-        }),
-      ];
-    },
-    stop: () => {
-      for (const cancel of unwatch.splice(0)) cancel();
-      archiveTimer?.();
-      archiveTimer = undefined;
+      context.watch(appsContract, 'apps', (publication) => {
+        apps = publication.apps;
+        if (apps.length > 0) archiveTimer.start(archiveEveryMs);
+      });
+      context.watch(ledgerContract, 'jobs', ({ jobs }) => {
+        // The events of a job that was just cancelled are only in memory, so this cannot wait.
+        const cancelled = new Set(
+          jobs.filter(({ id, state }) => state === 'cancelled' && live.has(id)).map(({ id }) => id),
+        );
+        live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
+        for (const { id, manifest } of jobs)
+          if (cancelled.has(id) && manifest.submitter === self.identity) cancelledHere.add(id);
+        evictOldest(cancelledHere, 1_000);
+        if (cancelled.size > 0) void archiveJobs(({ id }) => cancelled.has(id));
+        if (jobs.length > 0) archiveTimer.start(archiveEveryMs);
+      });
     },
   };
 };

@@ -31,7 +31,7 @@ import {
   type RegisteredApp,
 } from '../registry/registered-app.ts';
 import { initialMemberCandidates } from '../keeper/membership-plan.ts';
-import type { PrimaryRouter } from './primary-router.ts';
+import { interruptedMessage, type PrimaryRouter } from './primary-router.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 import { surveyLogs } from './restart-survey.ts';
 
@@ -331,8 +331,9 @@ export class AppOwner {
     return willing;
   }
 
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.context.platform.clock.after(findEveryMs, resolve));
+  async #pause(): Promise<void> {
+    if (!(await this.context.scope.sleep(findEveryMs)))
+      throw new FaultError('unreachable', interruptedMessage);
   }
 
   #requestKeep({ signed: app, revision }: RegisteredApp, peer: PeerId) {

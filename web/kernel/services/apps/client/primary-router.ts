@@ -1,9 +1,9 @@
 // Routes a request to an app's primary, following redirects and retrying until it succeeds.
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../../lib/outcome.ts';
-import type { Clock } from '../../../platform.ts';
 import type { AppId } from '../../../protocol/app-schemas.ts';
 import type { Answer } from '../../../protocol/transport/message.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { appMembersOf } from '../registry/registered-app.ts';
 import { noMajorityMessage, type AppRegistry } from '../registry/app-registry.ts';
 
@@ -15,18 +15,19 @@ const noMajorityTimeoutMs = 10_000;
 export const olderMemberMessage =
   'A keeper of this app runs an older version of Lull, and has to reload its tab first.';
 
+export const interruptedMessage =
+  'The request was interrupted, because this tab was rejoining the network.';
+
 export interface PrimaryRedirect {
   readonly primary: PeerId | null;
   readonly why: string;
 }
 
 export class PrimaryRouter {
-  /** False while the kernel is stopped. */
-  running = false;
   readonly #waiters = new Map<() => void, AppId>();
 
   constructor(
-    private readonly clock: Clock,
+    private readonly scope: Scope,
     private readonly registry: AppRegistry,
   ) {}
 
@@ -51,20 +52,16 @@ export class PrimaryRouter {
     isDone: (reply: T) => boolean,
     timeoutMs = timeoutMsDefault,
   ): Promise<Answer<T>> {
-    const { clock, registry } = this;
-    const beganAt = clock.now();
+    const { scope, registry } = this;
+    const beganAt = scope.now();
     let why = 'The keepers of this app did not respond in time.';
     let hint: PeerId | null = null;
     for (let tries = 0; ; tries++) {
-      if (!this.running)
-        throw new FaultError(
-          'unreachable',
-          'The request was interrupted, because this tab was rejoining the network.',
-        );
+      if (scope.isClosed) throw new FaultError('unreachable', interruptedMessage);
       const app = registry.requireLive(id);
       const problem = registry.problemOf(app);
       if (
-        clock.now() - beganAt >=
+        scope.now() - beganAt >=
         (problem === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs)
       )
         throw new FaultError('unreachable', problem || why);
@@ -89,12 +86,7 @@ export class PrimaryRouter {
         if (body.primary !== null && registry.isAlive(body.primary)) hint = body.primary;
       }
       // Pausing breaks a redirect loop between two members with stale views.
-      if (hint === null || wasHinted)
-        await this.#waitUnless(
-          id,
-          new Promise<void>((resolve) => void clock.after(retryMs, resolve)),
-          hasMoved,
-        );
+      if (hint === null || wasHinted) await this.#waitUnless(id, scope.sleep(retryMs), hasMoved);
       if (hasMoved()) [tries, hint] = [-1, null];
     }
   }

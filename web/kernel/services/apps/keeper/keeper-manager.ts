@@ -37,7 +37,6 @@ export class KeeperManager {
   readonly #lastCalls = new WeakMap<LogHeader, HistoryPosition | null>();
   #forkSyncAt = 0;
   #isOpen = false;
-  #isClosed = false;
 
   constructor(
     private readonly deps: Omit<KeeperDeps, 'store'>,
@@ -54,14 +53,13 @@ export class KeeperManager {
 
   /** A second tab leaves the logs to the store's leader tab. */
   async open(): Promise<void> {
-    this.#isClosed = false;
     await this.deps.forks.load();
     const isOpen = this.deps.platform.profileRole !== 'second' && (await this.#store.open()).ok;
-    this.#isOpen = isOpen && !this.#isClosed;
+    this.#isOpen = isOpen && !this.deps.context.scope.isClosed;
   }
 
   close(): void {
-    [this.#isOpen, this.#isClosed] = [false, true];
+    this.#isOpen = false;
     for (const id of [...this.running.keys()]) this.#stop(id);
   }
 

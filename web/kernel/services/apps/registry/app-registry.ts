@@ -97,7 +97,7 @@ export class AppRegistry {
     for (const until = clock.now() + findTimeoutMs; !this.#apps.has(id) && clock.now() < until;) {
       for (const { peer } of this.groupMembers) void this.pull(id, peer);
       void this.#search(id);
-      await new Promise<void>((resolve) => void clock.after(findEveryMs, resolve));
+      if (!(await this.context.scope.sleep(findEveryMs))) return;
     }
   }
 

@@ -1,7 +1,7 @@
 // Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps
 // and jobs together stay within the donor's limits.
-import type { Cancel } from '../../../platform.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
 /**
@@ -26,9 +26,11 @@ export class CoreLeases {
   #allowed = 0;
   #shareOfTime = 100;
   #areJobsStarved = false;
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
 
-  constructor(private readonly context: AppsContext) {}
+  constructor(private readonly context: AppsContext) {
+    this.#timer = new Timer(context.scope, () => this.#schedule());
+  }
 
   limit(allowed: number, shareOfTime: number): void {
     [this.#allowed, this.#shareOfTime] = [allowed, shareOfTime];
@@ -57,7 +59,7 @@ export class CoreLeases {
       await work();
     } finally {
       const pauseMs = (clock.now() - beganAt) * (100 / this.#shareOfTime - 1);
-      if (pauseMs > 0) clock.after(pauseMs, () => this.#free(lease));
+      if (pauseMs > 0) void this.context.scope.sleep(pauseMs).then(() => this.#free(lease));
       else this.#free(lease);
     }
   }
@@ -87,9 +89,8 @@ export class CoreLeases {
       this.#leasesIn('requested').length < this.#waiting.length
     )
       void this.#acquire();
-    this.#timer?.();
     const dueAt = Math.min(...this.#leasesIn('idle').map((lease) => this.#expiryOf(lease)));
-    this.#timer = dueAt === Infinity ? undefined : clock.after(dueAt - now, () => this.#schedule());
+    this.#timer.restart(dueAt - now);
   }
 
   #leasesIn(state: CoreLease['state']): CoreLease[] {

@@ -12,6 +12,7 @@ import { failure, success } from '../../../lib/outcome.ts';
 import { holdingsCheckEveryMs } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
+import { Scope } from '../../../runtime/scope.ts';
 import type { Bus, Self } from '../../../service.ts';
 import { seededRandom } from '../../../testing/seeded-random.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
@@ -29,6 +30,7 @@ interface Tab {
   readonly self: Self;
   readonly store: StoreId;
   readonly holdings: HoldingsSync;
+  readonly scope: Scope;
   status: Member['status'];
   here: boolean;
   add(...slots: Slot[]): void;
@@ -81,7 +83,8 @@ class Group {
       this.told++;
       if (!this.cut) void ask(contract, resource, verb, request, { peer, timeoutMs: 0 });
     };
-    const bus: Bus = { self, ask, tell, watch: () => () => undefined };
+    const scope = new Scope(this.clock);
+    const bus = { scope, self, ask, tell, watch: () => () => undefined };
     const platform = { clock: this.clock, random: this.random } as unknown as Platform;
     const members = () =>
       this.tabs
@@ -99,6 +102,7 @@ class Group {
       self,
       store: storeName,
       holdings,
+      scope,
       status: 'alive',
       here: true,
       add: (...added) => {
@@ -122,7 +126,7 @@ class Group {
 
   leave(tab: Tab): void {
     tab.here = false;
-    tab.holdings.stop();
+    void tab.scope.close();
     this.view();
   }
 }

@@ -9,11 +9,12 @@ import {
   holdingsPerIdentityMax,
   holdingsPerIdentityShare,
 } from '../../../limits.ts';
-import type { Cancel, Platform } from '../../../platform.ts';
+import type { Platform } from '../../../platform.ts';
 import { blocksContract, holdingsPerMessageMax } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
-import type { Bus } from '../../../service.ts';
+import { Timer } from '../../../runtime/timer.ts';
+import type { ScopedBus } from '../../../service.ts';
 import { HoldingsIndex, type HoldingsChange, type StoreLeader } from './holdings-index.ts';
 import { hasStore } from '../write/placement-order.ts';
 import {
@@ -84,35 +85,27 @@ export class HoldingsSync implements HoldingsView {
   #unannounced = new Map<string, { readonly slot: Slot; readonly here: boolean }>();
   #announceMs = announceAfterMs;
   #announcedAt = -Infinity;
-  #cancelAnnounce: Cancel | undefined;
-  #cancelTick: Cancel | undefined;
-  #tickAt = Infinity;
-  #running = false;
+  readonly #announceTimer: Timer;
+  readonly #tickTimer: Timer;
+  #isLoaded = false;
 
   constructor(
     private readonly platform: Platform,
-    private readonly bus: Bus,
+    private readonly bus: ScopedBus,
     private readonly store: OwnSlots,
     private readonly members: () => readonly Member[],
     private readonly ownStore: () => StoreId | null,
   ) {
+    this.#announceTimer = new Timer(bus.scope, () => this.#announce());
+    this.#tickTimer = new Timer(bus.scope, () => this.#tick());
     store.onSlots((added, removed) => this.#ownChanged(added, removed));
   }
 
   /** To be called once the store is loaded. */
   start(): void {
-    if (this.#running) return;
-    this.#running = true;
+    this.#isLoaded = true;
     for (const slot of this.store.slots()) this.#own.add(slot);
     this.onView();
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#cancelAnnounce?.();
-    this.#cancelTick?.();
-    this.#cancelAnnounce = this.#cancelTick = undefined;
-    this.#tickAt = Infinity;
   }
 
   /**
@@ -120,7 +113,7 @@ export class HoldingsSync implements HoldingsView {
    * gone.
    */
   onView(): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     const now = this.platform.clock.now();
     const leaders: StoreLeader[] = this.members().filter(hasStore);
     const { fresh, change } = this.#index.setMembers(leaders);
@@ -244,7 +237,7 @@ export class HoldingsSync implements HoldingsView {
 
   /** Applies a member's update. A member that is not yet in the view is queried once it is. */
   onUpdate(peer: PeerId, { store, added, removed, digest }: Update): void {
-    if (!this.#running || this.#index.storeOf(peer) !== store) return;
+    if (!this.#isLoaded || this.#index.storeOf(peer) !== store) return;
     const change = this.#index.update(peer, decodeSlots(added), decodeSlots(removed));
     const exchange = this.#exchanges.get(peer);
     if (exchange !== undefined && !exchange.querying) {
@@ -281,28 +274,24 @@ export class HoldingsSync implements HoldingsView {
       change.gained.add(slot.object);
       note(slot, true);
     }
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     if (this.#unannounced.size > 0) this.#announceSoon();
     this.#notifyListeners(change);
   }
 
   #announceSoon(): void {
-    const { clock } = this.platform;
-    if (this.#cancelAnnounce !== undefined) return;
-    const wait = Math.max(announceAfterMs, this.#announcedAt + this.#announceMs - clock.now());
-    this.#cancelAnnounce = clock.after(wait, () => {
-      this.#cancelAnnounce = undefined;
-      // The delay doubles while changes continue, and is reset after a quiet period.
-      const steady = clock.now() - this.#announcedAt < 2 * this.#announceMs;
-      this.#announceMs = steady
-        ? Math.min(announceEveryMsMax, 2 * this.#announceMs)
-        : announceAfterMs;
-      this.#announcedAt = clock.now();
-      this.#announce();
-    });
+    const dueInMs = this.#announcedAt + this.#announceMs - this.platform.clock.now();
+    this.#announceTimer.start(Math.max(announceAfterMs, dueInMs));
   }
 
   #announce(): void {
+    const now = this.platform.clock.now();
+    // The delay doubles while changes continue, and is reset after a quiet period.
+    const steady = now - this.#announcedAt < 2 * this.#announceMs;
+    this.#announceMs = steady
+      ? Math.min(announceEveryMsMax, 2 * this.#announceMs)
+      : announceAfterMs;
+    this.#announcedAt = now;
     const changes = [...this.#unannounced.values()];
     this.#unannounced = new Map();
     if (this.ownStore() === null || changes.length === 0) return;
@@ -333,7 +322,7 @@ export class HoldingsSync implements HoldingsView {
       timeoutMs: requestTimeoutMs,
     });
     const exchange = this.#exchanges.get(peer);
-    if (!this.#running || exchange === undefined) return;
+    if (exchange === undefined) return;
     exchange.announceFailures = reply.ok ? 0 : exchange.announceFailures + 1;
     exchange.announceAt = reply.ok
       ? Infinity
@@ -379,7 +368,7 @@ export class HoldingsSync implements HoldingsView {
         { peer, timeoutMs: requestTimeoutMs },
       );
       if (
-        !this.#running ||
+        this.bus.scope.isClosed ||
         !reply.ok ||
         reply.value.body.store !== store ||
         this.#index.slotsOf(peer) !== slots
@@ -402,9 +391,7 @@ export class HoldingsSync implements HoldingsView {
 
   /** Sends all queries and digests that are due. */
   #tick(): void {
-    this.#cancelTick?.();
-    this.#cancelTick = undefined;
-    this.#tickAt = Infinity;
+    this.#tickTimer.cancel();
     const now = this.platform.clock.now();
     for (const [peer, exchange] of this.#exchanges) {
       // A suspected member is queried once it is back.
@@ -420,7 +407,7 @@ export class HoldingsSync implements HoldingsView {
   }
 
   #schedule(): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     const { clock } = this.platform;
     let at = Infinity;
     for (const [peer, { queryAt, announceAt, querying }] of this.#exchanges) {
@@ -431,10 +418,7 @@ export class HoldingsSync implements HoldingsView {
       at = Math.min(at, Math.max(...assumed.map(({ until }) => until)));
       break;
     }
-    if (at >= this.#tickAt) return;
-    this.#cancelTick?.();
-    this.#tickAt = at;
-    this.#cancelTick = clock.after(Math.max(0, at - clock.now()), () => this.#tick());
+    this.#tickTimer.startWithin(at - clock.now());
   }
 
   /** Oldest first. Slots that were announced in the meantime are in the index. */

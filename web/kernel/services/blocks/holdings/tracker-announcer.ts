@@ -4,11 +4,12 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { isResultType } from '../../../lib/usage/result-media-type.ts';
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
 import type { HoldingsSync } from './holdings-sync.ts';
 import { trackerKey } from '../read/object-locator.ts';
@@ -26,31 +27,25 @@ export class TrackerAnnouncer {
   /** Oldest first. */
   readonly #objects = new Set<ObjectId>();
   readonly #shortInputs = new Set<ObjectId>();
-  #cancelRefresh: Cancel | undefined;
-  #refreshAt = Infinity;
-  #running = false;
+  readonly #timer: Timer;
+  #isLoaded = false;
 
   constructor(
-    private readonly clock: Clock,
+    clock: Clock,
     private readonly bus: Bus,
     private readonly store: SliceStore,
     private readonly holdings: Pick<HoldingsSync, 'of' | 'ownSlots'>,
   ) {
+    this.#timer = new Timer(clock, () => this.refresh());
     store.onSlots((added) => {
       for (const { object } of added) if (this.#track(object)) this.#refreshIn(batchMs);
     });
   }
 
   start(): void {
-    this.#running = true;
+    this.#isLoaded = true;
     for (const id of this.store.objects()) this.#track(id);
     this.refresh();
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#cancelRefresh?.();
-    this.#refreshAt = Infinity;
   }
 
   /** Announced quickly, because the object's link may be opened elsewhere right away. */
@@ -63,7 +58,7 @@ export class TrackerAnnouncer {
   }
 
   refresh(): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     const { peer, identity } = this.bus.self;
     const entries = [];
     for (const id of [...this.#shortInputs, ...this.#objects].toReversed()) {
@@ -108,12 +103,6 @@ export class TrackerAnnouncer {
   }
 
   #refreshIn(ms: number): void {
-    if (!this.#running || this.#refreshAt <= this.clock.now() + ms) return;
-    this.#cancelRefresh?.();
-    this.#refreshAt = this.clock.now() + ms;
-    this.#cancelRefresh = this.clock.after(ms, () => {
-      this.#refreshAt = Infinity;
-      this.refresh();
-    });
+    if (this.#isLoaded) this.#timer.startWithin(ms);
   }
 }

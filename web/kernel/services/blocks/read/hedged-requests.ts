@@ -1,5 +1,6 @@
 // Hedged requests: tries candidates in order, and starts another attempt when one is slow.
 import type { Clock } from '../../../platform.ts';
+import { Timer } from '../../../runtime/timer.ts';
 
 /**
  * Whether another attempt could help, after those in `running` have not delivered for `waitedMs`.
@@ -44,7 +45,7 @@ export function hedgedDistinct<T, R>(
     let done = false;
     let periods = 0;
     let waitsSince = clock.now();
-    let cancelHedge = () => {};
+    const hedgeTimer = new Timer(clock, () => void hedge());
     const isRunning = (key: number) => running.some((candidate) => keyOf(candidate) === key);
     const start = (candidate: T) => {
       const key = keyOf(candidate);
@@ -77,8 +78,7 @@ export function hedgedDistinct<T, R>(
     };
     const scheduleHedge = () => {
       periods++;
-      cancelHedge();
-      if (waiting.some(useful)) cancelHedge = clock.after(hedgeMs, () => void hedge());
+      hedgeTimer.restart(waiting.some(useful) ? hedgeMs : Infinity);
     };
     const advance = () => {
       const missing = () =>
@@ -90,7 +90,7 @@ export function hedgedDistinct<T, R>(
       }
       if (found.size < count && running.some(useful)) return restartTimer();
       done = true;
-      cancelHedge();
+      hedgeTimer.cancel();
       resolve(found);
     };
     advance();

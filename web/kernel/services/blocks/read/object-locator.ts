@@ -4,7 +4,7 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { singleFlight } from '../../../lib/async/single-flight.ts';
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
 import { hintedGroupsMax } from '../../../protocol/contracts/blocks.ts';
 import {
   groupsContract,
@@ -48,8 +48,8 @@ export class ObjectLocator {
     private readonly bus: Bus,
   ) {}
 
-  watch(): Cancel {
-    return this.bus.watch(groupsContract, 'view', (view) => (this.#view = view));
+  watch(): void {
+    this.bus.watch(groupsContract, 'view', (view) => (this.#view = view));
   }
 
   /** The latest hints come first. */

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { Scope } from '../../../runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { ByteThrottle } from './byte-throttle.ts';
 
 describe('a throttle', () => {
   it('passes a burst immediately, and the rest in order at its rate', async () => {
     const clock = new VirtualClock();
-    const throttle = new ByteThrottle(clock, 1_000, 500);
+    const throttle = new ByteThrottle(new Scope(clock), 1_000, 500);
     const began = clock.now();
     const passed: [number, number][] = [];
     for (const bytes of [300, 200, 100, 1_000, 50])
@@ -27,13 +28,14 @@ describe('a throttle', () => {
     expect(clock.now()).toBe(again);
   });
 
-  it('releases all waiters when it is stopped', async () => {
+  it('releases all waiters when its scope closes', async () => {
     const clock = new VirtualClock();
-    const throttle = new ByteThrottle(clock, 1, 0);
+    const scope = new Scope(clock);
+    const throttle = new ByteThrottle(scope, 1, 0);
     let through = 0;
     for (let i = 0; i < 3; i++) void throttle.pass(1_000_000).then(() => through++);
     await clock.advance(10);
-    throttle.stop();
+    await scope.close();
     await clock.advance(0);
     expect(through).toBe(3);
   });

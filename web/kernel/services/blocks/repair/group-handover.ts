@@ -4,7 +4,6 @@ import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { GroupId, ObjectId } from '../../../lib/ids.ts';
 import { rankByRendezvous, rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
-import type { Cancel } from '../../../platform.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Neighbour } from '../../../protocol/contracts/groups.ts';
@@ -63,7 +62,6 @@ export class GroupHandover {
   /** Each failure moves on to another member of the heir. */
   #failures = 0;
   #pushing = false;
-  #cancel: Cancel | undefined;
 
   constructor(
     private readonly context: ServiceContext<typeof blocksContract>,
@@ -73,23 +71,21 @@ export class GroupHandover {
     private readonly locations: ObjectLocator,
     private readonly mayUpload: () => boolean,
   ) {
-    this.#throttle = new ByteThrottle(context.platform.clock, bytesPerSecond, batchBytes);
+    this.#throttle = new ByteThrottle(context.scope, bytesPerSecond, batchBytes);
   }
 
   start(): void {
     this.context.publish('handover', { to: null });
+    this.context.scope.every(checkEveryMs, () => this.#check());
     this.#check();
   }
 
   stop(): void {
-    this.#cancel?.();
     this.#heir = null;
-    this.#throttle.stop();
   }
 
   #check(): void {
     const { clock } = this.context.platform;
-    this.#cancel = clock.after(checkEveryMs, () => this.#check());
     this.#countDonors();
     const isSteady = clock.now() - this.#changedAt >= steadyAfterMs;
     const hasDrained =

@@ -8,8 +8,9 @@ import {
   repairBytesPerSecond,
   stewardDelayMs,
 } from '../../../limits.ts';
-import type { Cancel, Platform } from '../../../platform.ts';
-import type { Bus } from '../../../service.ts';
+import type { Platform } from '../../../platform.ts';
+import { Timer } from '../../../runtime/timer.ts';
+import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
 import { SliceRebuilder, type RebuildResult } from './slice-rebuilder.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
@@ -103,21 +104,18 @@ export class RepairScheduler {
   #context: RepairContext | undefined;
   #storesSignature = '';
   #startedAt = 0;
-  #generation = 0;
-  #running = false;
+  #isLoaded = false;
   #checking = false;
   #working = false;
   #doneBytes = 0;
   /** The object being worked on. */
   #work: ObjectId | undefined;
-  #cancelCheck: Cancel | undefined;
-  #checkAt = Infinity;
-  #cancelScan: Cancel | undefined;
-  #scanAt = Infinity;
+  readonly #checkTimer: Timer;
+  readonly #scanTimer: Timer;
 
   constructor(
     private readonly platform: Platform,
-    private readonly bus: Bus,
+    private readonly bus: ScopedBus,
     private readonly store: SliceStore,
     private readonly memberView: MemberView,
     private readonly holdings: HoldingsSync,
@@ -130,9 +128,12 @@ export class RepairScheduler {
     /** Whether the local copy is only a cache of an object that another group repairs. */
     private readonly isForeign: (id: ObjectId) => boolean,
   ) {
-    this.#throttle = new ByteThrottle(platform.clock, repairBytesPerSecond, repairBurstBytes);
+    this.#checkTimer = new Timer(bus.scope, () => void this.#checkDue());
+    this.#scanTimer = new Timer(bus.scope, () => this.#scan());
+    this.#throttle = new ByteThrottle(bus.scope, repairBytesPerSecond, repairBurstBytes);
     this.releases = new SurplusReleaser(
       platform,
+      bus.scope,
       store,
       objectReader,
       this.#throttle,
@@ -157,33 +158,10 @@ export class RepairScheduler {
 
   /** To be called once the store is loaded. */
   start(): void {
-    if (this.#running) return;
-    this.#running = true;
-    this.#generation++;
+    this.#isLoaded = true;
     this.#startedAt = this.platform.clock.now();
-    this.#storesSignature = '';
-    this.#returning.clear();
     for (const id of this.store.objects()) this.#returning.add(id);
     this.onView();
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#generation++;
-    this.#throttle.stop();
-    this.#cancelCheck?.();
-    this.#cancelScan?.();
-    this.#cancelCheck = this.#cancelScan = undefined;
-    this.#checkAt = this.#scanAt = Infinity;
-    this.#due.clear();
-    this.#fresh.clear();
-    this.#justPut.clear();
-    this.#suspects.clear();
-    this.#checkedDuringSuspicion.clear();
-    this.#queues.clear();
-    this.#queuedAt.clear();
-    this.#lacking.clear();
-    this.releases.stop();
   }
 
   /**
@@ -191,7 +169,7 @@ export class RepairScheduler {
    * soon.
    */
   onUploaded(id: ObjectId, short: boolean): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     const now = this.platform.clock.now();
     for (const [before, until] of this.#justPut) {
       if (until > now) break;
@@ -220,7 +198,7 @@ export class RepairScheduler {
 
   /** To be called after each membership view, once the holdings have seen it. */
   onView(): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     const { clock } = this.platform;
     const members = this.#members();
     const donors = new Set(members.filter(storesForOthers).map(({ identity }) => identity));
@@ -248,7 +226,7 @@ export class RepairScheduler {
       .join(' ');
     if (current !== this.#storesSignature) {
       this.#storesSignature = current;
-      this.#scanIn(settleMs);
+      this.#scanTimer.startWithin(settleMs);
       for (const [id, until] of this.#justPut)
         if (until > clock.now() && this.#holds(id)) this.#checkIn(id, newMemberDelayMs);
     }
@@ -260,7 +238,7 @@ export class RepairScheduler {
     const now = this.platform.clock.now();
     const calmAt = this.#recodes.settledAt();
     const at = Math.min(calmAt > now ? calmAt : Infinity, this.#recodes.changesAt(now));
-    if (at < Infinity) this.#scanIn(at - now + 1);
+    if (at < Infinity) this.#scanTimer.startWithin(at - now + 1);
   }
 
   #members() {
@@ -269,7 +247,7 @@ export class RepairScheduler {
   }
 
   #onHoldingsChanged({ gained, lost }: HoldingsChange): void {
-    if (!this.#running) return;
+    if (!this.#isLoaded) return;
     for (const id of lost) {
       this.#returning.delete(id);
       if (this.#holds(id)) this.#checkIn(id, settleMs);
@@ -294,37 +272,18 @@ export class RepairScheduler {
     const at = this.platform.clock.now() + ms;
     if ((this.#due.get(id) ?? Infinity) <= at) return;
     this.#due.set(id, at);
-    this.#schedule(at);
+    this.#checkTimer.startWithin(ms);
   }
 
-  #scanIn(ms: number): void {
-    const at = this.platform.clock.now() + ms;
-    if (at >= this.#scanAt) return;
-    this.#cancelScan?.();
-    this.#scanAt = at;
-    this.#cancelScan = this.platform.clock.after(ms, () => {
-      this.#scanAt = Infinity;
-      this.#scheduleTimedScan();
-      for (const id of this.store.objects()) if (this.#holds(id)) this.#checkIn(id, 0);
-    });
-  }
-
-  #schedule(at: number): void {
-    if (!this.#running || at >= this.#checkAt) return;
-    this.#cancelCheck?.();
-    this.#checkAt = at;
-    this.#cancelCheck = this.platform.clock.after(
-      Math.max(0, at - this.platform.clock.now()),
-      () => void this.#checkDue(),
-    );
+  #scan(): void {
+    this.#scheduleTimedScan();
+    for (const id of this.store.objects()) if (this.#holds(id)) this.#checkIn(id, 0);
   }
 
   /** Checks all due objects, yielding every few hundred. */
   async #checkDue(): Promise<void> {
-    this.#checkAt = Infinity;
     if (this.#checking) return;
     this.#checking = true;
-    const generation = this.#generation;
     this.#context = undefined;
     let checked = 0;
     for (const [id, at] of this.#due) {
@@ -332,21 +291,15 @@ export class RepairScheduler {
       this.#due.delete(id);
       this.#consider(id);
       if (++checked % objectsPerBatch > 0) continue;
-      await this.#pause();
+      if (!(await this.bus.scope.sleep(0))) return;
       this.#context = undefined;
-      if (generation !== this.#generation) break;
     }
     this.#checking = false;
     let next = Infinity;
     for (const at of this.#due.values()) next = Math.min(next, at);
-    this.#schedule(next);
-    if (generation !== this.#generation) return;
+    this.#checkTimer.startWithin(next - this.platform.clock.now());
     void this.#drainQueues();
     this.changed();
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => void this.platform.clock.after(0, resolve));
   }
 
   #currentContext(): RepairContext {
@@ -461,8 +414,7 @@ export class RepairScheduler {
   async #drainQueues(): Promise<void> {
     if (this.#working) return;
     this.#working = true;
-    const generation = this.#generation;
-    while (generation === this.#generation && this.#queues.size > 0) {
+    while (!this.bus.scope.isClosed && this.#queues.size > 0) {
       const queue = this.#queues.get(Math.min(...this.#queues.keys()))!;
       const [first] = queue;
       const batch = this.#isSmall(first!)
@@ -470,12 +422,11 @@ export class RepairScheduler {
         : [first!];
       for (const id of batch) this.#dequeue(id);
       this.#context = undefined;
-      if (this.#isSmall(first!)) await this.#repairSmall(batch, generation);
-      else await this.#repairOne(first!, generation);
+      if (this.#isSmall(first!)) await this.#repairSmall(batch);
+      else await this.#repairOne(first!);
       this.changed();
     }
     this.#working = false;
-    if (generation !== this.#generation && this.#running) void this.#drainQueues();
   }
 
   #isSmall(id: ObjectId): boolean {
@@ -494,7 +445,7 @@ export class RepairScheduler {
     return undefined;
   }
 
-  async #repairOne(id: ObjectId, generation: number): Promise<void> {
+  async #repairOne(id: ObjectId): Promise<void> {
     const found = this.#stillLacks(id);
     if (found === undefined) return;
     const { job } = found;
@@ -507,21 +458,21 @@ export class RepairScheduler {
       const rebuilt = await this.#rebuilder.rebuild(
         id,
         job,
-        () => generation === this.#generation,
+        () => !this.bus.scope.isClosed,
         onSent,
       );
-      if (generation !== this.#generation) return;
+      if (this.bus.scope.isClosed) return;
       if (rebuilt.madeRecoding) this.releases.markVerified(id, job.k);
       this.#onRepaired(id, job.k, rebuilt);
     } catch (error) {
       this.platform.report('info', 'An object could not be repaired now', String(error));
-      if (generation === this.#generation) this.#checkIn(id, retryEveryMs);
+      this.#checkIn(id, retryEveryMs);
     } finally {
       this.#work = undefined;
     }
   }
 
-  async #repairSmall(ids: readonly ObjectId[], generation: number): Promise<void> {
+  async #repairSmall(ids: readonly ObjectId[]): Promise<void> {
     const jobs = ids.flatMap((id) => {
       const found = this.#stillLacks(id);
       return found === undefined ? [] : [{ id, placements: found.job.placements }];
@@ -529,10 +480,10 @@ export class RepairScheduler {
     const onSent = (bytes: number) => void (this.#doneBytes += bytes);
     const rebuilt = await this.#rebuilder.replicateSmall(
       jobs,
-      () => generation === this.#generation,
+      () => !this.bus.scope.isClosed,
       onSent,
     );
-    if (generation !== this.#generation) return;
+    if (this.bus.scope.isClosed) return;
     for (const { id } of jobs) {
       const result = rebuilt.get(id);
       if (result === undefined) this.#checkIn(id, retryEveryMs);

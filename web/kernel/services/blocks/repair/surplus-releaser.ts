@@ -5,6 +5,7 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { releaseAfterMs } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { falseRecodingMessage, isRecodingCorrect } from '../coding/recoding.ts';
 import type { RepairSubject, SlotRelease } from './repair-plan.ts';
@@ -26,10 +27,10 @@ export class SurplusReleaser {
   readonly #retained = new Set<ObjectId>();
   /** Releases run sequentially, so that their reads do not hold up repair. */
   #work: Promise<void> = Promise.resolve();
-  #generation = 0;
 
   constructor(
     private readonly platform: Platform,
+    private readonly scope: Scope,
     private readonly store: SliceStore,
     private readonly objectReader: ObjectReader,
     private readonly throttle: ByteThrottle,
@@ -38,11 +39,6 @@ export class SurplusReleaser {
     /** The release in the current repair plan. */
     private readonly releaseOf: (facts: RepairSubject) => SlotRelease | undefined,
   ) {}
-
-  stop(): void {
-    this.#generation++;
-    this.#surplus.clear();
-  }
 
   /** This tab needs the object itself, so its copy is never surplus while the page is open. */
   retain(id: ObjectId): void {
@@ -96,9 +92,8 @@ export class SurplusReleaser {
   }
 
   async #release(facts: RepairSubject, k: number, other: number): Promise<void> {
-    const generation = this.#generation;
     if (k !== other && !(await this.#verify(facts, other))) return;
-    if (generation !== this.#generation) return;
+    if (this.scope.isClosed) return;
     const release = this.releaseOf(facts);
     if (release?.k === k && release.for === other) await this.store.release(facts.id, k);
   }

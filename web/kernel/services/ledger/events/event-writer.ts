@@ -11,6 +11,7 @@ import {
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import type { Self } from '../../../service.ts';
 import { jobDroppedReason, type LedgerStore } from '../storage/ledger-store.ts';
 import { validateEvent } from './validation.ts';
@@ -50,6 +51,7 @@ export class EventWriter {
 
   constructor(
     private readonly platform: Platform,
+    private readonly scope: Scope,
     private readonly self: Self,
     private readonly store: LedgerStore,
     /**
@@ -83,7 +85,8 @@ export class EventWriter {
       queue.running = true;
       // The first event is not delayed, because a caller may be waiting for it alone.
       const waitMs = Math.max(0, queue.batchedAt + eventBatchMs - this.platform.clock.now());
-      this.platform.clock.after(waitMs, () => void this.#drain(log, queue));
+      // Closing the scope ends the sleep, so that pending events are still written.
+      void this.scope.sleep(waitMs).then(() => this.#drain(log, queue));
     });
   }
 

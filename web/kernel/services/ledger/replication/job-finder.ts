@@ -2,10 +2,10 @@
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { FaultError, failure } from '../../../lib/outcome.ts';
-import type { Cancel } from '../../../platform.ts';
 import { foundJobsMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { storeNodeKey } from '../../../find-store-nodes.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
@@ -26,8 +26,8 @@ const submitterKey = (submitter: IdentityId): string => `jobs ${submitter}`;
 export class JobFinder {
   #announced = new Set<JobId>();
   readonly #finding = new Map<JobId, Promise<JobLog>>();
-  #timer: Cancel | undefined;
-  #running = false;
+  readonly #timer: Timer;
+  #isLoaded = false;
 
   constructor(
     private readonly context: ServiceContext<typeof ledgerContract>,
@@ -35,10 +35,12 @@ export class JobFinder {
     private readonly roles: JobRoles,
     private readonly groups: GroupSync,
     private readonly locator: ObjectLocator,
-  ) {}
+  ) {
+    this.#timer = new Timer(context.scope, () => this.#announce());
+  }
 
   start(): void {
-    this.#running = true;
+    this.#isLoaded = true;
     if (this.roles.isStoreNode)
       void this.context.ask(trackerContract, 'keys', 'replace', {
         owner: 'store node',
@@ -48,30 +50,25 @@ export class JobFinder {
     for (const log of this.store.logs()) this.changed(log);
   }
 
-  stop(): void {
-    this.#running = false;
-    this.#timer?.();
-    this.#timer = undefined;
+  changed(log: JobLog): void {
+    if (!this.#isLoaded || this.#announced.has(log.id) === this.#isServed(log)) return;
+    // The whole list is sent each time, so a long one is sent less often.
+    this.#timer.start(announceDelayMs + this.store.size);
   }
 
-  changed(log: JobLog): void {
-    if (!this.#running || this.#announced.has(log.id) === this.#isServed(log)) return;
-    // The whole list is sent each time, so a long one is sent less often.
-    this.#timer ??= this.context.platform.clock.after(announceDelayMs + this.store.size, () => {
-      this.#timer = undefined;
-      const logs = this.#served();
-      this.#announced = new Set(logs.map(({ id }) => id));
-      const keys = [
-        ...new Set(
-          logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]),
-        ),
-      ];
-      // A store node serves jobs that the rest of its group does not.
-      void this.context.ask(trackerContract, 'keys', 'replace', {
-        owner: 'ledger',
-        keys,
-        shared: !this.roles.isStoreNode,
-      });
+  #announce(): void {
+    const logs = this.#served();
+    this.#announced = new Set(logs.map(({ id }) => id));
+    const keys = [
+      ...new Set(
+        logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]),
+      ),
+    ];
+    // A store node serves jobs that the rest of its group does not.
+    void this.context.ask(trackerContract, 'keys', 'replace', {
+      owner: 'ledger',
+      keys,
+      shared: !this.roles.isStoreNode,
     });
   }
 

@@ -1,7 +1,7 @@
 // Decides which jobs this tab replicates between groups, and drives their replicas.
 import type { GroupId } from '../../../lib/ids.ts';
-import type { Cancel } from '../../../platform.ts';
 import { isShardable } from '../../../protocol/jobs/job-manifest.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import { DataBackup } from './data-backup.ts';
 import type { LeaderElection } from './leader-election.ts';
@@ -22,8 +22,8 @@ export class ReplicationManager {
   #handover:
     | { readonly heir: GroupId; readonly sent: WeakMap<JobLog, number>; busy: boolean }
     | undefined;
-  #timer: Cancel | undefined;
-  #running = false;
+  readonly #timer: Timer;
+  #isLoaded = false;
   readonly #feed: StoreNodeFeed;
 
   constructor(
@@ -33,29 +33,28 @@ export class ReplicationManager {
     private readonly relations: SyncStatuses,
   ) {
     this.#feed = new StoreNodeFeed(host.context, host.context.platform.clock, host.groups);
+    this.#timer = new Timer(host.context.scope, () => {
+      this.#tick();
+      void this.#handOver();
+      this.#schedule();
+    });
   }
 
   start(): void {
-    this.#running = true;
+    this.#isLoaded = true;
     // A store node may have been stopped before it had all results of an ended job.
     for (const log of this.store.logs())
       if (!log.ended || this.host.roles.isStoreNode) this.changed(log);
   }
 
-  stop(): void {
-    this.#running = false;
-    this.#timer?.();
-    this.#timer = undefined;
-    this.#active.clear();
-  }
-
   changed(log: JobLog): void {
+    if (this.host.context.scope.isClosed) return;
     if (!this.#active.has(log))
       this.#active.set(log, {
         backup: new DataBackup(this.host.context, this.host.context.platform.clock, log),
       });
     // Immediately, because the only holder of a result may be about to leave.
-    if (this.#running && this.host.roles.isStoreNode && log.denial === undefined)
+    if (this.#isLoaded && this.host.roles.isStoreNode && log.denial === undefined)
       this.#active.get(log)!.backup.asStoreNode();
     this.#schedule();
   }
@@ -83,13 +82,8 @@ export class ReplicationManager {
   }
 
   #schedule(): void {
-    if (!this.#running || (this.#active.size === 0 && this.#handover === undefined)) return;
-    this.#timer ??= this.host.context.platform.clock.after(tickMs, () => {
-      this.#timer = undefined;
-      this.#tick();
-      void this.#handOver();
-      this.#schedule();
-    });
+    if (this.#isLoaded && (this.#active.size > 0 || this.#handover !== undefined))
+      this.#timer.start(tickMs);
   }
 
   #tick(): void {
@@ -146,7 +140,7 @@ export class ReplicationManager {
         this.host.roles.isPartial(log)
       )
         continue;
-      if (!this.#running || handover !== this.#handover) break;
+      if (this.host.context.scope.isClosed || handover !== this.#handover) break;
       if (await this.host.groups.sync(log, handover.heir)) handover.sent.set(log, version);
     }
     handover.busy = false;

@@ -4,9 +4,9 @@ import type { PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { clockExchangeEveryMs } from '../../../limits.ts';
-import type { Cancel, Platform } from '../../../platform.ts';
+import type { Platform } from '../../../platform.ts';
 import { forkNumbersMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import type { Bus } from '../../../service.ts';
+import type { ScopedBus } from '../../../service.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import {
@@ -49,14 +49,13 @@ interface SyncRound {
 }
 
 export class AntiEntropy {
-  #cancel: Cancel | undefined;
   #count = 0;
   #running = false;
   readonly #waiting = new Set<PeerId>();
 
   constructor(
     private readonly platform: Platform,
-    private readonly bus: Bus,
+    private readonly bus: ScopedBus,
     private readonly store: LedgerStore,
     private readonly tree: LedgerMerkleTree,
     private readonly members: LedgerMembers,
@@ -69,18 +68,15 @@ export class AntiEntropy {
   ) {}
 
   start(): void {
-    if (this.#cancel === undefined) this.#schedule();
-  }
-
-  stop(): void {
-    this.#cancel?.();
-    this.#cancel = undefined;
-    this.#waiting.clear();
+    const { scope } = this.bus;
+    // Jittered, so that tabs that started together do not stay in lockstep.
+    const intervalMs = () => clockExchangeEveryMs * (0.75 + this.platform.random.fraction() / 2);
+    scope.every(intervalMs, () => this.#tick());
+    scope.defer(() => this.#waiting.clear());
   }
 
   /** Queues a full exchange with a new member. */
   onJoin(peer: PeerId): void {
-    if (this.#cancel === undefined) return;
     this.#waiting.add(peer);
     void this.#run();
   }
@@ -90,16 +86,11 @@ export class AntiEntropy {
     this.#waiting.delete(peer);
   }
 
-  #schedule(): void {
-    // Jittered, so that tabs that started together do not stay in lockstep.
-    const ms = clockExchangeEveryMs * (0.75 + this.platform.random.fraction() / 2);
-    this.#cancel = this.platform.clock.after(ms, () => {
-      this.#schedule();
-      void this.store.compact();
-      const alive = this.members.others.filter((member) => member.status === 'alive');
-      const member = alive[Math.floor(this.platform.random.fraction() * alive.length)];
-      if (member !== undefined && !this.#running) void this.#run(member.peer);
-    });
+  #tick(): void {
+    void this.store.compact();
+    const alive = this.members.others.filter((member) => member.status === 'alive');
+    const member = alive[Math.floor(this.platform.random.fraction() * alive.length)];
+    if (member !== undefined && !this.#running) void this.#run(member.peer);
   }
 
   /**
@@ -202,7 +193,7 @@ export class AntiEntropy {
   }
 
   #takeRequest(round: SyncRound): boolean {
-    return this.#cancel !== undefined && round.requestsLeft-- > 0;
+    return !this.bus.scope.isClosed && round.requestsLeft-- > 0;
   }
 
   /** `fresh` counts the jobs and events that were new. */

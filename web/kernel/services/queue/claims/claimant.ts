@@ -4,8 +4,8 @@ import type { JobId, PeerId, RecordId, StoreId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { claimRetryMsMax, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../../limits.ts';
-import type { Cancel } from '../../../platform.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RecordBody } from '../../../protocol/jobs/queue-record.ts';
 import { ClaimBackoff } from './claim-backoff.ts';
@@ -48,7 +48,7 @@ interface OwnClaim {
   /** What each holder has granted. Only these are renewed. */
   readonly fences: Map<StoreId, number>;
   stopAt: number;
-  stopTimer: Cancel;
+  readonly expiry: Timer;
   ended: boolean;
   /** Whether the part was finished. A late grant is then finished too, not released. */
   done: boolean;
@@ -80,7 +80,6 @@ export class Claimant {
   readonly #freeSince = new Map<RecordId, number>();
   readonly #senderBackoff = new SenderBackoff();
   readonly #releases: LeaseReleaser;
-  #renewTimer: Cancel | undefined;
 
   constructor(
     private readonly context: ServiceContext<typeof queueContract>,
@@ -93,18 +92,8 @@ export class Claimant {
   }
 
   start(): void {
-    this.#releases.start();
-    this.#renewTimer ??= this.context.platform.clock.after(leaseRenewEveryMs, () =>
-      this.#renewAll(),
-    );
-  }
-
-  stop(): void {
-    this.#renewTimer?.();
-    this.#renewTimer = undefined;
-    this.#releases.stop();
-    for (const claim of this.#claims.values()) claim.stopTimer();
-    this.#claims.clear();
+    this.context.scope.every(leaseRenewEveryMs, () => this.#renewAll());
+    this.context.scope.defer(() => this.#claims.clear());
   }
 
   /** This tab's claims, as the scheduler knows them. */
@@ -161,17 +150,14 @@ export class Claimant {
   async claim(
     jobs: readonly JobId[],
   ): Promise<{ readonly claim: Claim | null; readonly tried: boolean }> {
-    const { clock, random } = this.context.platform;
+    const { scope, platform } = this.context;
     let tried = false;
     for (let tries = 0; tries < attemptsPerCallMax && this.#claims.size < ownClaimsMax; tries++) {
-      if (tries > 0)
-        await new Promise<void>(
-          (resolve) => void clock.after(random.fraction() * claimRetryMsMax, resolve),
-        );
+      if (tries > 0 && !(await scope.sleep(platform.random.fraction() * claimRetryMsMax))) break;
       let entry = this.#next(jobs);
       tried ||= entry !== undefined;
       for (let slots = 0; entry === 'soon' && slots <= claimSlotsMax; slots++) {
-        await new Promise<void>((resolve) => void clock.after(claimSlotMs, resolve));
+        if (!(await scope.sleep(claimSlotMs))) break;
         entry = this.#next(jobs);
       }
       if (entry === 'soon') continue;
@@ -322,13 +308,8 @@ export class Claimant {
     });
     if (index === undefined) return undefined;
     const reply = this.#lock(holders[index]!, id);
-    let cancel: Cancel | undefined;
-    const late = new Promise<undefined>(
-      (resolve) =>
-        (cancel = this.context.platform.clock.after(probeTimeoutMs, () => resolve(undefined))),
-    );
+    const late = this.context.scope.sleep(probeTimeoutMs).then(() => undefined);
     const response = await Promise.race([reply, late]);
-    cancel?.();
     const refusal =
       response?.ok === true && !response.value.granted && response.value.why === 'leased'
         ? response.value
@@ -404,7 +385,8 @@ export class Claimant {
           return;
         }
         const stopAt = requestedAt + leaseOwnerShare * leaseMs;
-        state = { entry, fences, stopAt, stopTimer: () => undefined, ended: false, done: false };
+        const expiry = new Timer(clock, () => this.#checkExpiry(id));
+        state = { entry, fences, stopAt, expiry, ended: false, done: false };
         resolve(state);
       };
       const onReply = async (
@@ -460,7 +442,7 @@ export class Claimant {
       return undefined;
     }
     this.#claims.set(id, claim);
-    this.#armExpiry(claim);
+    claim.expiry.start(claim.stopAt - now);
     this.hints.owned(id);
     return claim;
   }
@@ -532,17 +514,17 @@ export class Claimant {
       void this.context.ask(queueContract, 'records', 'delete', { record, fence }, { peer });
   }
 
-  #armExpiry(claim: OwnClaim): void {
-    const { clock } = this.context.platform;
-    claim.stopTimer = clock.after(Math.max(0, claim.stopAt - clock.now()), () => {
-      if (this.#claims.get(claim.entry.id) !== claim) return;
-      if (clock.now() >= claim.stopAt) this.#lose(claim);
-      else this.#armExpiry(claim);
-    });
+  /** Renewals move `stopAt` without restarting the timer. */
+  #checkExpiry(id: RecordId): void {
+    const claim = this.#claims.get(id);
+    if (claim === undefined) return;
+    const leftMs = claim.stopAt - this.context.scope.now();
+    if (leftMs > 0) claim.expiry.start(leftMs);
+    else this.#lose(claim);
   }
 
   #drop(claim: OwnClaim): void {
-    claim.stopTimer();
+    claim.expiry.cancel();
     this.#claims.delete(claim.entry.id);
   }
 
@@ -555,15 +537,13 @@ export class Claimant {
   }
 
   #renewAll(): void {
-    const { clock } = this.context.platform;
-    this.#renewTimer = clock.after(leaseRenewEveryMs, () => this.#renewAll());
     const byStore = new Map<StoreId, OwnClaim[]>();
     for (const claim of this.#claims.values()) {
       if (claim.ended) continue;
       for (const store of claim.fences.keys())
         byStore.set(store, [...(byStore.get(store) ?? []), claim]);
     }
-    const requestedAt = clock.now();
+    const requestedAt = this.context.scope.now();
     const renewed = new Map<OwnClaim, number>();
     for (const [store, claims] of byStore) {
       const peer = this.group.peerOf(store);

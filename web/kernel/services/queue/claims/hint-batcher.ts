@@ -1,6 +1,7 @@
 // Batches this tab's hints about its claims into small messages for all members.
 import type { RecordId } from '../../../lib/ids.ts';
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
+import { Timer } from '../../../runtime/timer.ts';
 
 const hintDelayMs = 20;
 /** Members also learn from the decided items that a part has ended, so this hint can wait. */
@@ -21,13 +22,14 @@ export interface ClaimHints {
 
 export class HintBatcher implements ClaimHints {
   readonly #pending = new Map<RecordId, keyof HintMessage>();
-  #timer: Cancel | undefined;
-  #sendsAt = Infinity;
+  readonly #timer: Timer;
 
   constructor(
-    private readonly clock: Clock,
+    clock: Clock,
     private readonly send: (message: HintMessage) => void,
-  ) {}
+  ) {
+    this.#timer = new Timer(clock, () => this.#flush());
+  }
 
   owned(id: RecordId): void {
     this.#enqueue(id, 'owned');
@@ -44,27 +46,13 @@ export class HintBatcher implements ClaimHints {
     this.#pending.delete(id);
   }
 
-  stop(): void {
-    this.#timer?.();
-    this.#timer = undefined;
-    this.#sendsAt = Infinity;
-    this.#pending.clear();
-  }
-
   /** Only the latest hint about a record is sent. */
   #enqueue(id: RecordId, what: keyof HintMessage): void {
     this.#pending.set(id, what);
-    const delayMs = what === 'ended' ? endedDelayMs : hintDelayMs;
-    const at = this.clock.now() + delayMs;
-    if (at >= this.#sendsAt) return;
-    this.#sendsAt = at;
-    this.#timer?.();
-    this.#timer = this.clock.after(delayMs, () => this.#flush());
+    this.#timer.startWithin(what === 'ended' ? endedDelayMs : hintDelayMs);
   }
 
   #flush(): void {
-    this.#timer = undefined;
-    this.#sendsAt = Infinity;
     const pending = [...this.#pending];
     this.#pending.clear();
     for (let i = 0; i < pending.length; i += perMessageMax) {

@@ -2,8 +2,8 @@
 // part until the lease ends, and for a full lease more if it is reloaded.
 import type { RecordId, StoreId } from '../../../lib/ids.ts';
 import { leaseMs } from '../../../limits.ts';
-import type { Cancel } from '../../../platform.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { QueueMembers } from '../queue-members.ts';
 
@@ -24,23 +24,13 @@ interface PendingRelease {
 export class LeaseReleaser {
   /** The releases that each holder has not acknowledged. */
   #pending = new Map<StoreId, PendingRelease[]>();
-  #running = false;
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
 
   constructor(
     private readonly context: ServiceContext<typeof queueContract>,
     private readonly group: QueueMembers,
-  ) {}
-
-  start(): void {
-    this.#running = true;
-  }
-
-  stop(): void {
-    this.#running = false;
-    this.#timer?.();
-    this.#timer = undefined;
-    this.#pending.clear();
+  ) {
+    this.#timer = new Timer(context.scope, () => this.#retry());
   }
 
   /** Ends the lease with this number at this holder. A later lease is not touched. */
@@ -54,13 +44,12 @@ export class LeaseReleaser {
     const acknowledged =
       peer !== undefined &&
       (await this.context.ask(queueContract, 'locks', 'delete', { locks }, { peer })).ok;
-    if (acknowledged || !this.#running) return;
+    if (acknowledged) return;
     this.#pending.set(store, [...(this.#pending.get(store) ?? []), ...releases].slice(-256));
-    this.#timer ??= this.context.platform.clock.after(retryMs, () => this.#retry());
+    this.#timer.start(retryMs);
   }
 
   #retry(): void {
-    this.#timer = undefined;
     const now = this.context.platform.clock.now();
     const before = this.#pending;
     this.#pending = new Map();

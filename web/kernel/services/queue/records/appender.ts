@@ -73,21 +73,12 @@ export function labelMessages(
 
 export class RecordAppender {
   #appends = 0;
-  #running = true;
 
   constructor(
     private readonly context: ServiceContext<typeof queueContract>,
     private readonly group: QueueMembers,
     private readonly addLocally: (records: readonly QueuedRecord[]) => void,
   ) {}
-
-  stop(): void {
-    this.#running = false;
-  }
-
-  start(): void {
-    this.#running = true;
-  }
 
   /**
    * Appends `ranges` in order, and resolves once a majority of the holders has them durably.
@@ -137,7 +128,7 @@ export class RecordAppender {
         ]);
         const labels = appendMessages(entries, null);
         for (const { peer } of this.group.others())
-          if (!informed.has(peer)) this.#notify(peer, labels, 1);
+          if (!informed.has(peer)) void this.#notify(peer, labels, notifyAttemptsMax);
         return { lineage, acknowledged, holders };
       }
       for (const { store, outcome } of replies) {
@@ -151,10 +142,10 @@ export class RecordAppender {
 
   /** Sends a member the labels of records that it may lack, without slices. */
   offer(peer: PeerId, entries: readonly QueuedRecord[]): void {
-    this.#notify(
+    void this.#notify(
       peer,
       labelMessages(entries.map(({ id, record }) => ({ id, record, slice: null }))),
-      notifyAttemptsMax,
+      1,
     );
   }
 
@@ -186,15 +177,13 @@ export class RecordAppender {
     return outcome;
   }
 
-  #notify(peer: PeerId, messages: readonly Labels[], attempts: number): void {
-    void this.#sendAll(peer, messages).then((outcome) => {
+  async #notify(peer: PeerId, messages: readonly Labels[], attemptsMax: number): Promise<void> {
+    for (let attempts = 1; ; attempts++) {
+      const outcome = await this.#sendAll(peer, messages);
       const isRetryable =
         !outcome.ok && (outcome.fault.code === 'unreachable' || outcome.fault.code === 'too-late');
-      if (!isRetryable || attempts >= notifyAttemptsMax || !this.#running) return;
-      this.context.platform.clock.after(700, () => {
-        if (this.#running && this.group.others().some((member) => member.peer === peer))
-          this.#notify(peer, messages, attempts + 1);
-      });
-    });
+      if (!isRetryable || attempts >= attemptsMax || !(await this.context.scope.sleep(700))) return;
+      if (!this.group.others().some((member) => member.peer === peer)) return;
+    }
   }
 }

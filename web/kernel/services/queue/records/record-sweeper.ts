@@ -21,15 +21,13 @@ const lookupMax = 10_000;
 export class RecordSweeper {
   readonly #unknownSince = new Map<JobId, number>();
   readonly #lostSince = new Map<RecordId, number>();
-  #startedAt = Infinity;
+  readonly #startedAt: number;
 
   constructor(
     private readonly deps: QueueDeps,
     private readonly sync: RecordSync,
-  ) {}
-
-  start(): void {
-    this.#startedAt = this.deps.context.platform.clock.now();
+  ) {
+    this.#startedAt = deps.context.platform.clock.now();
   }
 
   dropJob(job: JobId): void {

@@ -23,8 +23,7 @@ const offerMs = 60_000;
 
 export class RecordSync {
   readonly #offeredTo = new Set<PeerId>();
-  #running = false;
-  #startedAt = Infinity;
+  readonly #startedAt: number;
   #lastPullAt = -Infinity;
   #hasPulled = false;
 
@@ -34,15 +33,8 @@ export class RecordSync {
     private readonly holder: RecordHolder,
     private readonly appender: RecordAppender,
     private readonly changed: () => void,
-  ) {}
-
-  start(): void {
-    this.#running = true;
+  ) {
     this.#startedAt = this.#now;
-  }
-
-  stop(): void {
-    this.#running = false;
   }
 
   /** Call after each membership view. `ready` resolves once the stored records are loaded. */
@@ -72,7 +64,7 @@ export class RecordSync {
   async #pull(): Promise<void> {
     this.#lastPullAt = this.#now;
     for (let attempts = 0; attempts < 3; attempts++) {
-      if (!this.#running) return;
+      if (this.context.scope.isClosed) return;
       const others = this.#aliveOthers();
       const source = others[Math.floor(this.context.platform.random.fraction() * others.length)];
       if (source === undefined) return;
@@ -93,7 +85,7 @@ export class RecordSync {
         { peer, timeoutMs: callTimeoutMs },
       );
     let after: RecordId | null = null;
-    for (let page = 0; page < pullPagesMax && this.#running; page++) {
+    for (let page = 0; page < pullPagesMax && !this.context.scope.isClosed; page++) {
       const reply: Awaited<ReturnType<typeof fetchPage>> = await fetchPage(after);
       if (!reply.ok) return false;
       const before: RecordId | null = after;

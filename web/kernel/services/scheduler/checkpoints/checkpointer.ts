@@ -8,7 +8,6 @@
 import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
 import type { ObjectId, RecordId } from '../../../lib/ids.ts';
 import { nameOf } from '../../../lib/identity/generated-names.ts';
-import type { Cancel } from '../../../platform.ts';
 import {
   objectsOf,
   computeTimeByDonor,
@@ -19,6 +18,7 @@ import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts'
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { receiptsOf } from '../../../protocol/checkpoints/donor-receipts.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RoundSpan } from '../commit/commit-plan.ts';
 import { HandoverReporter } from './handover-reporter.ts';
@@ -148,7 +148,7 @@ export class RunCheckpointer implements CheckpointedRun {
   #acknowledged: { readonly item: number; readonly step: number; readonly at: number } | undefined;
   /** Serialises the saves. */
   #tail: Promise<unknown> = Promise.resolve();
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
   #nextAt = 0;
   #stopped = false;
 
@@ -157,6 +157,7 @@ export class RunCheckpointer implements CheckpointedRun {
     private readonly deps: RunCheckpointerDeps,
     readonly saved: CheckpointedRun['saved'],
   ) {
+    this.#timer = new Timer(context.scope, () => void this.saveNow());
     this.#schedule();
   }
 
@@ -177,7 +178,7 @@ export class RunCheckpointer implements CheckpointedRun {
   saveNow(): Promise<number | undefined> {
     return this.#serialize(async () => {
       if (this.#stopped) return undefined;
-      this.#timer?.();
+      this.#timer.cancel();
       const { record } = this.deps.claim;
       const reply = await this.context.ask(
         executorContract,
@@ -209,7 +210,7 @@ export class RunCheckpointer implements CheckpointedRun {
 
   stop(): void {
     this.#stopped = true;
-    this.#timer?.();
+    this.#timer.cancel();
     this.deps.ended();
   }
 
@@ -221,7 +222,7 @@ export class RunCheckpointer implements CheckpointedRun {
       now + (this.deps.policy?.saveEveryMs ?? saveEveryMs),
       this.deps.share.nextUploadAt,
     );
-    this.#timer = clock.after(this.#nextAt - now, () => void this.saveNow());
+    this.#timer.restart(this.#nextAt - now);
   }
 
   #serialize<T>(work: () => Promise<T>): Promise<T> {

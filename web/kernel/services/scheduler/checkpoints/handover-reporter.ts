@@ -1,8 +1,9 @@
 // Publishes the progress of uploading stopped items' states, for the donor to see. Items that stop
 // together are shown as one handover.
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
 import type { HandoverProgress } from '../../../protocol/contracts/scheduler.ts';
+import { Timer } from '../../../runtime/timer.ts';
 
 /** After this the part is released anyway, and others resume from the previous checkpoint. */
 const handoverMsMax = 120_000;
@@ -13,12 +14,14 @@ export class HandoverReporter {
   #since = 0;
   #bytes = 0;
   #failed = false;
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
 
   constructor(
     private readonly clock: Clock,
     private readonly publish: (handOver: HandoverProgress) => void,
-  ) {}
+  ) {
+    this.#timer = new Timer(clock, () => this.#report());
+  }
 
   /** Waits, with a timeout, for `saving`, which resolves to whether others have the state. */
   async track(saving: Promise<boolean>, leftBytes: () => number): Promise<void> {
@@ -39,7 +42,6 @@ export class HandoverReporter {
   }
 
   #report(): void {
-    this.#timer?.();
     const state = this.#sending.size > 0 ? 'sending' : this.#failed ? 'failed' : 'done';
     const leftBytes = [...this.#sending].reduce((sum, left) => sum + left(), 0);
     this.#bytes = Math.max(this.#bytes, leftBytes);
@@ -49,6 +51,6 @@ export class HandoverReporter {
       bytes: this.#bytes,
       leftBytes,
     });
-    if (state === 'sending') this.#timer = this.clock.after(publishEveryMs, () => this.#report());
+    this.#timer.restart(state === 'sending' ? publishEveryMs : Infinity);
   }
 }

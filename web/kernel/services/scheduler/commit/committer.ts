@@ -180,7 +180,7 @@ export class Committer {
         fullRetryMsMax + run.bytes.length / storeBytesPerMs,
       );
       this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
-      await new Promise<void>((resolve) => void platform.clock.after(pauseMs, resolve));
+      if (!(await this.context.scope.sleep(pauseMs))) break;
       if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
     }
     this.backoff.reset(job);
@@ -276,10 +276,7 @@ export class Committer {
         keeps(member) || (member.store !== null && member.identity === submitter);
       const acceptors = new Set(members.filter(accepts).map(({ identity }) => identity));
       if (held >= k && held >= acceptors.size) return true;
-      if (clock.now() < until) {
-        await new Promise<void>((resolve) => void clock.after(retryAfterMs, resolve));
-        continue;
-      }
+      if (clock.now() < until && (await this.context.scope.sleep(retryAfterMs))) continue;
       this.#skipReplicationUntil = clock.now() + skipWaitMs;
       return held >= k;
     }
@@ -300,10 +297,7 @@ export class Committer {
         );
         return undefined;
       }
-      await new Promise<void>(
-        (resolve) =>
-          void this.context.platform.clock.after(backoffMs(tries, retryAfterMs), resolve),
-      );
+      if (!(await this.context.scope.sleep(backoffMs(tries, retryAfterMs)))) return undefined;
     }
   }
 

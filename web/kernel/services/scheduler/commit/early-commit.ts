@@ -2,8 +2,9 @@
 // second or more, and until something is committed nobody can see that the tab works, or how fast.
 // This happens once per tab.
 import type { RecordId } from '../../../lib/ids.ts';
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
 import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
 import type { ResultBlobs } from './part-commit.ts';
 
@@ -36,30 +37,26 @@ export class EarlyCommit {
     commit: (blobs: ResultBlobs, buffers: readonly Uint8Array[]) => Promise<void>,
   ): () => Promise<void> {
     if (this.#isDisabled) return async () => undefined;
-    let cancel: Cancel = () => undefined;
+    let waitMs = pollAfterMs;
     let polling: Promise<void> | undefined;
-    const poll = async (waitMs: number) => {
+    const poll = async (): Promise<void> => {
       if (this.#isDisabled || this.#isPolling) return;
       this.#isPolling = true;
       const reply = await this.bus.ask(executorContract, 'finished', 'delete', { record });
       this.#isPolling = false;
       if (!reply.ok) return;
       const { blobs } = reply.value.body;
-      if (blobs.length === 0)
-        return schedulePoll(Math.min(pollAfterMsMax, pollBackoffFactor * waitMs));
+      waitMs = Math.min(pollAfterMsMax, pollBackoffFactor * waitMs);
+      if (blobs.length === 0) return timer.start(waitMs);
       this.disable();
       await commit(blobs, reply.value.buffers);
     };
-    const schedulePoll = (waitMs: number) => {
-      cancel = this.clock.after(waitMs, () => {
-        polling = poll(waitMs);
-      });
-    };
-    schedulePoll(pollAfterMs);
+    const timer = new Timer(this.clock, () => void (polling = poll()));
+    timer.start(waitMs);
     return async () => {
-      cancel();
+      timer.cancel();
       await polling;
-      cancel();
+      timer.cancel();
     };
   }
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Scope } from '../../../runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import {
   localMissPauseMs,
@@ -10,8 +11,9 @@ import {
 function paced() {
   const clock = new VirtualClock();
   const went: number[] = [];
-  const pace = new ClaimPacer(clock, () => went.push(clock.now()));
-  return { clock, pace, went, began: clock.now() };
+  const scope = new Scope(clock);
+  const pace = new ClaimPacer(scope, () => went.push(clock.now()));
+  return { clock, scope, pace, went, began: clock.now() };
 }
 
 test('does not pause until a claim fails', () => {
@@ -80,11 +82,11 @@ test('a failed claim request gets the full pause', async () => {
   expect(went).toEqual([began + emptyQueuePauseMs]);
 });
 
-test('does not call back after stop', async () => {
-  const { clock, pace, went } = paced();
+test('does not call back once its scope has closed', async () => {
+  const { clock, scope, pace, went } = paced();
   pace.onClaimFailed({ waiting: 0, tried: true });
   pace.ready();
-  pace.stop();
+  await scope.close();
   await clock.advance(1_000);
   expect(went).toEqual([]);
 });

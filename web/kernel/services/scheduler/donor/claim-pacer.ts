@@ -1,7 +1,8 @@
 // Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was
 // empty the pause is longer, but ends when a part becomes claimable: almost immediately if no
 // holder was contacted, as when a job is known before its parts.
-import type { Cancel, Clock } from '../../../platform.ts';
+import type { Clock } from '../../../platform.ts';
+import { Timer } from '../../../runtime/timer.ts';
 
 /** The minimum pause after a failed claim. */
 export const failedClaimPauseMs = 60;
@@ -19,15 +20,17 @@ export class ClaimPacer {
    */
   #mayEndEarly = false;
   #endedEarly = false;
-  #timer: Cancel | undefined;
+  readonly #timer: Timer;
   /** Whether any part was waiting at the last queue update. */
   mayHaveParts = false;
 
   /** `onReady` is called at the end of a pause during which `ready` returned false. */
   constructor(
     private readonly clock: Clock,
-    private readonly onReady: () => void,
-  ) {}
+    onReady: () => void,
+  ) {
+    this.#timer = new Timer(clock, onReady);
+  }
 
   /**
    * `waiting`: how many parts were claimable. `tried`: whether any holder was contacted. `found` is
@@ -58,22 +61,14 @@ export class ClaimPacer {
     this.#mayEndEarly = false;
     this.#endedEarly = true;
     this.#until = this.#notBefore;
-    this.stop();
+    this.#timer.cancel();
   }
 
   /** Whether to claim now. If not, `onReady` is called when it is time. */
   ready(): boolean {
     const waitMs = this.#until - this.clock.now();
     if (waitMs <= 0) return true;
-    this.#timer ??= this.clock.after(waitMs, () => {
-      this.#timer = undefined;
-      this.onReady();
-    });
+    this.#timer.start(waitMs);
     return false;
-  }
-
-  stop(): void {
-    this.#timer?.();
-    this.#timer = undefined;
   }
 }

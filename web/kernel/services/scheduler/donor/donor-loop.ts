@@ -6,7 +6,6 @@
 // Claiming continues while other parts run and commit. A part that ends early first commits its
 // finished items.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
-import type { Cancel } from '../../../platform.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -99,8 +98,6 @@ export class DonorLoop {
   #members: readonly Member[] = [];
   #resources: ResourceState | undefined;
   #claimsInFlight = 0;
-  #poll: Cancel | undefined;
-  #running = false;
   #waiting = 0;
 
   constructor(
@@ -112,7 +109,7 @@ export class DonorLoop {
     this.#committer = new Committer(
       context,
       this.#backoff,
-      (id) => this.#running && this.#jobs.has(id) && !this.#hasEnded(id),
+      (id) => !context.scope.isClosed && this.#jobs.has(id) && !this.#hasEnded(id),
       (id) => this.#jobs.get(id)?.sharding !== undefined,
     );
     this.#verifier = new Verifier(context, this.#committer, {
@@ -145,7 +142,9 @@ export class DonorLoop {
       itemMs: (job) => this.#shedder.itemMs(job),
       leave: (job, item) => this.#shedder.releasePartOf(job, item),
     });
-    this.receipts = new ReceiptStore(clock, storage, (message) => report('warning', message));
+    this.receipts = new ReceiptStore(context.scope, storage, (message) =>
+      report('warning', message),
+    );
     this.#fairShare = new FairShare(
       (submitter) =>
         submitter === context.self.identity ||
@@ -174,17 +173,12 @@ export class DonorLoop {
   }
 
   start(): void {
-    this.#running = true;
     void this.receipts.load();
-    this.#schedulePoll();
+    this.context.scope.every(500, () => this.#tick());
+    this.context.scope.defer(() => this.#stop());
   }
 
-  stop(): void {
-    this.#running = false;
-    this.receipts.stop();
-    this.#poll?.();
-    this.#poll = undefined;
-    this.#pacer.stop();
+  #stop(): void {
     for (const claimedPart of this.#claimed.values()) {
       claimedPart.stopping = true;
       // A part that has not started has nothing to commit, so it can be released before this tab
@@ -307,7 +301,7 @@ export class DonorLoop {
   }
 
   #allowed(): number {
-    return this.#running ? (this.#resources?.workersAllowed ?? 0) : 0;
+    return this.context.scope.isClosed ? 0 : (this.#resources?.workersAllowed ?? 0);
   }
 
   /**
@@ -366,16 +360,13 @@ export class DonorLoop {
       });
   }
 
-  #schedulePoll(): void {
-    this.#poll = this.context.platform.clock.after(500, () => {
-      this.#schedulePoll();
-      this.#pump();
-      this.#shedder.tick();
-      this.#releaseSurplus(this.#claimsMax());
-      void this.#preemptor.tick();
-      this.#verifier.tick(this.#jobs, this.#members);
-      this.migrator.tick();
-    });
+  #tick(): void {
+    this.#pump();
+    this.#shedder.tick();
+    this.#releaseSurplus(this.#claimsMax());
+    void this.#preemptor.tick();
+    this.#verifier.tick(this.#jobs, this.#members);
+    this.migrator.tick();
   }
 
   #pump(): void {

@@ -2,10 +2,11 @@
 // that donors can show what ran here and for whom.
 import * as v from 'valibot';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { Cancel, Clock, Storage } from '../../../platform.ts';
+import type { Storage } from '../../../platform.ts';
 import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { receiptSchema, receiptsMax, type Receipt } from '../../../protocol/contracts/scheduler.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 
 export const receiptsKey = 'scheduler/receipts';
 /** The shortest interval between writes. */
@@ -99,11 +100,11 @@ const sumOf = (old: Receipt, recent: Receipt): Receipt => ({
 export class ReceiptStore {
   /** The least recently changed first. */
   readonly #byJob = new Map<string, Receipt>();
-  #writeTimer: Cancel | undefined;
+  #isWritePending = false;
   #loaded: Promise<void> | undefined;
 
   constructor(
-    private readonly clock: Clock,
+    private readonly scope: Scope,
     private readonly storage: Storage,
     private readonly warn: (message: string) => void,
   ) {}
@@ -123,14 +124,14 @@ export class ReceiptStore {
   add(job: Pick<JobSummary, 'id' | 'manifest'>, part: PartOutcome): void {
     // It was stopped before it began.
     if (part.cpuMs === 0 && part.items === 0) return;
-    const next = addPartToReceipt(this.#byJob.get(job.id), job, part, this.clock.wall());
+    const next = addPartToReceipt(this.#byJob.get(job.id), job, part, this.scope.wall());
     this.#byJob.delete(job.id);
     this.#byJob.set(job.id, next);
     evictOldest(this.#byJob, receiptsMax);
-    this.#writeTimer ??= this.clock.after(writeEveryMs, () => {
-      this.#writeTimer = undefined;
-      void this.#write();
-    });
+    if (this.#isWritePending) return;
+    this.#isWritePending = true;
+    // Closing the scope ends the sleep, so that no receipt is lost.
+    void this.scope.sleep(writeEveryMs).then(() => this.#write());
   }
 
   /** The latest first. Waits until the stored receipts are loaded. */
@@ -139,15 +140,8 @@ export class ReceiptStore {
     return [...this.#byJob.values()].toReversed();
   }
 
-  /** Flushes any pending write. */
-  stop(): void {
-    if (this.#writeTimer === undefined) return;
-    this.#writeTimer();
-    this.#writeTimer = undefined;
-    void this.#write();
-  }
-
   async #write(): Promise<void> {
+    this.#isWritePending = false;
     const outcome = await this.storage.write([
       { table: 'meta', key: receiptsKey, value: [...this.#byJob.values()] },
     ]);

@@ -4,7 +4,6 @@ import type { GroupId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { shardPartTargetMs, stewardDelayMs } from '../../../limits.ts';
-import type { Cancel } from '../../../platform.ts';
 import type { GroupsView } from '../../../protocol/contracts/groups.ts';
 import { isDormant, ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -12,6 +11,7 @@ import { queueContract, type RecordView } from '../../../protocol/contracts/queu
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { Allocator, type Allocations } from './member-allocation.ts';
 import { medianRttMs } from '../median-rtt.ts';
@@ -71,14 +71,14 @@ export class Stewardship {
   #groups: GroupsView | undefined;
   #provisionalGroup: GroupId | undefined;
   #ownWorkers = 0;
-  #startedAt = Infinity;
+  readonly #startedAt: number;
   /** When the job list first arrived. Loading a ledger may take long. */
   #jobsLoadedAt = Infinity;
   #group: GroupId | undefined;
   /** When this tab joined its current group. */
   #joinedAt = -Infinity;
-  #tick: Cancel | undefined;
-  readonly #checkTimers = new Map<JobId, Cancel>();
+  readonly #timer: Timer;
+  readonly #pendingChecks = new Set<JobId>();
 
   readonly #allocator: Allocator;
 
@@ -88,20 +88,8 @@ export class Stewardship {
     declines: (job: JobId) => boolean,
   ) {
     this.#allocator = new Allocator(context, allocations, declines);
-  }
-
-  start(): void {
-    this.#startedAt = this.context.platform.clock.now();
-    this.#schedule();
-  }
-
-  stop(): void {
-    this.#startedAt = Infinity;
-    this.#jobsLoadedAt = Infinity;
-    this.#tick?.();
-    this.#tick = undefined;
-    for (const cancel of this.#checkTimers.values()) cancel();
-    this.#checkTimers.clear();
+    this.#timer = new Timer(context.scope, () => this.#tick());
+    this.#startedAt = context.scope.now();
   }
 
   setMembers(members: readonly Member[]): void {
@@ -238,28 +226,25 @@ export class Stewardship {
 
   /** The timer runs only while there is an active job. */
   #schedule(): void {
-    if (this.#startedAt === Infinity || ![...this.#jobs.keys()].some((id) => this.#isOpen(id)))
-      return;
-    this.#tick ??= this.context.platform.clock.after(checkEveryMs / 4, () => {
-      this.#tick = undefined;
-      this.#schedule();
-      const now = this.context.platform.clock.now();
-      for (const id of this.#jobs.keys()) {
-        if (this.#isOpen(id) && now - this.#stewardedFor(id).checkedAt >= checkEveryMs)
-          void this.#check(id);
-      }
-    });
+    if ([...this.#jobs.keys()].some((id) => this.#isOpen(id))) this.#timer.start(checkEveryMs / 4);
+  }
+
+  #tick(): void {
+    this.#schedule();
+    const now = this.context.platform.clock.now();
+    for (const id of this.#jobs.keys()) {
+      if (this.#isOpen(id) && now - this.#stewardedFor(id).checkedAt >= checkEveryMs)
+        void this.#check(id);
+    }
   }
 
   #checkSoon(job: JobId): void {
-    if (this.#checkTimers.has(job) || this.#startedAt === Infinity) return;
-    this.#checkTimers.set(
-      job,
-      this.context.platform.clock.after(checkSoonMs, () => {
-        this.#checkTimers.delete(job);
-        void this.#check(job);
-      }),
-    );
+    if (this.#pendingChecks.has(job)) return;
+    this.#pendingChecks.add(job);
+    this.context.scope.after(checkSoonMs, () => {
+      this.#pendingChecks.delete(job);
+      void this.#check(job);
+    });
   }
 
   async #check(job: JobId): Promise<void> {

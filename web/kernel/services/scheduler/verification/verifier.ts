@@ -109,7 +109,7 @@ export class Verifier {
       if (left !== undefined && wasSplit(claim.range, left)) return true;
       if (!left?.some(({ said }) => said?.settling) || clock.now() >= until)
         return left?.length === 0;
-      await new Promise<void>((resolve) => void clock.after(settlePollMs, resolve));
+      if (!(await this.context.scope.sleep(settlePollMs))) return false;
     }
   }
 }
