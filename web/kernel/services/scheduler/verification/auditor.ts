@@ -1,6 +1,5 @@
 // Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then
 // accepts them all or voids some.
-import { backoffMs } from '../../../lib/async/backoff.ts';
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
@@ -19,6 +18,7 @@ import {
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { checkingOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import {
   authorsOf,
@@ -61,44 +61,42 @@ interface ReportedResult {
   readonly value: ValueHash;
 }
 
-interface Audit {
-  dueAt: number;
-  tries: number;
-  progress: AuditProgress | undefined;
-}
-
 export class Auditor {
-  readonly #audits = new Map<JobId, Audit>();
+  readonly #audits: Reconciler<JobId>;
+  /** A failed audit continues where it stopped. */
+  readonly #progress = new Map<JobId, AuditProgress>();
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly committer: Committer,
     private readonly runs: CheckRunner,
-  ) {}
+  ) {
+    this.#audits = new Reconciler(context.scope, { retryMs, retryMsMax, repeatMs: 0 });
+  }
 
   retainOnly(jobs: ReadonlyMap<JobId, JobSummary>): void {
-    for (const id of this.#audits.keys())
-      if (!jobs.get(id)?.audit?.pending) this.#audits.delete(id);
+    const isPending = (id: JobId) => Boolean(jobs.get(id)?.audit?.pending);
+    this.#audits.retainOnly(isPending);
+    for (const id of this.#progress.keys()) if (!isPending(id)) this.#progress.delete(id);
   }
 
   async tick(job: JobSummary): Promise<void> {
-    const { self, platform } = this.context;
-    const audit = this.#audits.get(job.id) ?? { dueAt: 0, tries: 0, progress: undefined };
-    if (
-      job.manifest.submitter !== self.identity ||
-      platform.clock.now() < audit.dueAt ||
-      !(audit.progress ?? isDue(job))
-    )
-      return;
-    this.#audits.set(job.id, audit);
-    audit.dueAt = Infinity;
+    if (job.manifest.submitter !== this.context.self.identity) return;
+    if (this.#progress.has(job.id) || isDue(job))
+      await this.#audits.attempt(job.id, () => this.#audit(job));
+  }
+
+  async #audit(job: JobSummary): Promise<boolean> {
     try {
-      audit.progress ??= await this.#draw(job.id);
-      if (audit.progress !== undefined) await this.#complete(job, audit.progress);
-      Object.assign(audit, { dueAt: 0, tries: 0, progress: undefined });
+      const progress = this.#progress.get(job.id) ?? (await this.#draw(job.id));
+      if (progress === undefined) return true;
+      this.#progress.set(job.id, progress);
+      await this.#complete(job, progress);
+      this.#progress.delete(job.id);
+      return true;
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
-      audit.dueAt = platform.clock.now() + backoffMs(++audit.tries, retryMs, retryMsMax);
+      return false;
     }
   }
 

@@ -5,8 +5,6 @@
 //   comparison     run the job's comparator on this tab's result and a differing one
 //   second run     a quorum contradicts the submitter's machine, which is this one
 //   tie            the results reach no quorum, and no further donor can break the tie
-import { backoffMs } from '../../../lib/async/backoff.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { spotCheckShare } from '../../../limits.ts';
@@ -15,6 +13,7 @@ import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
 import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { problemCharsMax } from '../../../protocol/jobs/ledger-event.ts';
 import { checkingOf, quorumOf, votesByItem } from '../../../protocol/jobs/job-manifest.ts';
+import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { RoundSpan } from '../commit/commit-plan.ts';
@@ -38,7 +37,7 @@ const tieMs = { decisive: 5_000, other: 500 };
 const willing: readonly string[] = ['', 'other-jobs', 'about-to', 'none-free'];
 
 export class SpotChecks {
-  readonly #tasks = new Map<string, { dueAt: number; tries: number }>();
+  readonly #tasks: Reconciler<string>;
   #poll:
     | { readonly job: JobId; readonly at: number; readonly willing: Promise<readonly IdentityId[]> }
     | undefined;
@@ -47,7 +46,14 @@ export class SpotChecks {
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly committer: Committer,
     private readonly runs: CheckRunner,
-  ) {}
+  ) {
+    this.#tasks = new Reconciler(context.scope, {
+      retryMs: staggerMs,
+      retryMsMax,
+      repeatMs: Infinity,
+      keysMax: tasksMax,
+    });
+  }
 
   /** Called after a lone result of this tab has counted. */
   async maybeSpotCheck(job: JobSummary): Promise<void> {
@@ -72,10 +78,12 @@ export class SpotChecks {
     if (!reply.ok) return;
     const keyOf = ({ round, range }: RoundSpan) => `${job.id} ${round} ${range.join(' ')}`;
     for (const one of reply.value.body.comparisons)
-      void this.#once(`${keyOf(one)} ${one.other.resultHash}`, 0, () => this.#compare(job, one));
+      void this.#tasks.attempt(`${keyOf(one)} ${one.other.resultHash}`, () =>
+        this.#compare(job, one),
+      );
     for (const tie of reply.value.body.ties) {
       if (!tie.answered.includes(identity)) {
-        void this.#once(`${keyOf(tie)} recomputed ${tie.tookMs}`, 0, () =>
+        void this.#tasks.attempt(`${keyOf(tie)} recomputed ${tie.tookMs}`, () =>
           this.#recompute(job, tie),
         );
         continue;
@@ -85,14 +93,16 @@ export class SpotChecks {
       const waitMs = isDecisive ? tieMs.decisive : tieMs.other;
       // The same part may be voted on again in a later shard.
       const key = `${keyOf(tie)} tied ${tie.tookMs} ${tie.answered.length}`;
-      void this.#once(
+      void this.#tasks.attempt(
         key,
-        waitMs,
         async () => !(await this.#hasTieBreaker(job, tie, donors)) && this.#declareTie(job, tie),
+        waitMs,
       );
       // A member may claim to be willing for ever.
-      void this.#once(`${key} overdue`, staggerMsMax + 4 * tie.tookMs, () =>
-        this.#declareTie(job, tie),
+      void this.#tasks.attempt(
+        `${key} overdue`,
+        () => this.#declareTie(job, tie),
+        staggerMsMax + 4 * tie.tookMs,
       );
     }
     for (const part of reply.value.body.closing) {
@@ -103,22 +113,8 @@ export class SpotChecks {
       const waitMs =
         rendezvousRank(keyOf(part), identity, eligible) *
         Math.min(staggerMsMax, staggerMs + 2 * part.tookMs);
-      void this.#once(keyOf(part), waitMs, () => this.#compute(job, part));
+      void this.#tasks.attempt(keyOf(part), () => this.#compute(job, part), waitMs);
     }
-  }
-
-  /**
-   * Runs `work` once, `waitMs` after the first call with this key, and retries with backoff if it
-   * fails.
-   */
-  async #once(key: string, waitMs: number, work: () => Promise<boolean>): Promise<void> {
-    const { clock } = this.context.platform;
-    const task = this.#tasks.get(key) ?? { dueAt: clock.now() + waitMs, tries: 0 };
-    this.#tasks.set(key, task);
-    evictOldest(this.#tasks, tasksMax);
-    if (clock.now() < task.dueAt) return;
-    task.dueAt = Infinity;
-    if (!(await work())) task.dueAt = clock.now() + backoffMs(++task.tries, staggerMs, retryMsMax);
   }
 
   async #hasTieBreaker(
