@@ -351,6 +351,17 @@ test('the kernel has no ambient time, randomness, timer, crypto or page', () => 
   expect(wrong).toEqual([]);
 });
 
+test('services repeat and sleep through the runtime, and not by hand with `after`', () => {
+  // A loop has to store each new timer in the same variable. A one-shot timeout is a constant.
+  const storedTimer = /(?<!\bconst \w+ )=\s+[\w.#]+\.after\(/;
+  const sleep = /\.after\([^;]*, resolve\)/;
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/services/') && !isTest(file))
+    .filter((file) => [storedTimer, sleep].some((one) => one.test(withoutComments(read(file)))));
+  // Raft's election and heartbeat share one timer, which is part of the algorithm.
+  expect(wrong).toEqual(['web/kernel/services/apps/raft/raft.ts']);
+});
+
 test('only site-data.ts uses storage APIs that a browser may block', () => {
   const forbidden =
     /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
