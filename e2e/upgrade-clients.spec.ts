@@ -6,9 +6,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { expect } from '@playwright/test';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
-import { busyCode, collectJobResults, expect, submitRange } from './harness/cluster.ts';
-import { donate, waitForMembers } from './harness/profile.ts';
 import { test as base } from './harness/upgrade-fixture.ts';
 
 const currentCli = fileURLToPath(new URL('../dist/terminal/main.js', import.meta.url));
@@ -76,48 +75,14 @@ const test = base.extend<{ shell: Shell }>({
   },
 });
 
-test('a gateway and a donor run through the upgrade, and the donor leaves version 3 jobs to others', async ({
-  release,
-  shell,
-}) => {
-  const [stopOldDonor] = await Promise.all([
+test('a gateway and a donor run through the upgrade', async ({ release, shell }) => {
+  await Promise.all([
     shell.start('All are donating', release.cli, 'donors', '1'),
     shell.start('The gateway is at', release.cli, 'gateway'),
   ]);
   // Neither has run a job yet, so both still have to load parts of their own version.
   await release.upgrade();
   expect(await shell.run('python3', 'client.py'), 'the old gateway with the old donor').toBe(
-    clientOutput,
-  );
-
-  const page = await (await release.profile()).tab(release.url);
-  await waitForMembers(page, 3, 60_000);
-  // Only a version 3 manifest has a seed.
-  const seeded = await page.evaluateHandle(() =>
-    globalThis.lull.map((n: number) => n + 1, [1, 2], { seed: 1 }),
-  );
-  await expect.poll(() => seeded.evaluate((job) => job.id)).not.toBe('');
-  const plain = await collectJobResults(
-    page,
-    await submitRange(page, 'For the old donor', busyCode(1), 2),
-  );
-  expect(plain.results).toMatchObject([{ value: 0 }, { value: 2 }]);
-  expect(await seeded.evaluate((job) => job.progress)).toMatchObject({ committed: 0, failed: 0 });
-  await expect.poll(() => seeded.evaluate((job) => job.reason)).toContain('older version of Lull');
-  // `standing` asks the members anew, and reports a stalled donor as not responding.
-  await expect
-    .poll(async () => (await seeded.evaluate((job) => job.standing())).sentence, {
-      timeout: 30_000,
-    })
-    .toContain('an older version of Lull');
-  await donate(page);
-  const by = [await page.evaluate(() => globalThis.lull.self.identity)];
-  expect(await seeded.evaluate((job) => job.results())).toMatchObject(
-    [2, 3].map((value) => ({ value, by })),
-  );
-
-  await stopOldDonor();
-  expect(await shell.run('python3', 'client.py'), 'the old gateway with only a new donor').toBe(
     clientOutput,
   );
 });

@@ -91,16 +91,16 @@ const layers: readonly {
   { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
   { layer: 'runtime', files: /^web\/kernel\/runtime\//, uses: ['lib'], types: ['platform'] },
   { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
+  { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
   {
     layer: 'platform',
-    files:
-      /^web\/kernel\/(platform|service|group-caller|detect-outdated-tab|find-store-nodes|store-node-backups)\.ts$/,
+    files: /^web\/kernel\/(platform|service|group-caller|find-store-nodes|store-node-backups)\.ts$/,
     uses: ['lib', 'runtime', 'protocol'],
   },
   {
     layer: 'services',
     files: /^web\/kernel\/services\//,
-    uses: ['lib', 'runtime', 'protocol', 'platform'],
+    uses: ['lib', 'runtime', 'protocol', 'formats', 'platform'],
   },
   {
     layer: 'managers',
@@ -122,7 +122,17 @@ const layers: readonly {
   {
     layer: 'sim',
     files: /^web\/sim\//,
-    uses: ['lib', 'protocol', 'platform', 'services', 'managers', 'kernel', 'signaling', 'sdk'],
+    uses: [
+      'lib',
+      'protocol',
+      'formats',
+      'platform',
+      'services',
+      'managers',
+      'kernel',
+      'signaling',
+      'sdk',
+    ],
   },
   { layer: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
   { layer: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
@@ -133,7 +143,18 @@ const layers: readonly {
   {
     layer: 'sdk',
     files: /^web\/sdk\//,
-    uses: ['lib', 'runtime', 'protocol', 'platform', 'kernel', 'text', 'seeding', 'api', 'build'],
+    uses: [
+      'lib',
+      'runtime',
+      'protocol',
+      'formats',
+      'platform',
+      'kernel',
+      'text',
+      'seeding',
+      'api',
+      'build',
+    ],
   },
   {
     layer: 'embed',
@@ -412,22 +433,21 @@ test('no file contains a machine-specific path', () => {
   expect(texts.filter((file) => places.test(read(file)))).toEqual([]);
 });
 
-// Older tabs validate messages with their own schemas. If a schema changes, make sure that they
-// never receive the new form, or raise `wireVersion`. Then record the new hash, and explain in the
-// commit why they are not affected.
+// Open tabs validate messages with their own schemas. A change that they would refuse needs a new
+// `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 1,
+  version: 2,
   hashes: {
-    apps: '641de5db32445726',
+    apps: '09445f33baeefeb0',
     abuse: 'b3ecb11e4fc16cc5',
     blocks: '2083e7a227ea2809',
-    directory: 'b6fb30d74ef16752',
+    directory: 'a0d982e57d667ea7',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
-    groups: '1c5ac4b59c552208',
+    groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: 'a08fe0b0b7ed4f5e',
-    shards: '09f725cdbb27b62f',
+    ledger: 'be20c0c3803e5cae',
+    shards: '42ff6079511122ce',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',
     network: 'c36fda607a2a732e',
@@ -435,7 +455,7 @@ const recorded = {
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
-    signed: 'a7be60ac3cb3a635',
+    signed: '61b98ed3b989a70a',
     usage: 'c431cf4aac7c0c58',
   },
 };

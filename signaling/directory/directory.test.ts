@@ -145,6 +145,17 @@ describe('the group directory', () => {
     expect((await client.next('refused')).code).toBe('version');
   });
 
+  test('welcomes tabs of an earlier wire version, into groups of their own', async () => {
+    const { siteVersion } = await (await sendJoin(server.wsUrl, testPeer())).next('welcome');
+    const welcomeOfOldTab = async () =>
+      (await sendJoin(server.wsUrl, testPeer(), { more: { v: 1 } })).next('welcome');
+    expect((await welcomeOfOldTab()).members).toHaveLength(0);
+    expect(await welcomeOfOldTab()).toMatchObject({
+      members: [{}],
+      siteVersion,
+    });
+  });
+
   test('times out a socket that does not join', async () => {
     const client = await TestSocket.open(`${server.wsUrl}/directory`);
     expect((await client.next('refused')).code).toBe('too-late');

@@ -10,7 +10,6 @@ import * as v from 'valibot';
 import {
   directoryBeatEveryMs,
   directoryJoinSchema,
-  directoryVersion,
   joinProofBytes,
   type DirectoryFrame,
   type DirectoryJoinMessage,
@@ -22,6 +21,7 @@ import {
 } from '../../web/kernel/protocol/signaling/tracker.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { peerBelongsTo, type GroupId, type PeerId } from '../../web/kernel/lib/ids.ts';
+import { wireVersion } from '../../web/kernel/limits.ts';
 import { GroupRegistry, type DirectoryMember, type Regrouping } from './group-registry.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import type {
@@ -160,7 +160,11 @@ export class GroupDirectory implements SocketHandler {
       return this.#refuse(socket, 'forged');
     }
     const placement = this.#groups.join(
-      { ...join, place: { region: this.region, ms: socket.roundTripMs } },
+      {
+        ...join,
+        network: registryNetworkOf(join),
+        place: { region: this.region, ms: socket.roundTripMs },
+      },
       this.nowMs(),
     );
     if (placement.kind === 'taken') return this.#refuse(socket, 'taken');
@@ -356,6 +360,13 @@ export class GroupDirectory implements SocketHandler {
   }
 }
 
+/**
+ * Tabs of an earlier wire version get groups of their own. They are not refused, because only a
+ * welcome tells them of the newer site, and so makes an unattended donor reload.
+ */
+const registryNetworkOf = ({ v: version, network }: DirectoryJoinMessage): string =>
+  version === wireVersion ? network : `wire ${version}/${network}`;
+
 const entryOf = ({ peer, store }: DirectoryMember) => ({ peer, store });
 const groupKey = (network: string, group: GroupId) => `${group}/${network}`;
 const sendFrame = (socket: GuardedSocket, frame: DirectoryFrame) =>
@@ -378,5 +389,5 @@ function parseJoin(text: string): DirectoryJoinMessage | 'version' | 'malformed'
   if (join.success) return join.output;
   const version: unknown =
     typeof value === 'object' && value !== null && 'v' in value ? value.v : undefined;
-  return typeof version === 'number' && version !== directoryVersion ? 'version' : 'malformed';
+  return typeof version === 'number' && version > wireVersion ? 'version' : 'malformed';
 }

@@ -71,7 +71,7 @@ function reportBy(who: number, changes: Record<string, unknown> = {}, signer = w
 }
 
 describe('the operator command', () => {
-  test('approves code and sets minimum versions, in a list that older tabs never read', async () => {
+  test('approves code and sets minimum versions', async () => {
     await operator('key');
     await operator('approve', code, 'The', 'poll');
     await operator('min-version', `https://lull.example/apps/${job}`, '3');

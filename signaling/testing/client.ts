@@ -17,6 +17,7 @@ import {
   type DirectoryFrame,
 } from '../../web/kernel/protocol/signaling/directory.ts';
 import { trackerQueryString } from '../../web/kernel/protocol/signaling/tracker.ts';
+import { wireVersion } from '../../web/kernel/limits.ts';
 
 const waitMsMax = 4_000;
 
@@ -166,7 +167,7 @@ export async function sendJoin(
   const signature = signedBy.sign(joinProofBytes(nonce, { network, peer: peer.peer, store }));
   client.send({
     type: 'join',
-    v: 1,
+    v: wireVersion,
     network,
     peer: peer.peer,
     identity: peer.identity,

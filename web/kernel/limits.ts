@@ -1,9 +1,9 @@
 // The kernel's limits, with the unit in each name. Both ends of a link rely on some of them:
 // changing those changes the protocol.
 
-/** Supported wire versions: N and N-1. */
-export const wireVersion = 1;
-export const wireVersionMin = 1;
+/** Tabs of different wire versions never meet: the server gives each version its own groups. */
+export const wireVersion = 2;
+export const wireVersionMin = 2;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the

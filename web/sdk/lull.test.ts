@@ -6,7 +6,6 @@ import type { Bus } from '../kernel/service.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
 import { moduleSourceOf } from './submit/serialize-function.ts';
 import { lullOf } from './testing/lull-of.ts';
-import { withOutdatedPeer } from './testing/outdated-peer.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {
   const group = new TestGroup({
@@ -85,32 +84,24 @@ describe('the public API', () => {
     expect([...seen]).toEqual([job]);
   });
 
-  it('writes the lowest manifest version that fits while the only group has an older tab', async () => {
-    const { group, submitter, donors } = await groupOf('versions', 1);
-    const lull = lullOf(
-      group,
-      submitter,
-      withOutdatedPeer(submitter.kernel.bus, donors[0]!.kernel.self.peer),
-    );
+  it('writes the current manifest version, with the purpose and the columns', async () => {
+    const { group, submitter } = await groupOf('versions', 1);
+    const lull = lullOf(group, submitter);
     const manifestOf = async (id: string) =>
       (await group.summary(submitter, id as never))!.manifest;
     const plain = await manifestOf((await group.clock.finish(lull.submit(spec))).id);
-    const fields =
-      'v network submitter home nonce name createdAt expires code codeHash reduce args input runtime redundancy priority failuresMax itemMs';
-    expect(Object.keys(plain).join(' ')).toBe(fields);
-    expect(plain.v).toBe(1);
+    expect(plain.v).toBe(4);
     const purpose = {
       text: 'Finds out which numbers are even.',
       link: 'https://lull.example/even',
     };
     expect(
       await manifestOf((await group.clock.finish(lull.submit({ ...spec, purpose }))).id),
-    ).toMatchObject({ v: 2, purpose });
+    ).toMatchObject({ purpose });
     const unsafe = { text: 'Look here', link: 'javascript:alert(1)' };
     const submitted = async (table: string) =>
       manifestOf((await group.clock.finish(lull.submit({ ...spec, inputs: { table } }))).id);
     expect(await submitted('a,2020\nx,2\n')).toMatchObject({
-      v: 2,
       columns: ['a', '2020'],
       input: { kind: 'items', items: 1 },
     });

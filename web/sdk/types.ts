@@ -300,7 +300,7 @@ export interface GroupInfo {
   /** Links between this page's group and this one: which peers hold them, here and there. */
   readonly bridges: readonly { readonly here: PeerId; readonly there: PeerId }[];
   readonly spareWorkers: number;
-  readonly waitingFunctions: number;
+  readonly waitingParts: number;
 }
 
 export interface Metrics {

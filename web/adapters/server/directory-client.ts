@@ -19,11 +19,11 @@ import type {
   TrackerListener,
   TrackerPort,
 } from '../../kernel/platform.ts';
+import { wireVersion } from '../../kernel/limits.ts';
 import {
   directoryBeatEveryMs,
   directoryFrameCharsMax,
   directoryFrameSchema,
-  directoryVersion,
   joinProofBytes,
   type DirectoryJoinMessage,
 } from '../../kernel/protocol/signaling/directory.ts';
@@ -244,7 +244,7 @@ class Connection {
     // Rejoin the current group, not the initial one.
     const message: DirectoryJoinMessage = {
       type: 'join',
-      v: directoryVersion,
+      v: wireVersion,
       network,
       peer,
       identity,

@@ -2,7 +2,7 @@ import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 
 /** The submitter's description of a job's purpose. The link is untrusted, so its host is shown. */
 export function Purpose({ manifest }: { manifest: JobManifest | undefined }) {
-  const purpose = manifest?.v === 1 ? undefined : manifest?.purpose;
+  const purpose = manifest?.purpose;
   if (purpose === undefined) return null;
   return (
     <p className="sm purpose">

@@ -28,7 +28,7 @@ const neighbour: Neighbour = {
   up: true,
   heardMsAgo: 100,
   spareWorkers: 1,
-  waitingFunctions: 3,
+  waitingParts: 3,
 };
 const relation: ClockRelationOfJob = {
   group: neighbour.group,
@@ -61,7 +61,7 @@ describe('a neighbour’s description', () => {
 
   it('gives its queued parts and spare cores', () => {
     expect(describeNeighbourLoad(neighbour)).toBe('3 parts are queued there; 1 core is spare.');
-    expect(describeNeighbourLoad({ spareWorkers: 0, waitingFunctions: 0 })).toBe(
+    expect(describeNeighbourLoad({ spareWorkers: 0, waitingParts: 0 })).toBe(
       'Nothing is queued there; no core is spare.',
     );
   });

@@ -56,12 +56,12 @@ export function describeNeighbour(
 
 export function describeNeighbourLoad({
   spareWorkers,
-  waitingFunctions,
-}: Pick<Neighbour, 'spareWorkers' | 'waitingFunctions'>): string {
+  waitingParts,
+}: Pick<Neighbour, 'spareWorkers' | 'waitingParts'>): string {
   const waits =
-    waitingFunctions === 0
+    waitingParts === 0
       ? 'Nothing is queued there'
-      : `${plural(waitingFunctions, 'part is', 'parts are')} queued there`;
+      : `${plural(waitingParts, 'part is', 'parts are')} queued there`;
   return `${waits}; ${spareWorkers === 0 ? 'no core is' : plural(spareWorkers, 'core is', 'cores are')} spare.`;
 }
 

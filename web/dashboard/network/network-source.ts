@@ -70,9 +70,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
         lastContact?.group === group ? [lastContact.peer, ...contacts] : contacts,
       );
       if (status === undefined)
-        throw new Error(
-          'No member of this group responds. They may be unreachable, or run an older version of Lull.',
-        );
+        throw new Error('No member of this group responds. They may be unreachable.');
       return status;
     },
     watchPeer(peer, listen) {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { objectId, type ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
-import { resultType } from '../lib/usage/result-media-type.ts';
+import { resultType } from '../formats/result-metadata.ts';
 import { smallBytesMax } from '../limits.ts';
 import { bundleType } from '../protocol/objects/bundle.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
@@ -19,7 +19,7 @@ async function setUp(sizes: readonly number[], groupSize = 3) {
   const [author, packer] = home as [UplinkedPeer, UplinkedPeer];
   const reader = (await net.open(1, { donates: false }))[0]!;
   const { expires } = net;
-  const insert = async (bytes: Uint8Array, type = resultType(undefined)) => {
+  const insert = async (bytes: Uint8Array, type = resultType) => {
     const request = { name: '', type, expires, segments: [0] };
     return unwrap(
       await author.kernel.bus.ask(blocksContract, 'objects', 'insert', request, {

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { GroupId } from '../lib/ids.ts';
 import { FaultError, unwrap } from '../lib/outcome.ts';
-import { resultType } from '../lib/usage/result-media-type.ts';
+import { resultType } from '../formats/result-metadata.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
@@ -41,7 +41,7 @@ describe('locating an object', () => {
     ).body;
     const far = others.find((tab) => neighbours.every(({ group }) => group !== groupOf(tab)))!;
     const file = await net.upload(far, [small]);
-    const result = await net.upload(far, [bytesOf(10)], resultType(undefined));
+    const result = await net.upload(far, [bytesOf(10)], resultType);
     await net.clock.advance(1_000);
     expect(await net.read(reader, file)).toEqual(small);
     await expect(net.read(reader, result)).rejects.toMatchObject({ code: 'not-found' });
@@ -59,7 +59,7 @@ describe('locating an object', () => {
         slices: { ...slices, query: never },
       })),
     );
-    const id = await net.upload(author, [small], resultType(undefined));
+    const id = await net.upload(author, [small], resultType);
     await net.call(reader, 'locations', 'update', { ids: [id], groups: [groupOf(author)] });
     const startedAt = net.clock.now();
     expect(await net.read(reader, id)).toEqual(small);
@@ -117,10 +117,7 @@ describe('a shared file', () => {
 
   test.each([
     ['forge it', () => new WithBuffers({ referral: null }, [new Uint8Array(segmentSize)])],
-    [
-      'predate the protocol',
-      () => Promise.reject(new FaultError('unknown-uri', 'No such resource.')),
-    ],
+    ['refuse it', () => Promise.reject(new FaultError('refused', 'Not now.'))],
     ['never reply', never],
   ])('arrives intact when gateways %s', async (_, get) => {
     const net = new MultiGroupNetwork(2);
@@ -146,7 +143,7 @@ describe('handover', () => {
     const net = new MultiGroupNetwork(5);
     const [home, other] = [await net.open(5), await net.open(3)];
     const heirs = heirsOf(home.at(-1)!);
-    const id = await net.upload(home[0]!, [small], resultType(undefined));
+    const id = await net.upload(home[0]!, [small], resultType);
     for (const tab of home) {
       await net.clock.advance(15_000);
       await net.crash(tab);

@@ -86,7 +86,7 @@ test('three members announce shared keys, and others take over after a crash or 
   expect((await last.lookup('a')).groups).toHaveLength(2);
 });
 
-test('older tabs come last among the contacts', async () => {
+test('tabs without a tracker come last among the contacts', async () => {
   const { first, start, clock } = await network(1, {});
   for (let i = 0; i < 5; i++) await start(`older ${i}`, { without: ['tracker'] });
   await clock.advance(100);

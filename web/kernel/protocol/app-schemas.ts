@@ -40,10 +40,7 @@ export const appCallerSchema = v.strictObject({
 });
 
 export const appManifestSchema = v.strictObject({
-  /**
-   * Older tabs know only 1: JavaScript, and none of the fields from `args` on. Nothing newer is
-   * ever sent about such an app.
-   */
+  /** Stored apps may have version 1: JavaScript, and none of the fields from `args` on. */
   v: v.picklist([1, 2]),
   network: text(128),
   owner: identityIdSchema,
@@ -135,11 +132,7 @@ export const appStatement = (app: AppId): Uint8Array => encodeWire(['lull app v1
 export const historyStatement = (app: AppId, { number, members, state }: History): Uint8Array =>
   encodeWire(['lull app history v1', app, number, members, state]);
 
-/**
- * A nonce with this prefix signals that every keeper holds a certificate. Older tabs refuse unknown
- * fields, and must still be able to call the app; TLS 1.3 signals through its random for the same
- * reason.
- */
+/** A nonce with this prefix signals that every keeper holds a certificate. */
 export const certifiedNoncePrefix = '6365727469666965';
 export const certificateLinksMax = 1_024;
 

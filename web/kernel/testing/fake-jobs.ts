@@ -25,10 +25,7 @@ export const someEvent = (n: number): EventId => eventId(hexNumber(n));
 export const someGroup = (n: number) => groupId(hexNumber(n, 32));
 export const someJob = jobId('f'.repeat(64));
 
-export function manifestOf(
-  items: number,
-  changes: Partial<Extract<JobManifest, { v: 1 }>> = {},
-): JobManifest {
+export function manifestOf(items: number, changes: Partial<JobManifest> = {}): JobManifest {
   return {
     v: 1,
     network: 'public',

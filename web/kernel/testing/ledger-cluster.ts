@@ -188,9 +188,9 @@ export class LedgerCluster {
           up: true,
           heardMsAgo: 0,
           spareWorkers: 0,
-          waitingFunctions: 0,
+          waitingParts: 0,
         }));
-      const load = { spareWorkers: 0, waitingFunctions: 0 };
+      const load = { spareWorkers: 0, waitingParts: 0 };
       tab.groups.publish('view', { group: tab.group, answersFor: [tab.group], load, neighbours });
     }
     await this.clock.advance(20);
@@ -209,7 +209,7 @@ export class LedgerCluster {
   async createJob(
     tab: LedgerTab,
     items: number,
-    changes: Partial<Extract<JobManifest, { v: 1 }>> = {},
+    changes: Partial<JobManifest> = {},
   ): Promise<JobId> {
     const nonce = Array.from(this.random.bytes(16), (byte) =>
       byte.toString(16).padStart(2, '0'),

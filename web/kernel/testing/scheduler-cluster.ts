@@ -16,7 +16,7 @@ import {
 } from '../lib/ids.ts';
 import { FaultError, unwrap } from '../lib/outcome.ts';
 import { pack, unpack } from '../lib/bytes/packed-list.ts';
-import { encodeResultBlob } from '../lib/jobs/result-blob-codec.ts';
+import { encodeResultBlob } from '../formats/result-blob-codec.ts';
 import { interruptionsMax, itemAttemptsMax } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Platform } from '../platform.ts';

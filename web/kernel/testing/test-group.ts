@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { startKernel, type Kernel } from '../kernel.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
-import { decodeResultBlob } from '../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../formats/result-blob-codec.ts';
 import type { JobId } from '../lib/ids.ts';
 import { hexOf } from '../lib/bytes/bytes.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -46,7 +46,7 @@ export interface StartOptions {
   readonly profileRole?: Platform['profileRole'];
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
-  /** Services to omit, to simulate an older release. */
+  /** Services to omit. */
   readonly without?: readonly string[];
   /** Overrides the group's script, to simulate a dishonest donor. */
   readonly script?: GroupOptions['script'];

@@ -50,11 +50,11 @@ it('lists neighbours as last reported, with their bridges', () => {
     bridges: [{ here: 'p', there: 's', since: 5 }],
     up: false,
     spareWorkers: 2,
-    waitingFunctions: 7,
+    waitingParts: 7,
   };
   const around = {
     group: hex('1'),
-    load: { spareWorkers: 1, waitingFunctions: 0 },
+    load: { spareWorkers: 1, waitingParts: 0 },
     neighbours: [neighbour],
   };
   const [own, other] = groupInfos(view as unknown as GroupView, around as unknown as GroupsView);
@@ -66,6 +66,6 @@ it('lists neighbours as last reported, with their bridges', () => {
     members: [{ state: 'in use' }, { state: 'unknown' }],
     bridges: [{ here: 'p', there: 's' }],
     spareWorkers: 2,
-    waitingFunctions: 7,
+    waitingParts: 7,
   });
 });

@@ -22,7 +22,7 @@ export function groupInfos(view: GroupView, groupsView: GroupsView | undefined):
     })),
     bridges: [],
     spareWorkers: groupsView?.load.spareWorkers ?? 0,
-    waitingFunctions: groupsView?.load.waitingFunctions ?? 0,
+    waitingParts: groupsView?.load.waitingParts ?? 0,
   };
   return [own, ...(groupsView?.neighbours ?? []).map(neighbourInfo)];
 }
@@ -34,7 +34,7 @@ const neighbourInfo = ({
   states,
   bridges,
   spareWorkers,
-  waitingFunctions,
+  waitingParts,
 }: Neighbour): GroupInfo => ({
   group,
   name: groupNameOf(group),
@@ -48,5 +48,5 @@ const neighbourInfo = ({
   })),
   bridges: bridges.map(({ here, there }) => ({ here, there })),
   spareWorkers,
-  waitingFunctions,
+  waitingParts,
 });

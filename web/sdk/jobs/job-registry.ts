@@ -6,7 +6,6 @@ import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle, type JobHost } from './job-handle.ts';
-import { OutdatedDonors } from '../status/outdated-donor-detector.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
 
 const pollEveryMs = 500;
@@ -17,7 +16,6 @@ export class JobRegistry {
    * job before this page knows its id.
    */
   readonly submitting = new Map<string, JobHandle>();
-  readonly outdatedDonors: OutdatedDonors;
   readonly #stalls: StallMonitor;
   readonly #jobHost: JobHost;
   readonly #handles = new Map<JobId, JobHandle>();
@@ -27,10 +25,9 @@ export class JobRegistry {
 
   constructor(
     private readonly host: KernelHost,
-    private readonly kernel: KernelMonitor,
+    kernel: KernelMonitor,
   ) {
     const bus = () => host.bus();
-    this.outdatedDonors = new OutdatedDonors(bus, () => this.#updateHandles());
     this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
     this.#jobHost = {
       bus,
@@ -74,7 +71,6 @@ export class JobRegistry {
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
     for (const { id, partial } of watched)
       if (partial) void host.bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
-    void this.outdatedDonors.refresh(watched, this.kernel.members);
     void this.#stalls.refresh(watched, host.clock.now());
     host.clock.after(pollEveryMs, () => this.poll());
   }
@@ -156,9 +152,7 @@ export class JobRegistry {
    * supply.
    */
   updateHandle(summary: JobSummary): void {
-    this.#handles
-      .get(summary.id)
-      ?.update(this.#stalls.explain(this.outdatedDonors.explain(summary)));
+    this.#handles.get(summary.id)?.update(this.#stalls.explain(summary));
   }
 
   #updateHandles(): void {

@@ -6,25 +6,22 @@ import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId } from '../../kernel/lib/ids.ts';
 import { announcedIn, hashOfPacked } from '../../kernel/lib/verification/result-hash.ts';
 import { RangeMap } from '../../kernel/lib/collections/range-map.ts';
-import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
+import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
 import { roundValues } from '../../kernel/lib/verification/rounded-values.ts';
 import { decodeValue, isWellFormed } from '../../kernel/lib/encoding/value-codec.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
-import {
-  checkingOf,
-  isAudited,
-  votesByItem,
-  type JobManifest,
-} from '../../kernel/protocol/jobs/job-manifest.ts';
+import { isAudited, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { fetchObjectManifest } from '../storage/put-get-objects.ts';
 import type { Result } from '../types.ts';
+import { votesByItem } from '../../kernel/formats/job-rules.ts';
 
 const spansPerQuery = 1_000;
 /**
@@ -301,7 +298,7 @@ export class ResultReader {
     if (shard?.problem !== undefined)
       throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
     if (checked === undefined || checked.unsteady) return this.#blob(result);
-    const { close } = checkingOf(this.manifest);
+    const { close } = this.manifest;
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
       try {

@@ -126,7 +126,7 @@ test('an approved app can be upgraded only to approved code', async () => {
   expect(await done(app.upgrade('second'))).toMatchObject({ version: 2 });
 });
 
-test('an app below its minimum version takes no calls, not even from an older tab, until it is upgraded with its state', async () => {
+test('an app below its minimum version takes no calls, not even from a tab that ignores the policy, until it is upgraded with its state', async () => {
   const { network, user, setPolicy, done } = await site('apps');
   const app = await done(user.lull.host('first'));
   const unaware = (await network.join('unaware', false)).lull.app(app.id);

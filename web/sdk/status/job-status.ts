@@ -14,7 +14,6 @@ import {
   type ExclusionCode,
 } from '../../kernel/protocol/donors/job-exclusions.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { isOutdatedTab } from '../../kernel/detect-outdated-tab.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
 import type { Journey, Metrics, MemberStanding, Standing } from '../types.ts';
@@ -23,16 +22,10 @@ type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['memb
 const silent: ExclusionCode = 'silent';
 
 export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
-  const {
-    members: replies,
-    waiting,
-    claimed,
-    lentItems,
-  } = valueOf(
+  const { members, waiting, claimed, lentItems } = valueOf(
     await bus.ask(schedulerContract, 'standings', 'query', { job }),
     'The members could not be queried',
   ).body;
-  const members = await Promise.all(replies.map((member) => markedIfOutdated(bus, member)));
   const saved = await bus.ask(queueContract, 'checkpoints', 'query', {
     job,
     range: [0, jobItemsMax],
@@ -53,13 +46,6 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
     lentItems,
     ...(journeys.length > 0 && { journeys }),
   };
-}
-
-/** A tab that is too old to read the manifest reports only that it does not know the job. */
-async function markedIfOutdated(bus: Bus, member: MemberReply): Promise<MemberReply> {
-  const { peer, standing } = member;
-  if (standing?.known !== false || (await isOutdatedTab(bus, peer)) !== true) return member;
-  return { ...member, standing: { ...standing, excludedBy: 'outdated' satisfies ExclusionCode } };
 }
 
 /** Adds live progress from the donors that are computing these items. */

@@ -13,7 +13,6 @@ import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
-import { decodeEvent } from '../../kernel/services/ledger/events/signatures.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { catchUpAllJobs } from '../jobs/catch-up-all.ts';
 import { jobFindings } from './anomaly-findings.ts';
@@ -21,6 +20,7 @@ import type { UsageOptions } from '../usage-types.ts';
 import { usageOf } from './usage.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { lullOf } from '../testing/lull-of.ts';
+import { decodeEvent } from '../../kernel/formats/signed-event.ts';
 
 const rates = {
   unit: 'credits',

@@ -3,14 +3,11 @@ import type { ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../kernel/protocol/contracts/membership.ts';
-import {
-  isShardable,
-  sharedFilesOf,
-  type JobManifest,
-} from '../../kernel/protocol/jobs/job-manifest.ts';
+import { sharedFilesOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { copyJobToStores } from '../../kernel/store-node-backups.ts';
 import { copyToAnyOf, storingNeighbours } from './remote-copies.ts';
+import { isShardable } from '../../kernel/formats/job-rules.ts';
 
 /**
  * Whether at most one other browser in this group would hold the job, although other groups could.

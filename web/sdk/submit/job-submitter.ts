@@ -50,9 +50,6 @@ export class JobSubmitter {
       host,
       readObject: (ref) =>
         kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
-      shouldSuitOlderTabs: () =>
-        (kernel.groups?.neighbours.length ?? 0) === 0 &&
-        jobs.outdatedDonors.anyAmong(kernel.members),
     };
   }
 

@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest';
 import type { LayerSpec } from '../../api/layer-spec.ts';
-import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import { version3Services } from '../testing/version-3-tab.ts';
 
 const code = 'export default (call, next) => next(call);';
 const sets = {
@@ -89,27 +87,4 @@ test('the ledger refuses a module that the manifest does not list, since older d
   expect(reply).toMatchObject({
     fault: { message: expect.stringContaining('when it was submitted') },
   });
-});
-
-test('a job with a module reports that its only donors are too old for it', async () => {
-  const { group, peer, stored } = await submitter();
-  const donor = await group.start('donor', { services: version3Services });
-  await group.donate(donor);
-  await group.joined([peer, donor], 1);
-  const lull = lullOf(group, peer);
-  const shared = [
-    { role: 'data' as const, path: 'own.js', object: stored.object, bytes: stored.size },
-  ];
-  const plain = await group.submit(peer, 1, undefined, true, { v: 3, shared, layers: [] });
-  const layered = await group.submit(peer, 1, undefined, true, {
-    v: 3,
-    shared,
-    layers: [{ kind: 'module', path: 'own.js' }],
-  });
-  await group.clock.advance(1_000);
-  const jobs = [lull.job(plain)!, lull.job(layered)!];
-  await group.clock.advance(1_000);
-  expect(jobs.map(({ reason }) => reason)).toEqual(['', outdatedDonorsReason]);
-  await group.donate(await group.start('reloaded'));
-  await group.clock.until(() => jobs[1]!.reason === '', 5_000, 'the reason to clear');
 });

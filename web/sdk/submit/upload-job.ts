@@ -26,10 +26,6 @@ const argsBytesMax = 64 * 1024;
 export interface JobUploadDeps {
   readonly host: KernelHost;
   readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
-  /**
-   * Whether to write the lowest manifest version that fits, so that older tabs can compute the job.
-   */
-  readonly shouldSuitOlderTabs: () => boolean | Promise<boolean>;
 }
 
 interface UploadedJob {
@@ -43,7 +39,7 @@ interface UploadedJob {
 
 /** `preparedFiles` replace the files that the job's options list. @throws LullError */
 export async function uploadJob(
-  { host, readObject, shouldSuitOlderTabs }: JobUploadDeps,
+  { host, readObject }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
 ): Promise<UploadedJob> {
@@ -56,7 +52,6 @@ export async function uploadJob(
   const expires = checkedExpiry(spec, now);
   const name = spec.name.trim();
   const open = spec.open === true;
-  const suitsOlderTabs = shouldSuitOlderTabs();
   // The uploads run concurrently. If one fails, the others are aborted.
   const storing = new AbortController();
   const signal =
@@ -89,7 +84,6 @@ export async function uploadJob(
     files: shared.files,
     columns,
     checking: await checkingFields(bus(), spec),
-    suitsOlderTabs: await suitsOlderTabs,
   });
   const counts = [code.copies, reduce?.copies, copies, shared.copies].filter(
     (count) => typeof count === 'number',

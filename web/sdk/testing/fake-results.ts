@@ -2,7 +2,7 @@
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { objectId, type EventId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { pack, unpack } from '../../kernel/lib/bytes/packed-list.ts';
-import { encodeResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
+import { encodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';

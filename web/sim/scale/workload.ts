@@ -2,7 +2,8 @@
 // group reads all results.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { GroupId, JobId, ObjectId, PeerId } from '../../kernel/lib/ids.ts';
-import { decodeResultBlob, type ResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
+import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';

@@ -2,7 +2,7 @@
 // Everything goes over the bus, as in the SDK. Failed requests are retried while the tab lives.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
-import { decodeResultBlob } from '../../kernel/lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
 import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';

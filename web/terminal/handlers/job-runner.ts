@@ -3,7 +3,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
 import { unreadableReason } from '../../sdk/results/unreadable-reason.ts';
@@ -138,7 +137,6 @@ class JobRunner {
   #job: Job | undefined;
   #isFeeding = false;
   #hasWritten = false;
-  #hasWarnedOfDonors = false;
   #wasClosable = false;
   /** The result output that must finish after a signal. */
   #collecting: Promise<unknown> = Promise.resolve();
@@ -172,13 +170,7 @@ class JobRunner {
       // Programs of long items are rewritten first, which takes a while.
       await this.#withProgress(job, () => job.ready);
       this.context.signal.throwIfAborted();
-      if (
-        command.kind === 'run' &&
-        !command.quiet &&
-        job.reason !== '' &&
-        job.reason !== outdatedDonorsReason
-      )
-        this.#report(job.reason);
+      if (command.kind === 'run' && !command.quiet && job.reason !== '') this.#report(job.reason);
       if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
       const feeding = first.last ? Promise.resolve() : this.#feed(job, submission, parse);
       try {
@@ -467,15 +459,9 @@ class JobRunner {
     const stalls = new StallDetector();
     const draw = () => {
       this.#wasClosable ||= job.closable;
-      // This wait does not end by itself, so it is reported even with --quiet.
-      if (job.reason === outdatedDonorsReason && !this.#hasWarnedOfDonors) {
-        this.#hasWarnedOfDonors = true;
-        this.#report(job.reason);
-      }
       this.#bar.show(jobStatusReportOf(job, this.net));
       const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
-      if (stall !== undefined && stall !== outdatedDonorsReason)
-        this.#report(stall + this.#remedyFor(stall, job));
+      if (stall !== undefined) this.#report(stall + this.#remedyFor(stall, job));
     };
     draw();
     const timer = setInterval(draw, drawEveryMs);

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'react';
 import { takesOption } from '../../../api/runtimes.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { columnsOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { useCommand, useSnapshot } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
@@ -22,7 +22,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const isSubmitted = job.state !== 'uploading';
   const columns = useSnapshot((snapshot) => {
     const manifest = snapshot.jobs?.find(({ id }) => id === job.id)?.manifest;
-    return columnsOf(manifest);
+    return manifest?.columns;
   });
   const download = (kind: DownloadKind) => run(() => downloadResults(job, kind, mine, columns));
   return (
@@ -106,7 +106,7 @@ const otherKinds = (usual: DownloadKind) =>
 const defaultDownloadKind = (manifest: JobManifest | undefined): DownloadKind =>
   takesOption(manifest?.runtime, 'programs')
     ? 'zip'
-    : columnsOf(manifest) !== undefined
+    : manifest?.columns !== undefined
       ? 'csv'
       : 'json';
 

@@ -1,7 +1,6 @@
 import { useState } from 'react';
 import { defaultRuntime, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import {
-  checkingOf,
   sharedFilesOf,
   type JobManifest,
   type SharedFile,
@@ -40,7 +39,7 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
     job.source().then(setSource, (error: unknown) => setSource({ sentence: userMessageOf(error) }));
   };
   const { args } = job;
-  const comparator = manifest && checkingOf(manifest).comparator;
+  const comparator = manifest && manifest.comparator;
   return (
     <details className="card fold" onToggle={(event) => event.currentTarget.open && read()}>
       <summary>{summaries[manifest?.runtime ?? defaultRuntime]}</summary>

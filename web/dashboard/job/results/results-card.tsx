@@ -21,7 +21,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const spans = overview?.spans ?? null;
   const overTable = useSnapshot(({ jobs }) => {
     const manifest = jobs?.find(({ id }) => id === job.id)?.manifest;
-    return manifest?.v !== 1 && manifest?.columns !== undefined;
+    return manifest?.columns !== undefined;
   });
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, overTable);

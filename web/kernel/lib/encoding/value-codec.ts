@@ -107,8 +107,7 @@ codec.register({
   },
   decode: (data) => data.slice().buffer,
 });
-// Newer types share this extension number. A tab that does not know one of them rejects the item,
-// as older tabs reject the whole extension.
+// Newer types share this extension number.
 codec.register({
   type: 7,
   encode: (value) => {

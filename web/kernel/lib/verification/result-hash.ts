@@ -1,7 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexOf } from '../bytes/bytes.ts';
 import { slicePacked, type Packed } from '../bytes/packed-list.ts';
-import type { ResultBlob } from '../jobs/result-blob-codec.ts';
+import type { ResultBlob } from '../jobs/result-blob.ts';
 
 /**
  * What a `computed` event calls `resultHash`. It is a hash of hashes, so that large results need

@@ -1,26 +1,11 @@
 // Receipts credit the earlier donors of an item that moved: the last signed checkpoint of each
 // donor's run. They are stored in the result object.
-import * as v from 'valibot';
-import { bytesOfHex, hexOf } from '../../lib/bytes/bytes.ts';
-import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { checkpointSchema, laneKeyOf, type Checkpoint } from './checkpoint.ts';
 import { listOf } from '../schemas.ts';
 
 /** For all items of a part together. Each costs its readers one signature check. */
-const receiptsMax = 256;
+export const receiptsMax = 256;
 export const receiptsSchema = listOf(checkpointSchema, receiptsMax);
-
-export const encodeReceipts = (receipts: readonly Checkpoint[]): string =>
-  hexOf(encodeWire(receipts.slice(0, receiptsMax)));
-
-/** Their signatures are not checked yet. */
-export function decodeReceipts(text: string): Checkpoint[] {
-  const parsed = v.safeParse(
-    receiptsSchema,
-    /^[0-9a-f]+$/.test(text) && text.length % 2 === 0 && decodeWire(bytesOfHex(text)),
-  );
-  return parsed.success ? parsed.output : [];
-}
 
 /**
  * The last checkpoints of the runs that lead to `head`, and `head` itself. In a checked job, others

@@ -31,8 +31,6 @@ export const appsMax = 256;
 export const whyCharsMax = 300;
 const why = text(whyCharsMax);
 
-export const warningPrefix = 'Warning: ';
-
 /**
  * The status of an app's replicas, as reported by the primary. The later history, term and entry
  * wins.
@@ -46,11 +44,10 @@ export const standingSchema = v.strictObject({
   state: v.nullable(objectIdSchema),
   /** The app has been idle, and has no sandbox until the next call. */
   asleep: v.boolean(),
-  /**
-   * Why it cannot respond or be saved. With `warningPrefix` it is a warning, for which older tabs
-   * accept no field.
-   */
+  /** Why it cannot respond or be saved. */
   problem: v.optional(why),
+  /** What its owner should know, although it responds. */
+  warning: v.optional(why),
 });
 export type ReplicaSetStatus = v.InferOutput<typeof standingSchema>;
 

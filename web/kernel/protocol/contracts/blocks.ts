@@ -9,7 +9,7 @@ import {
   slicesPerSegmentMax,
 } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
-import { objectManifestSchema } from '../objects/object-manifest.ts';
+import { objectMetadataSchema, objectManifestSchema } from '../objects/object-manifest.ts';
 import {
   amount,
   bufferIndex,
@@ -83,6 +83,7 @@ const offeredSlice = v.strictObject({
 const putSettings = {
   name: text(200),
   type: text(100),
+  metadata: objectMetadataSchema,
   expires: amount,
   /**
    * The object's owner, if not this tab's identity. Their store is tried first, and stores it even

@@ -80,7 +80,7 @@ export type SavedState = v.InferOutput<typeof savedStateSchema>;
 
 /**
  * How a run has ended, and its results. The values are in packed result blobs
- * (lib/jobs/result-blob-codec.ts).
+ * (formats/result-blob-codec.ts).
  */
 export const runOutcomeSchema = v.strictObject({
   ended: v.picklist([

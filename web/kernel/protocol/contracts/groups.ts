@@ -71,7 +71,7 @@ export const loadSchema = v.strictObject({
   /** Workers that may run and have nothing to run. */
   spareWorkers: natural,
   /** Parts that wait for a worker. */
-  waitingFunctions: natural,
+  waitingParts: natural,
 });
 export type GroupLoad = v.InferOutput<typeof loadSchema>;
 

@@ -4,6 +4,7 @@ import { eventsPerExchangeMax, eventsPerJobMax } from '../../limits.ts';
 import { operation } from '../contract.ts';
 import { aboutPart, clockSchema, signedEventSchema } from '../jobs/ledger-event.ts';
 import {
+  empty,
   amount,
   bufferIndex,
   eventIdSchema,
@@ -24,7 +25,6 @@ import {
   previousGroupsMax,
   shardSchema,
 } from '../jobs/shard.ts';
-import { tabVersionSchema } from '../jobs/tab-version.ts';
 import { groupAliasesMax } from './groups.ts';
 import { reportsMax } from './shards.ts';
 
@@ -100,12 +100,8 @@ export const shardResources = {
       v.strictObject({ job: jobIdSchema }),
       v.strictObject({ peer: peerIdSchema }),
     ),
-    /** The group's agent for jobs that need tabs of this version. */
-    lookup: operation(
-      'local',
-      v.strictObject({ version: tabVersionSchema }),
-      v.strictObject({ peer: peerIdSchema }),
-    ),
+    /** The group's agent. */
+    lookup: operation('local', empty, v.strictObject({ peer: peerIdSchema })),
   },
   /** The root ledger's view. */
   leases: {

@@ -231,12 +231,6 @@ export const nodeChildren = 16;
  * tries.
  */
 export const hashBytesOfNode = 16;
-/** Sent by older tabs, and ignored. */
-const findFields = {
-  hops: v.optional(natural),
-  request: v.optional(text(32)),
-  atHome: v.optional(v.boolean()),
-};
 
 /**
  * Events of one job, at most `eventsPerExchangeMax`. Some are as they were signed; computed ones
@@ -581,15 +575,11 @@ export const ledgerContract = contract({
      */
     finds: {
       /** This tab follows the job from then on. Fault: 'not-found'. */
-      lookup: operation(
-        'member',
-        v.strictObject({ job: jobIdSchema, ...findFields }),
-        signedJobSchema,
-      ),
+      lookup: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
       /** Fetches all jobs of a submitter, and returns the newest. */
       query: operation(
         'member',
-        v.strictObject({ submitter: identityIdSchema, ...findFields }),
+        v.strictObject({ submitter: identityIdSchema }),
         v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
       ),
     },
@@ -610,10 +600,7 @@ export const ledgerContract = contract({
         empty,
       ),
     },
-    /**
-     * The groups that this tab represents. Tabs that predate shards lack this resource, which is
-     * how they are recognised.
-     */
+    /** The groups that this tab represents. */
     aliases: {
       query: operation(
         'member',
@@ -621,11 +608,6 @@ export const ledgerContract = contract({
         v.strictObject({ groups: listOf(groupIdSchema, groupAliasesMax) }),
       ),
     },
-    /**
-     * The newest manifest version that this tab reads. Tabs that predate version 4 lack this
-     * resource.
-     */
-    versions: { get: operation('member', empty, v.strictObject({ manifest: natural })) },
     /**
      * Equal clocks with different digests mean that an author has signed two events with one
      * number. Both are found and stored.

@@ -1,6 +1,5 @@
 // Contract of the names service: users' display names. Each is signed by its user, so any peer may
-// forward it. Tabs of the first release lack this service and reply 'unknown-uri', which is
-// harmless.
+// forward it.
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { contract, operation } from '../contract.ts';

@@ -25,7 +25,6 @@ import {
   shardSchema,
   shardsPerGroupMax,
 } from '../jobs/shard.ts';
-import { tabVersionSchema } from '../jobs/tab-version.ts';
 import { groupAliasesMax } from './groups.ts';
 
 export const offersMax = 32;
@@ -80,15 +79,7 @@ export const shardsContract = contract({
   name: 'shards',
   resources: {
     /** Jobs of this group that need more workers. */
-    offers: {
-      /**
-       * Only those that version 3 tabs can read. Their agents would give up the group's leases of
-       * any other.
-       */
-      query: operation('member', empty, offersSchema),
-      /** Those that need tabs of `versionMin` or later. Version 3 tabs reply 'unknown-uri'. */
-      lookup: operation('member', v.strictObject({ versionMin: tabVersionSchema }), offersSchema),
-    },
+    offers: { query: operation('member', empty, offersSchema) },
     heartbeats: {
       /**
        * Renews the caller's leases and may add one. `clock` is that of the caller's copy of the

@@ -102,10 +102,7 @@ export const usageContract = contract({
         v.strictObject({ statements: v.array(statementSchema) }),
       ),
     },
-    /**
-     * The final statement of a cancelled job. Older tabs reply 'unknown-uri', and keep the
-     * statement that they had.
-     */
+    /** The final statement of a cancelled job. */
     finals: {
       insert: operation(
         'member',

@@ -54,10 +54,6 @@ const messages = {
     there: 'This member has not received the job yet.',
     many: 'not aware of the job yet',
   },
-  outdated: {
-    there: 'This member’s tab runs an older version of Lull and must be reloaded.',
-    many: 'an older version of Lull',
-  },
   starting: { there: 'This member’s tab has just been opened.', many: 'just opened' },
   silent: { there: 'This member has not responded.', many: 'not responding' },
 } as const;

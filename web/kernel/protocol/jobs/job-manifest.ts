@@ -25,7 +25,6 @@ import {
 import { closeMax, closeMin } from '../../lib/verification/rounded-values.ts';
 import { runtimes } from '../../lib/jobs/runtimes.ts';
 import { isSharedPath } from '../../lib/jobs/validate-shared-path.ts';
-import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import { layerSchema, layersMax } from './layers.ts';
 import {
   amount,
@@ -113,20 +112,20 @@ export type SharedFile = v.InferOutput<typeof sharedFileSchema>;
 /**
  * How many donors must agree on an item (rule 14). 'adaptive': two, and later one with a good
  * record, with spot checks. 'intervals': two, of whom the second repeats only samples of the first
- * one's work.
+ * one's work. 'audited': one, and the submitter recomputes a sample (rule 17).
  */
 const redundancySchema = v.union([
   v.pipe(positive, v.maxValue(redundancyMax)),
-  v.picklist(['adaptive', 'intervals']),
+  v.picklist(['adaptive', 'intervals', 'audited']),
 ]);
 
-const fieldsWith = <
-  R extends v.GenericSchema<unknown, string>,
-  N extends v.GenericSchema<unknown, number | string>,
->(
-  runtime: R,
-  redundancy: N,
-) => ({
+/**
+ * Tabs refuse unknown fields, so a new one needs a new wire version. Anything that changes a donor's
+ * result needs a new manifest version, so that stored jobs keep their semantics.
+ */
+export const jobManifestSchema = v.strictObject({
+  /** Only the latest is written. formats/job-rules.ts has the differences of earlier ones. */
+  v: v.picklist([1, 2, 3, manifestVersion]),
   network: text(128),
   submitter: identityIdSchema,
   /**
@@ -149,8 +148,8 @@ const fieldsWith = <
   input: jobInputSchema,
   /** The submitter may append more input until closing the job. */
   open: v.optional(v.literal(true)),
-  runtime,
-  redundancy,
+  runtime: v.picklist(runtimes),
+  redundancy: redundancySchema,
   priority: v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax)),
   failuresMax: v.pipe(natural, v.maxValue(jobItemsMax)),
   itemMs: v.pipe(positive, v.maxValue(itemMsMax)),
@@ -164,10 +163,6 @@ const fieldsWith = <
    * Absent: `wasmMiBDefault`, on every machine.
    */
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
-});
-
-const version2Fields = {
-  ...fieldsWith(v.picklist(runtimes), redundancySchema),
   purpose: v.optional(purposeSchema),
   shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
   /** The items are rows of a table that had these columns, in this order. */
@@ -193,48 +188,25 @@ const version2Fields = {
    * second vote.
    */
   known: v.optional(listOf(identityIdSchema, knownDonorsMax)),
+  /** Absent for a job that cannot have any. */
   layers: v.optional(listOf(layerSchema, layersMax)),
-};
-
-const version3Fields = {
-  ...version2Fields,
   /**
    * Replaces the job's id and creation time as the origin of its random numbers and clock. An
    * integer is stored in decimal.
    */
   seed: v.optional(v.pipe(text(seedCharsMax), v.minLength(1))),
-};
-
-/**
- * Tabs refuse a manifest with an unknown version or unknown fields, and leave the job to others. So
- * new fields, and anything that changes a donor's result, need a new version.
- */
-export const jobManifestSchema = v.variant('v', [
-  v.strictObject({ v: v.literal(1), ...fieldsWith(v.literal('js'), v.literal(1)) }),
-  v.strictObject({ v: v.literal(2), ...version2Fields }),
-  v.strictObject({ v: v.literal(3), ...version3Fields }),
-  v.strictObject({
-    v: v.literal(manifestVersion),
-    ...version3Fields,
-    redundancy: v.union([redundancySchema, v.literal('audited')]),
-    /**
-     * With 'audited': the share of wrong results that the audit must detect. Absent:
-     * `wrongMaxDefault`.
-     */
-    wrongMax: v.optional(
-      v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1])),
-    ),
-  }),
-]);
+  /**
+   * With 'audited': the share of wrong results that the audit must detect. Absent:
+   * `wrongMaxDefault`.
+   */
+  wrongMax: v.optional(
+    v.pipe(v.number(), v.minValue(wrongMaxRange[0]), v.maxValue(wrongMaxRange[1])),
+  ),
+});
 export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
 
-/**
- * Older tabs refuse the events of shards, so the jobs that they can read stay in their home group.
- */
-export const isShardable = (manifest: JobManifest): boolean => manifest.v >= 3;
-
 export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] =>
-  manifest.v !== 1 ? (manifest.shared ?? []) : [];
+  manifest.shared ?? [];
 
 export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []): boolean =>
   shared.some(({ role }) => role === 'stoppable');
@@ -246,8 +218,7 @@ export const isChecked = ({ redundancy }: Pick<JobManifest, 'redundancy'>): bool
 export const isAudited = ({ redundancy }: Pick<JobManifest, 'redundancy'>): boolean =>
   redundancy === 'audited';
 
-export const wrongMaxOf = (manifest: JobManifest): number =>
-  (manifest.v === 4 ? manifest.wrongMax : undefined) ?? wrongMaxDefault;
+export const wrongMaxOf = (manifest: JobManifest): number => manifest.wrongMax ?? wrongMaxDefault;
 
 export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): number =>
   typeof redundancy === 'number' ? redundancy : redundancy === 'audited' ? 1 : 2;
@@ -256,21 +227,7 @@ export const quorumOf = ({ redundancy }: Pick<JobManifest, 'redundancy'>): numbe
 export const isVoted = (manifest: Pick<JobManifest, 'redundancy'>): boolean =>
   quorumOf(manifest) > 1;
 
-/** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
-export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
-
-/**
- * Whether a long item's copies run in lanes, which any donor may resume (rule 14). With
- * 'intervals', only once it is in doubt.
- */
-export const hasLanes = (manifest: JobManifest): boolean =>
-  votesByItem(manifest) && hasCheckpoints(manifest);
-
-export type Checking = Pick<
-  Extract<JobManifest, { v: 2 }>,
-  'close' | 'comparator' | 'math' | 'votes' | 'known'
->;
-export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1 ? manifest : {});
+export type Checking = Pick<JobManifest, 'close' | 'comparator' | 'math' | 'votes' | 'known'>;
 
 /**
  * What a seal commits to. It covers the rounded hash too, which could otherwise be copied from the
@@ -279,8 +236,7 @@ export const checkingOf = (manifest: JobManifest): Checking => (manifest.v !== 1
 export const sealedHashOf = (
   manifest: JobManifest,
   answer: { readonly resultHash: string; readonly near?: string | undefined },
-): string =>
-  checkingOf(manifest).votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash;
+): string => (manifest.votes === 2 ? answer.resultHash + (answer.near ?? '') : answer.resultHash);
 
 /** Whether its items can be checkpointed at any time, without their cooperation. */
 export const isStoppable = (manifest: JobManifest): boolean =>
@@ -288,15 +244,7 @@ export const isStoppable = (manifest: JobManifest): boolean =>
 
 /** Whether unfinished items leave checkpoints that other donors can resume from. */
 export const hasCheckpoints = (manifest: JobManifest): boolean =>
-  isStoppable(manifest) || (manifest.v !== 1 && manifest.checkpoints === true);
-
-/** The columns of the job's input table, if it has one. */
-export const columnsOf = (manifest: JobManifest | undefined): readonly string[] | undefined =>
-  manifest?.v === 1 ? undefined : manifest?.columns;
-
-/** Undefined for a job that cannot have any. */
-export const layersOf = (manifest: JobManifest): readonly Layer[] | undefined =>
-  manifest.v !== 1 ? manifest.layers : undefined;
+  isStoppable(manifest) || manifest.checkpoints === true;
 
 /** The signature covers a tag and the job's id. */
 export const signedJobSchema = v.strictObject({

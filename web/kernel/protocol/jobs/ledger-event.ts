@@ -56,7 +56,7 @@ export const sealsNamedMax = 16;
 
 export const problemCharsMax = 300;
 
-export const aboutPart = { part: v.optional(eventIdSchema), range: rangeSchema, round: natural };
+export const aboutPart = { batch: v.optional(eventIdSchema), range: rangeSchema, round: natural };
 
 /**
  * The state of a job's audit, as its submitter has recorded it (rule 17). An unchecked job uses only
@@ -85,7 +85,7 @@ export const eventBodySchema = v.variant('kind', [
      * The batch of input that the items belong to: the event that appended it, or absent for the
      * manifest's own input. All of `range` is in it.
      */
-    part: v.optional(eventIdSchema),
+    batch: v.optional(eventIdSchema),
     range: rangeSchema,
     failed: listOf(rangeSchema, failedRangesMax),
     /** Counts only for items that are in this round. */

@@ -38,7 +38,7 @@ export const homesSchema = v.pipe(listOf(groupIdSchema, 1 + standbysMax), v.minL
 /**
  * All items of a shard are in one batch of input (`part`, as in a computed event) and one round.
  */
-const scopeFields = { part: v.optional(eventIdSchema), round: natural, ranges: shardRangesSchema };
+const scopeFields = { batch: v.optional(eventIdSchema), round: natural, ranges: shardRangesSchema };
 
 export const leaseFields = {
   ...scopeFields,
@@ -59,7 +59,7 @@ export const shardSchema = v.strictObject({
   open: fragmentsSchema,
 });
 export type Shard = v.InferOutput<typeof shardSchema>;
-export type ShardScope = Pick<Shard, 'lease' | 'part' | 'round' | 'ranges'>;
+export type ShardScope = Pick<Shard, 'lease' | 'batch' | 'round' | 'ranges'>;
 
 /** The claim that the signed events in `bundle` decide `ranges`. */
 export const deliverySchema = v.strictObject({

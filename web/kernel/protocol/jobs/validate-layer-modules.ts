@@ -2,11 +2,11 @@
 // rearrange them, but not add any: a tab too old to run modules refuses such a manifest, whereas
 // after refusing a setting it would continue without the layer.
 import { modulePathsOf, type Layer } from '../../lib/wasi/syscall-layer-types.ts';
-import { layersOf, sharedFilesOf, type JobManifest } from './job-manifest.ts';
+import { sharedFilesOf, type JobManifest } from './job-manifest.ts';
 import { moduleBytesMax } from './layers.ts';
 
 export const preloadedModulesOf = (manifest: JobManifest): string[] =>
-  modulePathsOf(layersOf(manifest));
+  modulePathsOf(manifest.layers);
 
 /** Why the job cannot run with these layers; undefined if it can. */
 export function refusalOfLayers(

@@ -29,12 +29,16 @@ export const itemsType = 'application/x-lull-items';
  */
 const sliceHashes = bytes(32 * slicesPerSegmentMax);
 
+/** Bytes whose meaning depends on the media type. */
+export const objectMetadataSchema = v.optional(bytes(512));
+
 export const objectManifestSchema = v.strictObject({
   v: v.literal(2),
   /** The size of the whole object in bytes. */
   size: natural,
   name: text(200),
   type: text(100),
+  metadata: objectMetadataSchema,
   /** In ms since 1970. */
   expires: amount,
   /** Who stored it. This is shown and charged; nothing else depends on it. */

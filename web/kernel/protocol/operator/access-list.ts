@@ -1,6 +1,5 @@
 // The access list: who may submit jobs and host apps on a site. The operator signs it and tabs
-// gossip it, like the deny list. It is separate because older tabs refuse a deny list with unknown
-// fields.
+// gossip it, like the deny list.
 import * as v from 'valibot';
 import { denyEntriesMax } from '../../limits.ts';
 import { amount, identityIdSchema, listOf, positive, text } from '../schemas.ts';

@@ -1,6 +1,5 @@
 // The code policy: which code the operator has approved, and the minimum version at which an app
-// may accept calls. It is a separate signed list because older tabs refuse the other two if they
-// have unknown fields.
+// may accept calls.
 import * as v from 'valibot';
 import { modulePathsOf, type Layer } from '../../lib/wasi/syscall-layer-types.ts';
 import { denyEntriesMax } from '../../limits.ts';

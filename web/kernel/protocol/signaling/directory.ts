@@ -7,18 +7,18 @@
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { IdentityId, PeerId, StoreId } from '../../lib/ids.ts';
-import { groupPeersMax } from '../../limits.ts';
+import { groupPeersMax, wireVersion } from '../../limits.ts';
 import { groupAliasesMax, contactsMax, neighboursMax } from '../contracts/groups.ts';
 import {
   groupIdSchema,
   identityIdSchema,
   listOf,
   peerIdSchema,
+  positive,
   storeIdSchema,
   text,
 } from '../schemas.ts';
 
-export const directoryVersion = 1;
 /** The longest frame that the server sends: the welcome into a full group. */
 export const directoryFrameCharsMax = 64 * 1024;
 /**
@@ -38,7 +38,8 @@ export const directoryEntrySchema = v.strictObject({
 
 export const directoryJoinSchema = v.strictObject({
   type: v.literal('join'),
-  v: v.literal(directoryVersion),
+  /** The tab's wire version. */
+  v: v.pipe(positive, v.maxValue(wireVersion)),
   network: v.pipe(text(networkNameCharsMax), v.nonEmpty()),
   peer: peerIdSchema,
   identity: identityIdSchema,

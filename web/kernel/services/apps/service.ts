@@ -20,12 +20,7 @@ import { createAppClientHandlers } from './handlers/client-handlers.ts';
 import { createAppReplicationHandlers } from './handlers/replication-handlers.ts';
 import type { KeeperDeps } from './keeper/keeper.ts';
 import { KeeperManager } from './keeper/keeper-manager.ts';
-import {
-  appMembersOf,
-  replacedState,
-  appWarningOf,
-  type RegisteredApp,
-} from './registry/registered-app.ts';
+import { appMembersOf, replacedState, type RegisteredApp } from './registry/registered-app.ts';
 import { AppObjects } from './snapshots/app-object-store.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
@@ -110,7 +105,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         here: runningKeepers.has(app.id),
         answered: runningKeepers.get(app.id)?.replica.callsServed ?? 0,
         problem: rules.whyNotCalled(app) ?? registry.problemOf(app),
-        warning: appWarningOf(app),
+        warning: app.standing?.warning ?? '',
       })),
     });
   };

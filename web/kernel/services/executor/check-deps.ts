@@ -3,11 +3,11 @@
 import { concatBytes, equalBytes } from '../../lib/bytes/bytes.ts';
 import { pack, slicePacked, unpack, type Packed } from '../../lib/bytes/packed-list.ts';
 import { announcedIn } from '../../lib/verification/result-hash.ts';
-import { decodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { itemMsDefault } from '../../limits.ts';
 import type { Check } from '../../protocol/contracts/executor.ts';
-import { checkingOf, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
+import { sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { RunDeps } from './run.ts';
 import type { SandboxPool } from './sandbox-pool.ts';
@@ -65,17 +65,16 @@ function runDepsOfComparison(
       const shared = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
       // The seed is for items. With it, a comparator whose library draws an id at load would be
       // refused in the middle of the job.
-      const { seed: _, ...unseeded } = { seed: undefined, ...manifest };
+      const { seed: _, ...unseeded } = manifest;
       return {
         ...unseeded,
-        v: manifest.v >= 3 ? 3 : 2,
         redundancy: 2,
         runtime: 'js',
         shared,
         itemMs: itemMsDefault,
       };
     },
-    code: async (manifest) => checkingOf(manifest).comparator ?? '',
+    code: async (manifest) => manifest.comparator ?? '',
     batches: async () => [
       { batch: null, first: 0, input: { kind: 'range', items: range[1], offset: 0 } },
     ],

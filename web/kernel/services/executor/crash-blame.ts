@@ -1,6 +1,6 @@
 // Decides, after a sandbox dies, whether its first unfinished item is to blame or the rest must be
 // rerun under closer supervision.
-import type { ItemError } from '../../lib/jobs/result-blob-codec.ts';
+import type { ItemError } from '../../lib/jobs/result-blob.ts';
 import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 
 /** How the rest of a run is supervised. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { eventId } from '../../lib/ids.ts';
-import { decodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import type { SandboxResults } from '../../protocol/sandbox/sandbox-types.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
 import { blobBytesMax, ResultCollector } from './result-collector.ts';

@@ -2,15 +2,11 @@
 // split where it would grow too large to transfer.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import type { EventId } from '../../lib/ids.ts';
-import {
-  encodeResultBlob,
-  type ItemError,
-  type ItemLog,
-} from '../../lib/jobs/result-blob-codec.ts';
+import { encodeResultBlob } from '../../formats/result-blob-codec.ts';
+import type { ItemError, ItemLog } from '../../lib/jobs/result-blob.ts';
 import { logBytesPerPartMax } from '../../limits.ts';
 import type { SandboxResults, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
-import { encodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { FileUses } from '../../lib/usage/sandbox-metering.ts';
 import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
@@ -182,18 +178,17 @@ export class ResultCollector {
     const receipts = [...this.receipts().values()]
       .flat()
       .filter((one) => one.item >= this.#first && one.item < this.#next);
-    const hasReceipts = receipts.length > 0;
     this.#closed.push({
       range: [this.#first, this.#next],
       batch: this.#batch,
       failed: rangesOf(this.#errors),
       tookMs: took.reduce((sum, ms) => sum + ms, 0),
       used: { ...this.#used, calls: count, outputBytes: base },
-      hasReceipts,
+      hasReceipts: receipts.length > 0,
       bytes: encodeResultBlob(
         { first: this.#first, values, tookMs: took, errors: this.#errors, logs },
         this.#files.take(),
-        hasReceipts ? encodeReceipts(receipts) : '',
+        receipts,
       ),
     });
     this.#used = {};

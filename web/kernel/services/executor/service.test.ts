@@ -3,7 +3,7 @@ import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { pack } from '../../lib/bytes/packed-list.ts';
-import { decodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import { decodeValue, encodeValue } from '../../lib/encoding/value-codec.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';

@@ -6,7 +6,7 @@ import type { Member } from '../../protocol/contracts/membership.ts';
 /** `spareWorkers` counts the workers that members allow but that are idle. */
 export function groupLoadOf(
   members: readonly Pick<Member, 'status' | 'offer'>[],
-  waitingFunctions: number,
+  waitingParts: number,
 ): GroupLoad {
   let spareWorkers = 0;
   for (const { status, offer } of members) {
@@ -14,12 +14,12 @@ export function groupLoadOf(
     const { workersAllowed, workersRunning, claimed } = offer.sandbox;
     spareWorkers += Math.max(0, workersAllowed - Math.max(workersRunning, claimed));
   }
-  return { spareWorkers, waitingFunctions };
+  return { spareWorkers, waitingParts };
 }
 
 /** Only a change in these orders of magnitude is published immediately. */
-export const loadMagnitudes = ({ spareWorkers, waitingFunctions }: GroupLoad): readonly number[] =>
-  [spareWorkers, waitingFunctions].map((count) => Math.floor(Math.log2(count + 1)));
+export const loadMagnitudes = ({ spareWorkers, waitingParts }: GroupLoad): readonly number[] =>
+  [spareWorkers, waitingParts].map((count) => Math.floor(Math.log2(count + 1)));
 
 /** One digit for each member. */
 export const encodeMemberStates = (members: readonly Pick<Member, 'status' | 'offer'>[]): string =>

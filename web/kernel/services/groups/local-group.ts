@@ -21,7 +21,7 @@ export class LocalGroup {
   members: GroupView['members'] = [];
   memberPeers: ReadonlySet<PeerId> = new Set();
   links: ReadonlyMap<PeerId, LinkInfo> = new Map();
-  waitingFunctions = 0;
+  waitingParts = 0;
   /** Until then the members are not known yet, and every tab would elect itself as a bridge. */
   settledAt = 0;
   readonly neighbours: NeighbourTable;
@@ -42,7 +42,7 @@ export class LocalGroup {
   }
 
   get load(): GroupLoad {
-    return groupLoadOf(this.members, this.waitingFunctions);
+    return groupLoadOf(this.members, this.waitingParts);
   }
 
   /**

@@ -479,7 +479,7 @@ export class NeighbourTable {
       version: null,
       versions: new Map(),
       source: undefined,
-      load: { spareWorkers: 0, waitingFunctions: 0 },
+      load: { spareWorkers: 0, waitingParts: 0 },
       states: '',
       heardAt: -Infinity,
       reports: new Map(),

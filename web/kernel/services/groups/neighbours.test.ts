@@ -29,7 +29,7 @@ const group = (digit: string): GroupId => groupId(digit.repeat(32));
 const [home, north, south] = [group('a'), group('b'), group('c')];
 const here = peersOf('here', 5);
 const there = peersOf('there', 5);
-const nowhere = { spareWorkers: 0, waitingFunctions: 0 };
+const nowhere = { spareWorkers: 0, waitingParts: 0 };
 const detailsOf = (
   of: GroupId,
   peers: readonly PeerId[],
@@ -356,5 +356,5 @@ it('counts the idle allowed workers of alive members as spare', () => {
     { status: 'alive', offer: null },
     { status: 'alive', offer: { ...offer, sandbox: { ...sandbox, workersAllowed: 1 } } },
   ] as const;
-  expect(groupLoadOf(members, 7)).toEqual({ spareWorkers: 2, waitingFunctions: 7 });
+  expect(groupLoadOf(members, 7)).toEqual({ spareWorkers: 2, waitingParts: 7 });
 });

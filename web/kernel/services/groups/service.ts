@@ -148,7 +148,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
     handlers: {
       backlog: {
         replace: ({ waiting }) => {
-          local.waitingFunctions = waiting;
+          local.waitingParts = waiting;
           return {};
         },
       },

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { EventId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { actorsPerIdentityMax, jobsPublishEveryMs } from '../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
@@ -18,6 +17,7 @@ import {
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { JobLog } from './storage/job-log.ts';
 import { IdentityQuotas } from './storage/identity-quotas.ts';
+import { encodeEvent } from '../../formats/signed-event.ts';
 
 const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
 const append = (after: EventId | null, first: number, items: number): EventBody => ({
@@ -77,25 +77,25 @@ describe('an open job in the ledger', () => {
     const group = cluster('late');
     const [ada, bob] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { open: true });
-    const part = (await write(group, ada!, job, append(null, 10, 5))) as EventId;
+    const batch = (await write(group, ada!, job, append(null, 10, 5))) as EventId;
     await group.clock.advance(20);
     expect(await write(group, ada!, job, append(null, 10, 5))).toBe(
       'Other input was appended to the job first.',
     );
-    expect(await write(group, bob!, job, append(part, 15, 5))).toBe(
+    expect(await write(group, bob!, job, append(batch, 15, 5))).toBe(
       "Only the job's submitter may do this.",
     );
-    expect(await write(group, ada!, job, append(part, 10, 5))).toBe(
+    expect(await write(group, ada!, job, append(batch, 10, 5))).toBe(
       'The input does not begin where the one before it ends.',
     );
-    expect(await write(group, ada!, job, append(part, 15, 0))).toBe(
+    expect(await write(group, ada!, job, append(batch, 15, 0))).toBe(
       'The input is empty: there is nothing to run.',
     );
-    await write(group, ada!, job, { kind: 'setting', version: 1, close: { after: part } });
-    expect(await write(group, ada!, job, append(part, 15, 5))).toBe('The job is closed.');
+    await write(group, ada!, job, { kind: 'setting', version: 1, close: { after: batch } });
+    expect(await write(group, ada!, job, append(batch, 15, 5))).toBe('The job is closed.');
     const closed = await group.createJob(ada!, 10);
     expect(await write(group, ada!, closed, append(null, 10, 5))).toBe('The job is closed.');
-    expect(await write(group, ada!, closed, computed([0, 1], { part: someEvent(1) }))).toBe(
+    expect(await write(group, ada!, closed, computed([0, 1], { batch: someEvent(1) }))).toBe(
       'The event refers to items outside the job.',
     );
     await group.stop();
@@ -126,11 +126,11 @@ describe('an open job in the ledger', () => {
     const group = cluster('reload');
     const [ada] = await group.of('ada');
     const job = await group.createJob(ada!, 2, { open: true });
-    const part = (await write(group, ada!, job, append(null, 2, 3))) as EventId;
-    await write(group, ada!, job, computed([2, 5], { part }));
+    const batch = (await write(group, ada!, job, append(null, 2, 3))) as EventId;
+    await write(group, ada!, job, computed([2, 5], { batch }));
     await group.leave(ada!);
     const again = await group.add('ada', ada!.storage);
-    expect(await group.summary(again, job)).toMatchObject({ items: 5, committed: 3, tail: part });
+    expect(await group.summary(again, job)).toMatchObject({ items: 5, committed: 3, tail: batch });
     await group.stop();
   });
 });
@@ -198,7 +198,7 @@ describe('ledger quotas', () => {
         log.add({
           id: someEvent(2 * tab + by),
           event,
-          signed: { bytes: encodeWire(event), signature: new Uint8Array(64) },
+          signed: { bytes: encodeEvent(event), signature: new Uint8Array(64) },
         });
       }
     const another = (by: number) => {

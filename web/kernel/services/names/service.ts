@@ -60,8 +60,7 @@ export const namesService: ServiceFactory<typeof namesContract> = (
     sent.set(peer, sentToPeer);
     for (const { identity, at } of updates) sentToPeer.set(identity, at);
     const reply = await context.ask(namesContract, 'told', 'update', { names: updates }, { peer });
-    // Do not retry a tab that lacks this service.
-    if (reply.ok || reply.fault.code === 'unknown-uri') return;
+    if (reply.ok) return;
     for (const { identity } of updates) sentToPeer.delete(identity);
     retry.start(retryMs);
   };

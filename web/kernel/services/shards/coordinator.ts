@@ -104,7 +104,7 @@ export class ShardCoordinator {
     tookMs: number,
     unsteady?: RangeList,
   ): Promise<void> {
-    const { lease, part, round, bundle, groups } = delivery;
+    const { lease, batch, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
       if (hasEnded(this.#summary)) return;
       const [from, end] = hull(delivery.ranges);
@@ -127,7 +127,7 @@ export class ShardCoordinator {
       const range = hull(ranges);
       await this.#write({
         kind: 'computed',
-        ...(part && { part }),
+        ...(batch && { batch }),
         range,
         failed: intersect(failed, [range]),
         round,
@@ -183,13 +183,13 @@ export class ShardCoordinator {
     };
     const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
     if (plan === undefined) return;
-    const { part, round, ranges, stolenFrom } = plan;
+    const { batch, round, ranges, stolenFrom } = plan;
     const previous = (await this.#checkpointHolders(ranges))
       .filter((group) => group !== to)
       .slice(0, previousGroupsMax);
     await this.#write({
       kind: 'leased',
-      ...(part && { part }),
+      ...(batch && { batch }),
       round,
       ranges,
       to,

@@ -11,7 +11,6 @@ import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger
 import { offersMax, shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { Delivery } from '../../protocol/jobs/shard.ts';
-import { tabVersionFor, type TabVersion } from '../../protocol/jobs/tab-version.ts';
 import type { Call, Handlers } from '../../service.ts';
 import { ShardCoordinator } from './coordinator.ts';
 import { JobDemand } from './job-demand.ts';
@@ -36,12 +35,7 @@ export class HomeGroup {
   }
 
   readonly handlers: Handlers<typeof shardsContract> = {
-    offers: {
-      query: async () => ({ offers: await this.#offers((version) => version === 3) }),
-      lookup: async ({ versionMin }) => ({
-        offers: await this.#offers((version) => version >= versionMin),
-      }),
-    },
+    offers: { query: async () => ({ offers: await this.#offers() }) },
     heartbeats: {
       update: async ({ heartbeat, clock }, call) => {
         const { context } = this.host;
@@ -133,11 +127,10 @@ export class HomeGroup {
     this.#announced = needingWorkers.join();
   }
 
-  async #offers(includes: (version: TabVersion) => boolean): Promise<JobOffer[]> {
+  async #offers(): Promise<JobOffer[]> {
     const offers: JobOffer[] = [];
     for (const job of this.host.jobs.values()) {
       const { submitter, createdAt } = job.manifest;
-      if (!includes(tabVersionFor(job.manifest))) continue;
       if (await this.demand.needsWorkers(job))
         offers.push({ job: job.id, submitter, priority: job.priority, createdAt });
     }

@@ -124,11 +124,11 @@ export class LeaseMonitor {
       const { workers, report, seenAt, movedAt } = this.#lease(shard);
       const load = loads.get(shard.to) ?? { workers, leases: [] };
       loads.set(shard.to, load);
-      const { lease, part, round } = shard;
+      const { lease, batch, round } = shard;
       const pending = intersect(needed, report?.pending ?? needed);
       load.leases.push({
         lease,
-        part,
+        batch,
         round,
         pending,
         unstarted: intersect(pending, report?.unstarted ?? []),

@@ -33,7 +33,7 @@ const stragglerAfterMs = 20_000;
 const stragglerAfterItems = 3;
 
 interface Scope {
-  readonly part?: EventId | undefined;
+  readonly batch?: EventId | undefined;
   readonly round: number;
 }
 
@@ -118,15 +118,15 @@ const allowedFor = ({ failed }: Requester, round: number, ranges: readonly Range
 /** The free items of the first batch and round that has any for this group. */
 function firstScope(free: JobLoad['free'], requester: Requester): ShardPlan | undefined {
   if (free.length === 0) return undefined;
-  const { part, round } = free[0]!;
-  const isAlike = (span: Scope) => span.part === part && span.round === round;
+  const { batch, round } = free[0]!;
+  const isAlike = (span: Scope) => span.batch === batch && span.round === round;
   const ranges = allowedFor(
     requester,
     round,
     union(free.filter(isAlike).map(({ range }) => range)),
   );
   return ranges.length > 0
-    ? { part, round, ranges }
+    ? { batch, round, ranges }
     : firstScope(
         free.filter((span) => !isAlike(span)),
         requester,
@@ -194,9 +194,9 @@ function steal(
   });
   const [victim] = victims.toSorted((a, b) => b.rounds - a.rounds);
   if (victim === undefined) return undefined;
-  const { part, round, unstarted, lease } = victim.lease;
+  const { batch, round, unstarted, lease } = victim.lease;
   return {
-    part,
+    batch,
     round,
     ranges: takeLast(allowedFor(requester, round, unstarted), victim.items).slice(-shardRangesMax),
     stolenFrom: lease,
@@ -220,7 +220,7 @@ function speculate(
       allowedFor(requester, lease.round, subtract(lease.pending, repeated)),
       itemsIn(shardMsMin, idle, itemMs),
     ).slice(0, shardRangesMax);
-    if (ranges.length > 0) return { part: lease.part, round: lease.round, ranges };
+    if (ranges.length > 0) return { batch: lease.batch, round: lease.round, ranges };
   }
   return undefined;
 }

@@ -7,11 +7,11 @@ import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { shardsContract } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
-import { isShardable } from '../../protocol/jobs/job-manifest.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { ShardAgent } from './work-finding-agent.ts';
 import { HomeGroup } from './home-group-server.ts';
 import { retryLater, type ShardsContext } from './shards-context.ts';
+import { isShardable } from '../../formats/job-rules.ts';
 
 export const busyTickMs = 250;
 const tickMs = 1_000;

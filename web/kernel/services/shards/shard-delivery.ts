@@ -54,7 +54,7 @@ export class ShardDeliverer {
     return settled;
   }
 
-  async #pack({ lease, part, round }: Shard): Promise<PreparedDelivery> {
+  async #pack({ lease, batch, round }: Shard): Promise<PreparedDelivery> {
     const { bus, job, manifest } = this;
     const { body, buffers } = unwrap(
       await bus.ask(ledgerContract, 'bundles', 'get', { job, lease }),
@@ -80,7 +80,14 @@ export class ShardDeliverer {
       delivery:
         ranges.length === 0
           ? undefined
-          : { lease, ...(part && { part }), round, ranges, bundle: id, groups: [bus.self.group()] },
+          : {
+              lease,
+              ...(batch && { batch }),
+              round,
+              ranges,
+              bundle: id,
+              groups: [bus.self.group()],
+            },
       settled: union(body.spans.map(({ range }) => range)),
     };
   }

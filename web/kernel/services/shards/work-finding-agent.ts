@@ -1,12 +1,10 @@
 // The agent is the one member that finds work for its group: it learns from the tracker which
-// groups need workers, and chooses among their jobs. If it is an older tab, the first current tab
-// is the agent for the jobs that it cannot read.
-import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
+// groups need workers, and chooses among their jobs.
+import type { GroupId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
-import { tabVersionFor, type TabVersion } from '../../protocol/jobs/tab-version.ts';
 import { assumeWilling } from './worker-census.ts';
 import { undecidedItemCount } from './job-demand.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
@@ -36,10 +34,7 @@ interface OfferSource {
 export class ShardAgent {
   readonly #sessions = new Map<JobId, ShardSession>();
   #sources = new Map<GroupId, OfferSource>();
-  /**
-   * This tab is the agent for jobs that need this version or a later one; undefined if for none.
-   */
-  #versionMin: TabVersion | undefined;
+  #isAgent = false;
   #isSubscribed = false;
   #remindAt = 0;
 
@@ -68,8 +63,8 @@ export class ShardAgent {
     const isNeeded =
       view.neighbours.length > 0 ||
       [...jobs.values()].some(({ sharding }) => sharding !== undefined);
-    const versionMin = isNeeded ? await this.#electedFrom() : undefined;
-    if (versionMin !== this.#versionMin) {
+    const isAgent = isNeeded && (await this.#isElected());
+    if (isAgent !== this.#isAgent) {
       this.#sessions.clear();
       this.#sources = new Map(
         [...this.#sources].map(([group, { version }]) => [
@@ -78,18 +73,14 @@ export class ShardAgent {
         ]),
       );
     }
-    this.#versionMin = versionMin;
+    this.#isAgent = isAgent;
     const { workers } = assumeWilling(members);
-    await this.#subscribe(versionMin !== undefined && workers > 0);
-    await this.#remindAgent();
-    if (versionMin === undefined) return;
-    if (workers > 0)
-      for (const [group, source] of this.#sources) void this.#refresh(group, source, versionMin);
+    await this.#subscribe(isAgent && workers > 0);
+    if (!isAgent) return this.#remindAgent();
+    if (workers > 0) for (const [group, source] of this.#sources) void this.#refresh(group, source);
     this.#choose(workers);
     const holding = new Set(
-      [...jobs.values()]
-        .filter((job) => this.#serves(job) && (job.sharding?.here ?? 0) > 0)
-        .map(({ id }) => id),
+      [...jobs.values()].filter((job) => (job.sharding?.here ?? 0) > 0).map(({ id }) => id),
     );
     for (const job of holding) this.#sessionOf(job);
     for (const [job, session] of this.#sessions) {
@@ -98,17 +89,10 @@ export class ShardAgent {
     }
   }
 
-  async #electedFrom(): Promise<TabVersion | undefined> {
+  async #isElected(): Promise<boolean> {
     const { context } = this.host;
-    const isAgentFor = async (version: TabVersion) =>
-      unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', { version })).body.peer ===
-      context.self.peer;
-    if (!(await isAgentFor(4))) return undefined;
-    return (await isAgentFor(3)) ? 3 : 4;
-  }
-
-  #serves({ manifest }: JobSummary): boolean {
-    return tabVersionFor(manifest) >= (this.#versionMin ?? Infinity);
+    const { peer } = unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', {})).body;
+    return peer === context.self.peer;
   }
 
   /**
@@ -120,7 +104,6 @@ export class ShardAgent {
     const own = [...jobs.values()]
       .filter(
         (job) =>
-          this.#serves(job) &&
           !job.away &&
           job.sharding?.active === true &&
           isRunning(job) &&
@@ -158,20 +141,14 @@ export class ShardAgent {
     for (const session of this.#sessions.values()) session.isChosen = chosen.has(session);
   }
 
-  async #refresh(group: GroupId, source: OfferSource, versionMin: TabVersion): Promise<void> {
+  async #refresh(group: GroupId, source: OfferSource): Promise<void> {
     const { context, caller } = this.host;
     const { clock } = context.platform;
     if (clock.now() < source.dueAt) return;
     source.dueAt = Infinity;
-    const options = (peer: PeerId) => ({ peer, timeoutMs: remoteTimeoutMs });
-    let reply = await caller.call(group, (peer) =>
-      context.ask(shardsContract, 'offers', 'lookup', { versionMin }, options(peer)),
+    const reply = await caller.call(group, (peer) =>
+      context.ask(shardsContract, 'offers', 'query', {}, { peer, timeoutMs: remoteTimeoutMs }),
     );
-    const isOlderTab = !reply.ok && reply.fault.code === 'unknown-uri';
-    if (isOlderTab && versionMin === 3)
-      reply = await caller.call(group, (peer) =>
-        context.ask(shardsContract, 'offers', 'query', {}, options(peer)),
-      );
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that replied may lag a moment behind its coordinator, or hide its group's jobs.
     const isEmpty = reply.ok && source.offers.length === 0;
@@ -189,10 +166,10 @@ export class ShardAgent {
   async #remindAgent(): Promise<void> {
     const { context, jobs } = this.host;
     const { clock, random } = context.platform;
-    if (this.#versionMin === 3 || clock.now() < this.#remindAt) return;
+    if (clock.now() < this.#remindAt) return;
     this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
     for (const [job, summary] of jobs) {
-      if (this.#serves(summary) || (summary.sharding?.here ?? 0) === 0) continue;
+      if ((summary.sharding?.here ?? 0) === 0) continue;
       const { shards, homes } = unwrap(
         await context.ask(ledgerContract, 'shards', 'query', { job }),
       ).body;

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { eventId, identityId, jobId, objectId } from '../../lib/ids.ts';
 import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
-import { resultType, usedInType } from '../../lib/usage/result-media-type.ts';
 import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
 import { usageLinesOf, type PartMeasurement } from './compute-statement.ts';
@@ -105,28 +104,9 @@ test('does not credit a donor again for the state that an interval check resumes
 test.each([
   ['belongs to another donor', { ...reading, by: taker }],
   ['covers fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],
-  [
-    'is missing, as from an older tab',
-    { by: giver, used: usedInType('application/x-lull-results') },
-  ],
-  ['is garbled', { by: giver, used: usedInType('application/x-lull-results;u=a.-1') }],
+  ['is missing', { by: giver, used: undefined }],
 ])('only the time counts if the measurement %s', (_, read) => {
   expect(lineOf(part, 10, read).used).toEqual({ calls: 10, cpuMs: 500, users: 1, unmetered: 10 });
-});
-
-test('the measurement of a day with 4 GiB and a terabyte of files fits in a media type', () => {
-  const used = {
-    calls: 1,
-    inputBytes: 8e6,
-    outputBytes: 16e6,
-    memoryMiBMs: 4_096 * 86_400_000,
-    memoryPeakBytes: 2 ** 32,
-    readBytes: 1e12,
-    writtenBytes: 1e12,
-    filesOpened: 0,
-    systemCalls: 1e10,
-  };
-  expect(usedInType(resultType(used))).toEqual(used);
 });
 
 test('accepts only plain, bounded amounts in a measurement from untrusted code', () => {

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
 import { jobId, objectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { encodeResultBlob } from '../../lib/jobs/result-blob-codec.ts';
-import { resultType } from '../../lib/usage/result-media-type.ts';
+import { encodeResultBlob } from '../../formats/result-blob-codec.ts';
+import { encodeResultMetadata, resultType } from '../../formats/result-metadata.ts';
 import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { encodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
 import { TestGroup } from '../../testing/test-group.ts';
 import { testSigner } from '../../testing/test-crypto.ts';
 import { MeasurementReader } from './measurement-reader.ts';
@@ -44,11 +43,12 @@ test('drops receipts that are forged or belong to another job', async () => {
   };
   const request = {
     name: '',
-    type: resultType({ calls: 1 }, true),
+    type: resultType,
+    metadata: encodeResultMetadata({ used: { calls: 1 }, hasReceipts: true }),
     expires: clock.wall() + 3_600_000,
     segments: [0],
   };
-  const buffers = [encodeResultBlob(blob, [], encodeReceipts(receipts))];
+  const buffers = [encodeResultBlob(blob, [], receipts)];
   const { id } = unwrap(
     await clock.finish(bus.ask(blocksContract, 'objects', 'insert', request, { buffers })),
   ).body;

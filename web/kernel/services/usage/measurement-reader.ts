@@ -1,14 +1,12 @@
 // Reads the measured usage of parts from their result objects.
 import type { IdentityId, JobId, ObjectId } from '../../lib/ids.ts';
 import { FileUses, type FileUse } from '../../lib/usage/sandbox-metering.ts';
-import { filesInBlob, receiptsInBlob } from '../../lib/jobs/result-blob-codec.ts';
-import { typeHasReceipts, usedInType } from '../../lib/usage/result-media-type.ts';
+import { filesInBlob, receiptsInBlob } from '../../formats/result-blob-codec.ts';
 import { addUsed, roundUsed } from '../../lib/usage/resource-usage.ts';
 import type { Platform } from '../../platform.ts';
 import { checkpointStatement } from '../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { hasCheckpoints, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
-import { decodeReceipts } from '../../protocol/checkpoints/donor-receipts.ts';
 import type { UsageLine } from '../../protocol/usage-schemas.ts';
 import type { Bus } from '../../service.ts';
 import type { DeliveryTerm } from './delivery-fold.ts';
@@ -19,6 +17,7 @@ import {
   type Credit,
   type PartMeasurement,
 } from './compute-statement.ts';
+import { resultMetadataOf } from '../../formats/result-metadata.ts';
 
 export interface UsageLinesResult {
   readonly lines: UsageLine[];
@@ -41,15 +40,17 @@ export class MeasurementReader {
     this.measurements = new ResultObjectCache(clock, async (id) => {
       const reply = await bus.ask(blocksContract, 'objects', 'get', { id });
       if (!reply.ok) return undefined;
-      const { by, type } = reply.value.body.manifest;
-      if (!typeHasReceipts(type)) return { by, used: usedInType(type) };
+      const { manifest } = reply.value.body;
+      const { by } = manifest;
+      const { used, hasReceipts } = resultMetadataOf(manifest);
+      if (!hasReceipts) return { by, used };
       const start = await firstSegmentOf(id);
       if (start === undefined) return undefined;
-      const claimed = decodeReceipts(receiptsInBlob(start)).filter((one) => one.job === job);
+      const claimed = receiptsInBlob(start).filter((one) => one.job === job);
       const isSigned = await Promise.all(
         claimed.map((one) => signer.verify(one.by, checkpointStatement(one), one.signature)),
       );
-      return { by, used: usedInType(type), receipts: claimed.filter((_, i) => isSigned[i]) };
+      return { by, used, receipts: claimed.filter((_, i) => isSigned[i]) };
     });
     this.#files = new ResultObjectCache(clock, async (object) => {
       const start = await firstSegmentOf(object);

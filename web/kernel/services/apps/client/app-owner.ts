@@ -21,7 +21,6 @@ import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import { keepRequestTimeoutMs } from '../keeper/keeper.ts';
 import {
   hasAppEnded,
-  isCertified,
   appMembersOf,
   verifyApp,
   applyRevision,
@@ -60,31 +59,9 @@ export class AppOwner {
   ) {}
 
   host(manifest: AppManifest): Promise<RegisteredApp> {
-    return this.#launch(() => this.#firstDraft(manifest));
-  }
-
-  async #firstDraft(manifest: AppManifest): Promise<RegisteredApp> {
-    const nonce = (await this.#needsOlderKeeper(manifest))
-      ? manifest.nonce
-      : certifiedNoncePrefix + manifest.nonce.slice(16);
-    const draft = (v: AppManifest['v']) =>
-      this.#sign(encodeManifest({ ...manifest, nonce, v }), {
-        number: 1,
-        members: [],
-        state: null,
-      });
-    const latest = await draft(2);
-    const isPlain =
-      manifest.runtime === 'js' && manifest.args === undefined && manifest.access === undefined;
-    // Tabs of an older version can keep and call a plain app if its manifest has version 1.
-    const replies = isPlain
-      ? await Promise.all(
-          this.registry.groupMembers.map(({ peer }) => this.#requestKeep(latest, peer)),
-        )
-      : [];
-    return replies.some((reply) => !reply.ok && reply.fault.code === 'malformed')
-      ? draft(1)
-      : latest;
+    const nonce = certifiedNoncePrefix + manifest.nonce.slice(certifiedNoncePrefix.length);
+    const history = { number: 1, members: [], state: null };
+    return this.#launch(() => this.#sign(encodeManifest({ ...manifest, nonce, v: 2 }), history));
   }
 
   /**
@@ -254,31 +231,6 @@ export class AppOwner {
     return this.registry.get(id) ?? app;
   }
 
-  /**
-   * Whether one of the first candidates runs a release without certificates. Other peers cannot
-   * weaken the app by posing as one.
-   */
-  async #needsOlderKeeper({ replicas, codeHash: anyApp }: AppManifest): Promise<boolean> {
-    const candidates = initialMemberCandidates(this.registry.groupMembers, new Set()).slice(
-      0,
-      replicas,
-    );
-    return (
-      await Promise.all(candidates.map((peer) => this.#isOlderRelease(anyApp, peer)))
-    ).includes(true);
-  }
-
-  async #isOlderRelease(app: AppId, peer: PeerId): Promise<boolean> {
-    const reply = await this.context.ask(
-      appsContract,
-      'certificates',
-      'get',
-      { app },
-      { peer, timeoutMs: keepRequestTimeoutMs },
-    );
-    return !reply.ok && reply.fault.code === 'unknown-uri';
-  }
-
   /** Recruits the initial members of a draft's history. The draft may depend on who is online. */
   async #launch(createDraft: () => Promise<RegisteredApp>): Promise<RegisteredApp> {
     const { clock } = this.context.platform;
@@ -312,7 +264,7 @@ export class AppOwner {
     }
     throw new FaultError(
       'unreachable',
-      'No donor is available to keep the app. It needs at least one donor with an up-to-date tab and free storage.',
+      'No donor is available to keep the app. It needs at least one donor with free storage.',
     );
   }
 
@@ -321,12 +273,7 @@ export class AppOwner {
     for (const peer of peers) {
       if (willing.length >= max) break;
       const reply = await this.#requestKeep(app, peer);
-      if (
-        reply.ok &&
-        reply.value.body.keeps &&
-        !(isCertified(app) && (await this.#isOlderRelease(app.id, peer)))
-      )
-        willing.push(peer);
+      if (reply.ok && reply.value.body.keeps) willing.push(peer);
     }
     return willing;
   }

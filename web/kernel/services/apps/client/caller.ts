@@ -99,7 +99,7 @@ export class AppCaller {
       signature: await platform.signer.sign(callsStatement(app, unsigned)),
     };
     const { pass } = batch[0]!;
-    const request = { app, calls, ...(pass && manifest.v > 1 && { pass }) };
+    const request = { app, calls, ...(pass && { pass }) };
     const { body, buffers } = await this.primaries.request(
       app,
       (peer) =>

@@ -12,9 +12,6 @@ const timeoutMsDefault = 30_000;
 /** Gives up sooner while no majority is reachable. */
 const noMajorityTimeoutMs = 10_000;
 
-export const olderMemberMessage =
-  'A keeper of this app runs an older version of Lull, and has to reload its tab first.';
-
 export const interruptedMessage =
   'The request was interrupted, because this tab was rejoining the network.';
 
@@ -75,7 +72,6 @@ export class PrimaryRouter {
         (await this.#waitUnless(id, send(peer), () => hasMoved() || !registry.isAlive(peer)));
       if (reply?.ok === false && reply.fault.code === 'refused')
         throw new FaultError('refused', reply.fault.message);
-      if (reply?.ok === false && reply.fault.code === 'unknown-uri') why = olderMemberMessage;
       if (reply?.ok) {
         const body: T = reply.value.body;
         if (isDone(body)) {

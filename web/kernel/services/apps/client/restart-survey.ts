@@ -1,12 +1,7 @@
 // Chooses what a forced restart continues from: the most up-to-date log that can be reached.
 import type { PeerId } from '../../../lib/ids.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
-import {
-  isCertified,
-  isAppMember,
-  appMembersOf,
-  type RegisteredApp,
-} from '../registry/registered-app.ts';
+import { isCertified, isAppMember, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 
@@ -47,9 +42,7 @@ export async function surveyLogs(
         { app: id, ...(history && { history }) },
         { peer },
       );
-      const isOlderMember =
-        !reply.ok && reply.fault.code === 'unknown-uri' && appMembersOf(app).includes(peer);
-      const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: isOlderMember };
+      const { log, legacy } = reply.ok ? reply.value.body : { log: null, legacy: false };
       const isClaim = log !== null || legacy;
       if (isClaim && isCertified(app) && !(await registry.certificates.verify(app, peer)))
         return { peer, log: null, legacy: false };

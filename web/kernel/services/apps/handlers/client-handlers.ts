@@ -10,11 +10,7 @@ import type { KeeperManager } from '../keeper/keeper-manager.ts';
 import { hasAppEnded, verifyApp, applyRevision, toWireApp } from '../registry/registered-app.ts';
 import type { OperatorRules } from '../registry/operator-rules.ts';
 import type { AppOwner } from '../client/app-owner.ts';
-import {
-  olderMemberMessage,
-  type PrimaryRouter,
-  type PrimaryRedirect,
-} from '../client/primary-router.ts';
+import { type PrimaryRouter, type PrimaryRedirect } from '../client/primary-router.ts';
 import { keeperForOwner, verifyCalls } from './guards.ts';
 
 export interface AppClientHandlerDeps extends Pick<
@@ -102,7 +98,6 @@ export function createAppClientHandlers(
       submit: async ({ app, revision }, call) => {
         const keeper = keeperForOwner(running, app, call);
         if (keeper?.replica.raft.isLeader !== true) return { done: false, ...redirect(app) };
-        if (keeper.hasOlderMember) return { done: false, primary: null, why: olderMemberMessage };
         const next = await applyRevision(platform, keeper.app, revision);
         const done = await keeper.replica.revise(revision);
         if (done instanceof FaultError) throw done;
@@ -160,7 +155,7 @@ export function createAppClientHandlers(
     usage: {
       get: async ({ app }) => {
         await registry.find(app);
-        if (registry.requireLive(app).manifest.v === 1) return { lines: [] };
+        registry.requireLive(app);
         const { body } = await primaries.request(
           app,
           (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),

@@ -7,7 +7,6 @@ import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import {
   appsContract,
-  warningPrefix,
   whyCharsMax,
   type ReplicaCondition,
   type ReplicaSetStatus,
@@ -117,8 +116,6 @@ export class Keeper {
         send: (to, message) => this.#send(to, message),
         changed: () => this.#announce(),
         hasCapacity: () => this.#hasCapacity,
-        hasOlderRelease: () =>
-          this.addresses.includesOlderRelease(this.app, this.#presentFollowers),
         dropState: (state) => {
           const peers = [
             ...registry.groupMembers.map(({ peer }) => peer),
@@ -226,14 +223,6 @@ export class Keeper {
     const hasFailed = (member: MemberId) =>
       ['broken', 'store'].includes(this.#conditionOf(member) ?? '');
     return raft.isLeader && broken !== undefined && this.#presentFollowers.every(hasFailed);
-  }
-
-  /** Tabs of an older version never report their condition. */
-  get hasOlderMember(): boolean {
-    return (
-      this.app.manifest.v === 1 &&
-      this.#presentFollowers.some((member) => !this.#conditions.has(member))
-    );
   }
 
   /** `sender` and `recipient` are member ids, which default to the peer ids. */
@@ -365,7 +354,7 @@ export class Keeper {
     const { context } = this.deps;
     const { member: sender, history } = this.label;
     const peer = this.addresses.peerOf(recipient);
-    // Older tabs reject these fields and never need them: their member id is always their peer id.
+    // Member ids are sent only where they differ from the peer ids.
     const names = {
       ...(sender !== context.self.peer && { sender }),
       ...(recipient !== peer && { recipient }),
@@ -413,12 +402,7 @@ export class Keeper {
   }
 
   #isReady(member: MemberId): boolean {
-    const condition = this.#conditions.get(member);
-    if (condition !== undefined || this.app.manifest.v > 1) return condition === 'ready';
-    return (
-      this.replica.raft.hasCaughtUp(member) &&
-      isAvailableDonor(this.deps.registry.groupMembers.find((one) => one.peer === member))
-    );
+    return this.#conditions.get(member) === 'ready';
   }
 
   #announce(): void {
@@ -427,7 +411,7 @@ export class Keeper {
     if (!raft.hasCommittedInTerm || app.signed.history.number !== this.label.history) return;
     const warning =
       `${deps.forks.warning(app.id, this.label.history)} ${this.replica.warning}`.trim();
-    const problem = this.problem || (warning && (warningPrefix + warning).slice(0, whyCharsMax));
+    const { problem } = this;
     const standing: ReplicaSetStatus = {
       term: raft.term,
       index: raft.last.index,
@@ -435,7 +419,8 @@ export class Keeper {
       members: raft.neededMembers.map((member) => this.addresses.peerOf(member)),
       state: raft.snapshot.state,
       asleep,
-      ...(problem !== '' && app.manifest.v > 1 && { problem }),
+      ...(problem !== '' && { problem }),
+      ...(problem === '' && warning !== '' && { warning: warning.slice(0, whyCharsMax) }),
     };
     if (equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: standing.index })))
       return;
@@ -540,12 +525,6 @@ export class Keeper {
   }
 
   async #admit(peer: PeerId): Promise<boolean> {
-    const { context, registry } = this.deps;
-    if (isCertified(this.app)) return registry.certificates.issue(this.app, peer);
-    // Older tabs follow only a member whose id is its peer id.
-    return (
-      this.label.member === context.self.peer ||
-      !(await this.addresses.includesOlderRelease(this.app, [peer]))
-    );
+    return !isCertified(this.app) || this.deps.registry.certificates.issue(this.app, peer);
   }
 }

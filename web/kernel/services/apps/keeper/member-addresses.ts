@@ -70,25 +70,14 @@ export class MemberAddresses {
     return void this.registry.distantPeers(app.id).then(probe);
   }
 
-  /** Whether one of these members runs a release that keeps no log on disk. */
-  async includesOlderRelease(
-    { id }: RegisteredApp,
-    members: readonly MemberId[],
-  ): Promise<boolean> {
-    const replies = await Promise.all(
-      members.map((member) => this.#query(id, this.peerOf(member))),
-    );
-    return replies.some((reply) => !reply.ok && reply.fault.code === 'unknown-uri');
-  }
-
   async #probe({ id, signed }: RegisteredApp, peer: PeerId): Promise<void> {
     if (peer === this.context.self.peer || this.#probing.has(peer)) return;
     this.#probing.add(peer);
     // The peer may also know that this member was replaced, or that the app was restarted or ended.
     const [reply] = await Promise.all([this.#query(id, peer), this.registry.pull(id, peer)]);
     this.#probing.delete(peer);
-    if (!reply.ok && reply.fault.code !== 'unknown-uri') return;
-    const log = reply.ok ? reply.value.body.log : null;
+    if (!reply.ok) return;
+    const { log } = reply.value.body;
     const expected = this.memberAt(peer);
     if (log?.history === signed.history.number) {
       this.set(log.member, peer);

@@ -3,15 +3,9 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { AppId } from '../../../protocol/app-schemas.ts';
-import {
-  appsContract,
-  appsMax,
-  toldAppSchema,
-  type AppAnnouncement,
-} from '../../../protocol/contracts/apps.ts';
+import { appsContract, appsMax, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Call, ServiceContext } from '../../../service.ts';
 import type { WriteOp } from '../../../platform.ts';
@@ -25,11 +19,11 @@ import {
   verifyApp,
   revisionOf,
   toWireApp,
-  appWarningOf,
   type RegisteredApp,
 } from './registered-app.ts';
 import { LegacyApps } from './legacy-apps.ts';
 import { AppLocator, contactsPerGroup } from './app-locator.ts';
+import { decodeStoredApp } from '../../../formats/stored-app.ts';
 
 export type AppsContext = ServiceContext<typeof appsContract>;
 
@@ -154,7 +148,7 @@ export class AppRegistry {
     const members = appMembersOf(app);
     const reached = members.filter((peer) => this.isAlive(peer));
     if (!hasAppEnded(app) && reached.length * 2 <= members.length) return noMajorityMessage;
-    return appWarningOf(app) === '' ? (app.standing?.problem ?? '') : '';
+    return app.standing?.problem ?? '';
   }
 
   /**
@@ -300,13 +294,8 @@ export class AppRegistry {
     const written = await platform.storage.entries('meta', this.#key(''));
     const apps: RegisteredApp[] = [];
     for (const [, value] of written.ok ? written.value : []) {
-      const received = parse(
-        toldAppSchema,
-        value instanceof Uint8Array ? decodeWire(value) : undefined,
-      );
-      const app = received.success
-        ? await verifyApp(platform, received.output).catch(() => undefined)
-        : undefined;
+      const stored = value instanceof Uint8Array ? decodeStoredApp(value) : undefined;
+      const app = stored && (await verifyApp(platform, stored).catch(() => undefined));
       if (app?.manifest.network === this.context.self.network) apps.push(app);
     }
     if (written.ok) await this.legacy.load(apps);
@@ -327,7 +316,7 @@ export class AppRegistry {
 
   async #search(id: AppId): Promise<void> {
     const announcers = await this.#locator.peersKnowing(id);
-    // Older tabs announce nothing, but can still be found in neighbouring groups.
+    // Without the server nothing is announced, but neighbouring groups can still be asked.
     await this.#poll(
       id,
       announcers.length > 0

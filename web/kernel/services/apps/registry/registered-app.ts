@@ -18,11 +18,7 @@ import {
   type Revision,
   type SignedApp,
 } from '../../../protocol/app-schemas.ts';
-import {
-  warningPrefix,
-  type ReplicaSetStatus,
-  type AppAnnouncement,
-} from '../../../protocol/contracts/apps.ts';
+import { type ReplicaSetStatus, type AppAnnouncement } from '../../../protocol/contracts/apps.ts';
 
 export interface RegisteredApp {
   readonly id: AppId;
@@ -46,8 +42,8 @@ export const revisionOf = ({ revision = 0 }: AppManifest): number => revision;
 export const hasAppEnded = ({ signed }: RegisteredApp): boolean =>
   signed.history.members.length === 0;
 /**
- * False if tabs of an older release may keep it: they hold no certificates. A revision cannot
- * change this.
+ * False for some apps of storage formats 2 to 6, whose keepers hold no certificates. A revision
+ * cannot change this.
  */
 export const isCertified = ({ manifest }: RegisteredApp): boolean =>
   manifest.nonce.startsWith(certifiedNoncePrefix);
@@ -56,9 +52,6 @@ export const toWireApp = ({ signed, standing, revision }: RegisteredApp): AppAnn
   standing,
   ...(revision && { revision }),
 });
-
-export const appWarningOf = ({ standing }: RegisteredApp): string =>
-  standing?.problem?.startsWith(warningPrefix) ? standing.problem.slice(warningPrefix.length) : '';
 
 /** Verifies the owner's signatures on a received app. @throws FaultError */
 export async function verifyApp(

@@ -523,10 +523,7 @@ export class AppReplica {
           giver: this.deps.platform.signer.identity,
           used: { ...used, users: this.#users.count(turn.calls.identity, this.#now()) },
         };
-        if (
-          !this.#append(instance, term, instance.app.manifest.v > 1 ? { ...turn, metered } : turn)
-        )
-          return;
+        if (!this.#append(instance, term, { ...turn, metered })) return;
         this.#whenCommitted(() => {
           this.callsServed += answers.length;
           taken[position]!.reply(answers);
@@ -583,11 +580,7 @@ export class AppReplica {
       hashing.catch(() => undefined),
     );
     // Calls wait while the state is captured, but not while it is checked and stored.
-    void Promise.all([
-      capturing,
-      hashing,
-      instance.app.manifest.v > 1 ? this.usage(index) : undefined,
-    ])
+    void Promise.all([capturing, hashing, this.usage(index)])
       .then(async ([captured, hash, usage]): Promise<SnapshotOutcome | undefined> => {
         const { app, saved, variables } = captured;
         if (this.#instance !== instance) return undefined;

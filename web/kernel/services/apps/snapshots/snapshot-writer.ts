@@ -10,8 +10,6 @@ import type { ScratchInstances } from '../replica/scratch-instances.ts';
 const inlineBytesMax = 64 * 1024;
 
 export interface SnapshotDeps extends AppInstanceDeps {
-  /** Whether a member could not read a snapshot that refers to its state. */
-  hasOlderRelease(): Promise<boolean>;
   /** Tells the group to drop a state object. */
   dropState(state: ObjectId): void;
 }
@@ -41,11 +39,10 @@ export class SnapshotWriter {
     hash: string,
     { members, snapshot }: LogView,
   ): Promise<ObjectId> {
-    const { objects, hasOlderRelease } = this.deps;
+    const { objects } = this.deps;
     const put = (content: Parameters<typeof objects.writeSnapshot>[1]) =>
       objects.writeSnapshot(id, content, manifest.expires, Math.min(1, members.length - 1));
-    if ((saved.state?.length ?? 0) <= inlineBytesMax || (await hasOlderRelease()))
-      return put(saved);
+    if ((saved.state?.length ?? 0) <= inlineBytesMax) return put(saved);
     const previous = await objects.referenceIn(snapshot.state).catch(() => undefined);
     // Dropped objects are not accepted again, so a state that recurs must get a new id: the
     // callers' numbers differ.

@@ -3,7 +3,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { isResultType } from '../../../lib/usage/result-media-type.ts';
+import { isResultType } from '../../../formats/result-metadata.ts';
 import type { Clock } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';

@@ -11,7 +11,7 @@ import {
   totalLength,
   type BufferList,
 } from '../../../lib/bytes/buffer-list.ts';
-import { isResultType } from '../../../lib/usage/result-media-type.ts';
+import { isResultType } from '../../../formats/result-metadata.ts';
 import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { expiryGraceMs } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';

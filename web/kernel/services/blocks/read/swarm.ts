@@ -239,7 +239,7 @@ export class Swarm {
   async #call<T>(peer: PeerId, send: () => Promise<Outcome<T>>): Promise<T | undefined> {
     const reply = await (this.#isMember(peer) ? this.memberView.whileAlive(peer, send) : send());
     if (reply.ok) return reply.value;
-    if (reply.fault.code === 'too-late' || reply.fault.code === 'unknown-uri') this.#avoid(peer);
+    if (reply.fault.code === 'too-late') this.#avoid(peer);
     return undefined;
   }
 

@@ -4,7 +4,7 @@ import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { isResultType } from '../../../lib/usage/result-media-type.ts';
+import { isResultType } from '../../../formats/result-metadata.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import {
   expiryGraceMs,

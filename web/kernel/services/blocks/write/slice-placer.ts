@@ -25,6 +25,7 @@ const broadcastMax = 48;
 export interface PutSettings {
   readonly name: string;
   readonly type: string;
+  readonly metadata?: ObjectManifest['metadata'];
   readonly expires: number;
   readonly owner?: IdentityId | undefined;
 }
@@ -288,7 +289,7 @@ export class SlicePlacer {
   }
 
   private manifestOf(
-    { name, type, expires }: PutSettings,
+    { name, type, metadata, expires }: PutSettings,
     { k, n }: Coding,
     segments: ObjectManifest['segments'],
     holders: readonly StoreId[],
@@ -299,6 +300,7 @@ export class SlicePlacer {
       size,
       name,
       type,
+      ...(metadata && { metadata }),
       expires,
       by: this.bus.self.identity,
       k,

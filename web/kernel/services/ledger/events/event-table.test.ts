@@ -15,7 +15,7 @@ import {
 } from '../../../testing/fake-jobs.ts';
 import { EventTable } from './event-table.ts';
 import { unpackEvents } from './packed-events.ts';
-import { decodeEvent } from './signatures.ts';
+import { encodeEvent, decodeEvent } from '../../../formats/signed-event.ts';
 
 const body: fc.Arbitrary<EventBody> = fc.oneof(
   {
@@ -30,14 +30,14 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
           { weight: 1, arbitrary: fc.integer({ min: 1, max: 2 ** 40 }) },
         ),
         record: fc.option(fc.nat().map((n) => hexNumber(n) as never)),
-        part: fc.option(fc.nat(3).map(someEvent), { nil: undefined }),
+        batch: fc.option(fc.nat(3).map(someEvent), { nil: undefined }),
         result: fc.nat().map(someObject),
         tookMs: fc.oneof(fc.nat(100_000), fc.double({ min: 0, max: 1e9, noNaN: true })),
       })
-      .map(({ first, items, fails, part, ...rest }) => ({
+      .map(({ first, items, fails, batch, ...rest }) => ({
         ...computed([first, first + items], {
           failed: fails ? [[first, first + 1]] : [],
-          ...(part !== undefined && { part }),
+          ...(batch !== undefined && { batch }),
           ...rest,
         }),
       })),
@@ -94,13 +94,13 @@ const made: fc.Arbitrary<Made> = fc
     };
     return {
       event,
-      signed: { bytes: encodeWire(event), signature: new Uint8Array(signature).fill(seal) },
+      signed: { bytes: encodeEvent(event), signature: new Uint8Array(signature).fill(seal) },
     };
   });
 
 function inSchemaOrder({
   kind,
-  part,
+  batch,
   range,
   failed,
   round,
@@ -111,7 +111,7 @@ function inSchemaOrder({
 }: Extract<EventBody, { kind: 'computed' }>) {
   return {
     kind,
-    ...(part !== undefined && { part }),
+    ...(batch !== undefined && { batch }),
     range,
     failed,
     round,
@@ -200,7 +200,7 @@ describe('the event table', () => {
     };
     const { v, ...rest } = event;
     const table = new EventTable();
-    table.add(someEvent(1), event, { bytes: encodeWire(event), signature: new Uint8Array(64) });
+    table.add(someEvent(1), event, { bytes: encodeEvent(event), signature: new Uint8Array(64) });
     table.add(someEvent(2), event, {
       bytes: encodeWire({ ...rest, v }),
       signature: new Uint8Array(64),

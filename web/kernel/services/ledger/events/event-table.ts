@@ -17,7 +17,7 @@ import {
   type RareFields,
 } from './packed-events.ts';
 import { RowIndex } from './row-index.ts';
-import { decodeEvent } from './signatures.ts';
+import { encodeEvent, decodeEvent } from '../../../formats/signed-event.ts';
 
 // The layout of a row: the event's id, three hashes and the signature; then numbers.
 const recordAt = 32;
@@ -199,7 +199,7 @@ export class EventTable {
     const verbatim = this.#verbatim.get(row)?.signed;
     if (verbatim !== undefined) return verbatim;
     const at = row * rowBytes + signatureAt;
-    return { bytes: encodeWire(this.eventAt(row)), signature: this.#bytes.slice(at, at + 64) };
+    return { bytes: encodeEvent(this.eventAt(row)), signature: this.#bytes.slice(at, at + 64) };
   }
 
   /** An upper bound on the event's size in a message. */
@@ -302,7 +302,7 @@ export class EventTable {
     view.setUint32(at + endAt, range[1], true);
     view.setUint32(at + rareAt, this.#numberOfRare(rareFieldsOf(body)), true);
     view.setUint16(at + flagsAt, this.#flags(row) | (record === null ? 0 : hasRecord), true);
-    return signed === undefined || equalBytes(encodeWire(this.eventAt(row)), signed.bytes);
+    return signed === undefined || equalBytes(encodeEvent(this.eventAt(row)), signed.bytes);
   }
 
   #grow(): void {

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { decodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { eventsPerSnapshotMax } from '../../../limits.ts';
 import {
   failedRangesMax,
@@ -22,12 +22,14 @@ import {
   rangeSchema,
   text,
 } from '../../../protocol/schemas.ts';
+import { encodeEvent } from '../../../formats/signed-event.ts';
 
 export type ComputedBody = Extract<EventBody, { kind: 'computed' }>;
 export type ComputedEvent = LedgerEvent & { readonly body: ComputedBody };
 
 /** Fields that most computed events do not have, or share with many others. */
 const rareSchema = v.strictObject({
+  /** The event's `batch`, under its stored name. */
   part: v.optional(eventIdSchema),
   failed: listOf(rangeSchema, failedRangesMax),
   /** String fields without a column of their own. */
@@ -37,7 +39,7 @@ export type RareFields = v.InferOutput<typeof rareSchema>;
 
 const inColumns: ReadonlySet<string> = new Set<keyof ComputedBody>([
   'kind',
-  'part',
+  'batch',
   'range',
   'failed',
   'round',
@@ -77,11 +79,11 @@ export interface EventAuthor {
 
 /** Everything else has a column of its own in a row. */
 export function rareFieldsOf(body: ComputedBody): RareFields {
-  const { part, failed } = body;
+  const { batch, failed } = body;
   const more: RareFields['more'] = {};
   for (const [field, value] of Object.entries(body))
     if (!inColumns.has(field) && typeof value === 'string') more[field] = value;
-  return { ...(part !== undefined && { part }), failed, more };
+  return { ...(batch !== undefined && { part: batch }), failed, more };
 }
 
 /** A computed event with its fields in the order in which they are signed. */
@@ -93,7 +95,7 @@ export function computedEvent(
     n,
     at,
   }: EventAuthor & { readonly job: JobId; readonly n: number; readonly at: number },
-  { part, failed, more }: RareFields,
+  { part: batch, failed, more }: RareFields,
   {
     range,
     round,
@@ -101,7 +103,7 @@ export function computedEvent(
     result,
     resultHash,
     tookMs,
-  }: Omit<ComputedBody, 'kind' | 'part' | 'failed'>,
+  }: Omit<ComputedBody, 'kind' | 'batch' | 'failed'>,
 ): ComputedEvent {
   return {
     v: 1,
@@ -112,7 +114,7 @@ export function computedEvent(
     at,
     body: {
       kind: 'computed',
-      ...(part !== undefined && { part }),
+      ...(batch !== undefined && { batch }),
       range,
       failed,
       round,
@@ -172,7 +174,7 @@ export function unpackEvents(job: JobId, packedBytes: Uint8Array): UnpackedEvent
     );
     events.push({
       event,
-      signed: { bytes: encodeWire(event), signature: signatures.slice(64 * i, 64 * i + 64) },
+      signed: { bytes: encodeEvent(event), signature: signatures.slice(64 * i, 64 * i + 64) },
     });
   }
   return hashAt === hashes.length ? events : undefined;

@@ -17,6 +17,7 @@ import {
   type JobManifest,
   type SignedJob,
 } from '../../../protocol/jobs/job-manifest.ts';
+import { encodeEvent } from '../../../formats/signed-event.ts';
 
 export interface LedgerCrypto {
   readonly digest: Digest;
@@ -101,7 +102,7 @@ export async function signEvent(
   if (!parsed.success) return failure('malformed', `Invalid event: ${parsed.message}`);
   // Use the schema's field order, so that the event table can re-encode the same bytes.
   event = parsed.output;
-  const bytes = encodeWire(event);
+  const bytes = encodeEvent(event);
   if (bytes.length > eventBytesMax)
     return failure('too-large', `The event exceeds the limit of ${eventBytesMax / 1024} KiB.`);
   const id = eventId(hexOf(await digest.sha256(bytes)));
@@ -114,12 +115,6 @@ export async function signEvent(
 
 export async function idOfEvent({ digest }: LedgerCrypto, signed: SignedEvent): Promise<EventId> {
   return eventId(hexOf(await digest.sha256(signed.bytes)));
-}
-
-/** Undefined if the bytes are not an event. */
-export function decodeEvent(signed: SignedEvent): LedgerEvent | undefined {
-  const parsed = parse(eventSchema, decodeWire(signed.bytes));
-  return parsed.success ? parsed.output : undefined;
 }
 
 /** Whether the identity named in the event has signed it. */

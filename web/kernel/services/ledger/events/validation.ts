@@ -7,18 +7,14 @@ import { peerBelongsTo, type JobId } from '../../../lib/ids.ts';
 import { expiryGraceMs, jobItemsMax, jobLifeMsMax } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import {
-  checkingOf,
-  hasLanes,
   isAudited,
-  isShardable,
   isVoted,
-  layersOf,
-  votesByItem,
   type JobInput,
   type JobManifest,
 } from '../../../protocol/jobs/job-manifest.ts';
 import { refusalOfLayers } from '../../../protocol/jobs/validate-layer-modules.ts';
 import type { Range } from '../../../protocol/schemas.ts';
+import { fitsItsVersion, hasLanes, votesByItem, isShardable } from '../../../formats/job-rules.ts';
 
 /**
  * How far an item's wall time may exceed its limit: a throttled worker still computes a tenth of
@@ -28,7 +24,6 @@ const runTimeFactorMax = 10;
 /** Wall clocks differ, so a job from this far in the future is still accepted. */
 const clockSkewMsMax = 24 * 3_600_000;
 
-/** Older tabs may take part in such a job, and would reject these events. */
 const notChecked = 'This job does not check results by vote.';
 const otherChecks = 'This job does not use this kind of check.';
 
@@ -47,13 +42,14 @@ export function validateJob(
 ): string | undefined {
   const { createdAt, expires } = manifest;
   if (manifest.network !== network) return 'The job belongs to another network.';
+  if (!fitsItsVersion(manifest)) return 'The job has options that its manifest version lacks.';
   if (expires <= createdAt) return 'The job expires before its creation time.';
   if (expires - createdAt > jobLifeMsMax)
     return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
   if (createdAt > wallMs + clockSkewMsMax)
     return "The job's creation time is in the future. Check the system clock.";
   if (isPastRetention(manifest, wallMs)) return jobExpiredReason;
-  return validateInput(manifest.input) ?? refusalOfLayers(manifest, layersOf(manifest));
+  return validateInput(manifest.input) ?? refusalOfLayers(manifest, manifest.layers);
 }
 
 function validateInput(input: JobInput): string | undefined {
@@ -95,7 +91,7 @@ export function validateEvent(
     case 'computed':
       if (
         outside(body.range) ||
-        (body.part === undefined ? body.range[1] > own : manifest.open !== true)
+        (body.batch === undefined ? body.range[1] > own : manifest.open !== true)
       )
         return 'The event refers to items outside the job.';
       if (!isVoted(manifest) && (body.near !== undefined || body.opens !== undefined))
@@ -118,14 +114,13 @@ export function validateEvent(
     case 'compared':
     case 'repeated':
       if (!isVoted(manifest)) return notChecked;
-      if (body.kind === 'compared' && checkingOf(manifest).comparator === undefined)
-        return otherChecks;
+      if (body.kind === 'compared' && manifest.comparator === undefined) return otherChecks;
       if ((body.kind === 'tied' || body.kind === 'recomputed') && !votesByItem(manifest))
         return otherChecks;
       if (body.kind === 'recomputed' && onlySubmitter !== undefined) return onlySubmitter;
       if (body.kind === 'repeated' && manifest.redundancy !== 'intervals') return otherChecks;
       return outside(body.range) ||
-        (body.part === undefined ? body.range[1] > own : manifest.open !== true)
+        (body.batch === undefined ? body.range[1] > own : manifest.open !== true)
         ? 'The event refers to items outside the job.'
         : undefined;
     case 'accepted':
@@ -147,7 +142,7 @@ export function validateEvent(
         (body.round?.ranges.some(outside)
           ? 'The event refers to items outside the job.'
           : undefined) ??
-        (body.layers !== undefined && layersOf(manifest) === undefined
+        (body.layers !== undefined && manifest.layers === undefined
           ? 'The job was submitted without a list of layers.'
           : undefined) ??
         refusalOfLayers(manifest, body.layers) ??

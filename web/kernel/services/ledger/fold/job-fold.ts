@@ -14,7 +14,6 @@ import {
   hasCheckpoints,
   isAudited,
   isVoted,
-  votesByItem,
   type InputBatch,
   type JobManifest,
 } from '../../../protocol/jobs/job-manifest.ts';
@@ -45,6 +44,7 @@ import { Acceptances } from './acceptance-index.ts';
 import { NondeterministicItems } from '../voting/nondeterministic-items.ts';
 import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
+import { votesByItem } from '../../../formats/job-rules.ts';
 
 const unchanged: DecisionChanges = { decided: [], reopened: [] };
 
@@ -449,7 +449,7 @@ export class JobFold {
 
   #addComputed(row: number, event: ComputedEvent, changes: ChangeCollector): void {
     const acceptances = this.#acceptances.ofNew(row);
-    const { part: batch, range, shard } = event.body;
+    const { batch, range, shard } = event.body;
     this.work.add(event.body);
     if (shard === undefined) this.#credit(event, changes);
     else this.leases.close(shard.lease, subtract([range], shard.gaps));
@@ -483,7 +483,7 @@ export class JobFold {
     acceptances: readonly AcceptedSpan[],
     changes: ChangeCollector,
   ): void {
-    const batch = event.body.part ?? null;
+    const batch = event.body.batch ?? null;
     const fold = this.#batches.get(batch)!;
     if (fold.add(row, event, acceptances, this.#changesOf(fold, changes))) this.#okEvents++;
     for (const acceptance of acceptances)
@@ -524,7 +524,7 @@ export class JobFold {
     const row = this.#acceptances.add(of, byRow, acceptance);
     if (row === undefined) return;
     const event = this.table.eventAt(row) as ComputedEvent;
-    const batch = event.body.part ?? null;
+    const batch = event.body.batch ?? null;
     const fold = this.#batches.get(batch);
     if (fold === undefined || !fold.overlaps(event, acceptance)) return;
     fold.accept(of, event, acceptance, this.#changesOf(fold, changes));

@@ -27,10 +27,10 @@ const closeOf = (after: EventId | null, version = 1): EventBody => ({
   close: { after },
 });
 const resultOf = (
-  part: EventId | null,
+  batch: EventId | null,
   range: [number, number],
   changes: Partial<Body<'computed'>> = {},
-) => computed(range, { ...(part !== null && { part }), ...changes });
+) => computed(range, { ...(batch !== null && { batch }), ...changes });
 const takes = (event: EventId, range: [number, number]): EventBody => ({
   kind: 'accepted',
   spans: [{ range, event }],
@@ -61,7 +61,7 @@ const histories: fc.Arbitrary<Named[]> = fc
     ),
     results: fc.array(
       fc.record({
-        part: fc.nat(6),
+        batch: fc.nat(6),
         from: fc.nat(12),
         items: fc.integer({ min: 1, max: 8 }),
         fails: fc.boolean(),
@@ -101,8 +101,8 @@ const histories: fc.Arbitrary<Named[]> = fc
       if (!close) parts.push({ id, end: first + items });
     }
     const computedIds: EventId[] = [];
-    for (const { part, from, items, fails, round, by } of results) {
-      const { id: of } = parts[part % parts.length]!;
+    for (const { batch, from, items, fails, round, by } of results) {
+      const { id: of } = parts[batch % parts.length]!;
       const range: [number, number] = [from, from + items];
       if (of === null && range[1] > own) range.splice(0, 2, from % own, own);
       const id = next();
@@ -134,7 +134,7 @@ const histories: fc.Arbitrary<Named[]> = fc
   });
 
 interface Piece {
-  readonly part: EventId | null;
+  readonly batch: EventId | null;
   readonly first: number;
   readonly end: number;
 }
@@ -150,7 +150,7 @@ function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
   for (const { id, body } of settings)
     if (body.append !== undefined)
       pieceOf.set(id, {
-        part: id,
+        batch: id,
         first: body.append.first,
         end: body.append.first + body.append.input.items,
         after: body.append.after,
@@ -161,32 +161,32 @@ function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
     if (body.kind !== 'accepted') continue;
     for (const { range, event } of body.spans) {
       const of = list.find(([id]) => id === event)?.[1].body as Body<'computed'> | undefined;
-      const piece = of?.part === undefined ? undefined : pieceOf.get(of.part);
+      const piece = of?.batch === undefined ? undefined : pieceOf.get(of.batch);
       if (of === undefined || piece === undefined) continue;
       if (
         Math.max(range[0], of.range[0], piece.first) >= Math.min(range[1], of.range[1], piece.end)
       )
         continue;
-      for (let at: EventId | null = piece.part; at !== null; at = pieceOf.get(at)?.after ?? null)
+      for (let at: EventId | null = piece.batch; at !== null; at = pieceOf.get(at)?.after ?? null)
         taken.add(at);
     }
   }
-  const parts: Piece[] = [{ part: null, first: 0, end: own }];
+  const parts: Piece[] = [{ batch: null, first: 0, end: own }];
   for (;;) {
     const last = parts.at(-1)!;
     const [next] = [...pieceOf.values()]
-      .filter(({ after, first }) => after === last.part && first === last.end)
+      .filter(({ after, first }) => after === last.batch && first === last.end)
       .toSorted(
         (a, b) =>
-          Number(taken.has(b.part)) - Number(taken.has(a.part)) ||
+          Number(taken.has(b.batch)) - Number(taken.has(a.batch)) ||
           a.version - b.version ||
-          (a.part! < b.part! ? -1 : 1),
+          (a.batch! < b.batch! ? -1 : 1),
       );
     if (next === undefined)
       return {
         parts,
         open: !settings.some(
-          ({ body }) => body.close !== undefined && body.close.after === last.part,
+          ({ body }) => body.close !== undefined && body.close.after === last.batch,
         ),
       };
     parts.push(next);
@@ -220,7 +220,7 @@ describe('the fold of an open job', () => {
       fc.property(scattered, ({ list, order }) => {
         const fold = foldOf(list);
         const wanted = chainOf(list);
-        expect(batchesOf(fold)).toEqual(wanted.parts.map(({ part }) => part));
+        expect(batchesOf(fold)).toEqual(wanted.parts.map(({ batch }) => batch));
         expect(fold.open).toBe(wanted.open);
         expect(pictureOf(foldOf(order))).toEqual(pictureOf(fold));
         expect(pictureOf(foldOf(list.toReversed()))).toEqual(pictureOf(fold));
@@ -242,7 +242,7 @@ describe('the fold of an open job', () => {
           for (let item = span.range[0]; item < span.range[1]; item++) {
             expect(outcome.has(item)).toBe(false);
             outcome.set(item, span.outcome);
-            expect(of.part ?? null).toBe(partOf(item));
+            expect(of.batch ?? null).toBe(partOf(item));
             expect(of.range[0] <= item && item < of.range[1]).toBe(true);
           }
         }
@@ -297,9 +297,9 @@ describe('the fold of an open job', () => {
         ];
         const before = foldOf([...list, accepting]);
         const seen = before.decidedSpans(0, 1_000).filter(({ accepted }) => accepted);
-        const late = before.batches.map(({ batch: part, first, input }, i): Named => [
+        const late = before.batches.map(({ batch: batch, first, input }, i): Named => [
           someEvent(60 + i),
-          eventOf(appendOf(part, first + input.items, 2, version), submitter, 60 + i),
+          eventOf(appendOf(batch, first + input.items, 2, version), submitter, 60 + i),
         ]);
         const after = foldOf([...list, accepting, ...late]);
         const still = new Map(

@@ -2,7 +2,7 @@
 // event id) wins. A cancel is final.
 import type { EventId, GroupId } from '../../../lib/ids.ts';
 import type { AuditState, EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { layersOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Layer } from '../../../lib/wasi/syscall-layer-types.ts';
 
 export type SettingBody = Extract<EventBody, { kind: 'setting' }>;
@@ -27,7 +27,7 @@ export class SettingsFold {
     const { priority, home } = manifest;
     this.#priority = { version: 0, id: '', value: priority };
     this.#home = { version: 0, id: '', value: home };
-    this.#layers = { version: 0, id: '', value: layersOf(manifest) };
+    this.#layers = { version: 0, id: '', value: manifest.layers };
   }
 
   add(id: EventId, setting: SettingBody): void {

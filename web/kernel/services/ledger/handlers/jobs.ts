@@ -6,7 +6,7 @@ import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 export function jobHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases' | 'versions'> {
+): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases'> {
   const {
     store,
     members,
@@ -96,6 +96,5 @@ export function jobHandlers(
       },
     },
     aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
-    versions: { get: () => ({ manifest: 4 }) },
   };
 }

@@ -13,7 +13,6 @@ import {
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
-import { tabVersionFor } from '../../../protocol/jobs/tab-version.ts';
 import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../../service.ts';
 import { packBundleHeader, resultObjectsOf } from '../sharding/bundle-header.ts';
 import type { BundleReader } from '../sharding/bundle-reader.ts';
@@ -50,12 +49,12 @@ function rootStatus(
   return {
     leases: fold.leases.list(groups).map((shard) => {
       const current = undecidedIn(root, shard.open).filter(
-        ({ range, round }) => round === shard.round && batchAt(range[0]) === shard.part,
+        ({ range, round }) => round === shard.round && batchAt(range[0]) === shard.batch,
       );
       return { shard, needed: spanRanges(current).slice(0, shardFragmentsMax) };
     }),
     free: free.map(({ range, round, said }) => ({
-      part: batchAt(range[0]),
+      batch: batchAt(range[0]),
       range,
       round,
       voted: said !== undefined,
@@ -94,7 +93,7 @@ export function shardHandlers(
   ): Promise<void> {
     const send = () => context.ask(ledgerContract, 'shards', 'update', update, { peer });
     const reply = await send();
-    if (reply.ok && peer === election.agent(tabVersionFor(root.manifest))) {
+    if (reply.ok && peer === election.agent()) {
       const closed = update.shards.filter(({ lease }) => reply.value.body.closed.includes(lease));
       shards.update(
         root,
@@ -120,7 +119,7 @@ export function shardHandlers(
     },
     leaders: {
       get: async ({ job }) => ({ peer: election.leader(await logOf(job)) }),
-      lookup: ({ version }) => ({ peer: election.agent(version) }),
+      lookup: () => ({ peer: election.agent() }),
     },
     leases: {
       query: async ({ job, groups }) => rootStatus(await logOf(job), context.self.identity, groups),

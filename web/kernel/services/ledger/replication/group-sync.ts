@@ -55,8 +55,7 @@ export class GroupSync {
   }
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
-    // A cached contact may have changed groups. Older tabs cannot report their group, and are
-    // trusted.
+    // A cached contact may have changed groups.
     const checking = this.bus.ask(ledgerContract, 'aliases', 'query', {}, { peer, timeoutMs });
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;

@@ -137,7 +137,7 @@ export class JobFinder {
       .toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
   }
 
-  /** A group of older tabs announces nothing. */
+  /** Nothing is announced while the server is unreachable. */
   #withNeighbours(groups: readonly GroupId[]): GroupId[] {
     return [
       ...new Set([

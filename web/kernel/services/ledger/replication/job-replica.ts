@@ -10,7 +10,6 @@ import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts
 import { ackStoresMin, takeoverAfterMs } from '../../../limits.ts';
 import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
-import { isShardable } from '../../../protocol/jobs/job-manifest.ts';
 import { standbysMax } from '../../../protocol/jobs/shard.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
@@ -18,6 +17,7 @@ import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobRoles } from './job-roles.ts';
 import type { EventWriter } from '../events/event-writer.ts';
+import { isShardable } from '../../../formats/job-rules.ts';
 
 const pollMs = 1_000;
 const idlePollMs = 5_000;

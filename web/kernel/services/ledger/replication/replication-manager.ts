@@ -1,6 +1,5 @@
 // Decides which jobs this tab replicates between groups, and drives their replicas.
 import type { GroupId } from '../../../lib/ids.ts';
-import { isShardable } from '../../../protocol/jobs/job-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import { DataBackup } from './data-backup.ts';
@@ -9,6 +8,7 @@ import type { JobLog } from '../storage/job-log.ts';
 import type { SyncStatuses } from './sync-statuses.ts';
 import { JobReplica, type ReplicaDeps } from './job-replica.ts';
 import { StoreNodeFeed } from './store-node-feed.ts';
+import { isShardable } from '../../../formats/job-rules.ts';
 
 const tickMs = 500;
 const replicasAtFullPace = 20;

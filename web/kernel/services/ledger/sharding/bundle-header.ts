@@ -20,10 +20,10 @@ import { createShardLog } from './shard-log.ts';
 import {
   verifyEventSignature,
   idOfEvent,
-  decodeEvent,
   type LedgerCrypto,
   type VerifiedJob,
 } from '../events/signatures.ts';
+import { decodeEvent } from '../../../formats/signed-event.ts';
 
 const headerSchema = v.strictObject({
   v: v.literal(1),

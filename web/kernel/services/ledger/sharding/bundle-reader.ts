@@ -5,7 +5,6 @@ import type { IdentityId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
 import type { Platform } from '../../../platform.ts';
-import { votesByItem } from '../../../protocol/jobs/job-manifest.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ReplyOf } from '../../../protocol/contract.ts';
 import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
@@ -16,6 +15,7 @@ import { decidedSpansIn, verifyBundleHeader, resultObjectsOf } from './bundle-he
 import type { JobLog } from '../storage/job-log.ts';
 import { spanRanges } from './job-router.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
+import { votesByItem } from '../../../formats/job-rules.ts';
 
 const cachedBundlesMax = 32;
 const readAhead = 6;
@@ -24,7 +24,7 @@ const fetchTimeoutMs = 60_000;
 const retryAfterMs = 5_000;
 
 export function deliveryOf({
-  part,
+  batch,
   round,
   range,
   result,
@@ -33,7 +33,7 @@ export function deliveryOf({
   return (
     shard && {
       lease: shard.lease,
-      ...(part && { part }),
+      ...(batch && { batch }),
       round,
       ranges: subtract([range], shard.gaps),
       bundle: result,

@@ -22,7 +22,7 @@ import type {
   LookupScope,
 } from '../../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { isAudited, isShardable, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
+import { isAudited, isVoted, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { DonorTallies } from '../fold/donor-tallies.ts';
 import type { UndecidedSpan } from '../fold/fold-types.ts';
@@ -30,8 +30,9 @@ import type { JobLog } from '../storage/job-log.ts';
 import type { LocalShards } from './local-shards.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { JobRoles } from '../replication/job-roles.ts';
+import { isShardable } from '../../../formats/job-rules.ts';
 
-type PartPosition = Pick<ComputedBody, 'part' | 'range' | 'round'>;
+type PartPosition = Pick<ComputedBody, 'batch' | 'range' | 'round'>;
 
 /** Undecided spans of `log` inside `ranges`, at most `max`. */
 export function undecidedIn(

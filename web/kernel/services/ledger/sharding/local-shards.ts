@@ -1,6 +1,5 @@
 // Tracks the shards that this group computes. A shard has a log in the ledger store only while it
 // has open items, so a donor's memory does not grow with the job.
-import * as v from 'valibot';
 import {
   convictedBy,
   sumEvidence,
@@ -8,24 +7,22 @@ import {
 } from '../../../lib/verification/liar-evidence.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { countItems, intersect } from '../../../lib/collections/range-list.ts';
-import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Platform } from '../../../platform.ts';
 import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
 import { reportsMax } from '../../../protocol/contracts/shards.ts';
-import { isShardable } from '../../../protocol/jobs/job-manifest.ts';
-import { jobIdSchema } from '../../../protocol/schemas.ts';
-import { homesSchema, shardSchema, type Shard } from '../../../protocol/jobs/shard.ts';
+import { type Shard } from '../../../protocol/jobs/shard.ts';
 import type { Bus } from '../../../service.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { JobRoles } from '../replication/job-roles.ts';
 import { createShardLog, shardId } from './shard-log.ts';
 import { loadEvents } from '../storage/load-ledger.ts';
+import { isShardable } from '../../../formats/job-rules.ts';
+import { decodeStoredShard } from '../../../formats/stored-shard.ts';
 
 const prefix = 'shard/';
-const storedSchema = v.strictObject({ job: jobIdSchema, homes: homesSchema, shard: shardSchema });
 const tombstonesMax = 1_024;
 /**
  * A reloaded tab is a group of its own until the directory places it, so another group's shard gets
@@ -63,13 +60,10 @@ export class LocalShards {
   async load(): Promise<void> {
     const entries = await this.platform.storage.entries('meta', prefix);
     for (const [, value] of entries.ok ? entries.value : []) {
-      const stored = parse(
-        storedSchema,
-        value instanceof Uint8Array ? decodeWire(value) : undefined,
-      );
-      const root = stored.success ? this.store.get(stored.output.job) : undefined;
-      if (!stored.success || root === undefined) continue;
-      const { log } = this.#open(root, stored.output.shard, stored.output.homes);
+      const stored = value instanceof Uint8Array ? decodeStoredShard(value) : undefined;
+      const root = stored && this.store.get(stored.job);
+      if (stored === undefined || root === undefined) continue;
+      const { log } = this.#open(root, stored.shard, stored.homes);
       this.store.restore(log, await loadEvents(this.platform, log.id));
     }
   }

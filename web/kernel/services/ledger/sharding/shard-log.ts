@@ -17,23 +17,20 @@ export const shardId = (job: JobId, lease: EventId): JobId =>
 
 export function createShardLog(
   { id, manifest, signed }: VerifiedJob,
-  { lease, part, round, ranges }: ShardScope,
+  { lease, batch, round, ranges }: ShardScope,
 ): JobLog {
   const [first, end] = hull(ranges);
-  const batch = {
-    batch: part ?? null,
+  const inputBatch = {
+    batch: batch ?? null,
     first,
     input: { kind: 'range' as const, items: end - first, offset: 0 },
   };
   // A delivery is final, so a liar's unconfirmed results could not be withdrawn later. Inside a
   // shard two donors must always agree.
-  const strict =
-    manifest.v !== 1 && manifest.redundancy === 'adaptive'
-      ? { ...manifest, redundancy: 2 }
-      : manifest;
+  const strict = manifest.redundancy === 'adaptive' ? { ...manifest, redundancy: 2 } : manifest;
   return new JobLog({ id: shardId(id, lease), manifest: strict, signed }, 0, {
     job: id,
-    batch,
+    batch: inputBatch,
     round,
   });
 }

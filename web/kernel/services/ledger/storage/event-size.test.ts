@@ -23,13 +23,8 @@ import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { LedgerStore } from './ledger-store.ts';
 import { missingChunks } from '../sync/clock-exchange.ts';
 import { JobLog } from './job-log.ts';
-import {
-  idOfEvent,
-  decodeEvent,
-  signEvent,
-  signJob,
-  type VerifiedEvent,
-} from '../events/signatures.ts';
+import { idOfEvent, signEvent, signJob, type VerifiedEvent } from '../events/signatures.ts';
+import { decodeEvent } from '../../../formats/signed-event.ts';
 
 const parts = 8 * eventsPerSnapshotMax;
 const itemsEach = 20;

@@ -148,7 +148,7 @@ export class JobLog {
       'range' in body &&
       !('shard' in body) &&
       body.round === scope.round &&
-      (body.part ?? null) === scope.batch.batch;
+      (body.batch ?? null) === scope.batch.batch;
     return isInside ? undefined : 'The event does not belong to this shard.';
   }
 

@@ -40,10 +40,10 @@ import {
   verifyEventSignature,
   idOfEvent,
   verifyJob,
-  decodeEvent,
   type VerifiedEvent,
   type VerifiedJob,
 } from '../events/signatures.ts';
+import { decodeEvent } from '../../../formats/signed-event.ts';
 
 export interface LedgerStoreListener {
   /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */

@@ -11,11 +11,11 @@ import { signedJobSchema } from '../../../protocol/jobs/job-manifest.ts';
 import { unpackEvents, type UnpackedEvent } from '../events/packed-events.ts';
 import {
   idOfEvent,
-  decodeEvent,
   decodeJob,
   type VerifiedEvent,
   type VerifiedJob,
 } from '../events/signatures.ts';
+import { decodeEvent } from '../../../formats/signed-event.ts';
 
 export const eventKey = (job: JobId, name: string) => `${job}/${name}`;
 /**

@@ -20,7 +20,7 @@ import {
 import type { LedgerMerkleTree } from './merkle-tree.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from './member-broadcaster.ts';
-import { decodeEvent } from '../events/signatures.ts';
+import { decodeEvent } from '../../../formats/signed-event.ts';
 
 /**
  * Request budgets of an exchange with a new member, and of a periodic one. The next exchange

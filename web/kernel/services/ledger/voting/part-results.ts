@@ -2,7 +2,7 @@
 // Pure.
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
-import { checkingOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { StoredResultRef } from '../../../protocol/jobs/votes.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
@@ -67,7 +67,7 @@ export interface CheckedPart {
 
 export const emptyPart = (
   manifest: JobManifest,
-  { part: batch, range, round }: PartPosition,
+  { batch, range, round }: PartPosition,
 ): CheckedPart => ({
   batch: batch ?? null,
   range,
@@ -78,7 +78,7 @@ export const emptyPart = (
   ties: new Set(),
   recomputed: new Set(),
   sampled: manifest.redundancy === 'intervals' ? { results: new Map(), repeated: [] } : undefined,
-  opinions: checkingOf(manifest).comparator === undefined ? undefined : new Map(),
+  opinions: manifest.comparator === undefined ? undefined : new Map(),
   agreed: [],
   verdict: undefined,
 });
@@ -87,7 +87,7 @@ export function resultKeyOf(
   manifest: JobManifest,
   { resultHash, near, failed }: Pick<ComputedEvent['body'], 'resultHash' | 'near' | 'failed'>,
 ): string {
-  return `${checkingOf(manifest).close === undefined ? resultHash : (near ?? resultHash)} ${failed.join(' ')}`;
+  return `${manifest.close === undefined ? resultHash : (near ?? resultHash)} ${failed.join(' ')}`;
 }
 
 export const verdictFor = (how: PartVerdict['how'], camp: readonly DonorResult[]): PartVerdict => ({
@@ -134,7 +134,7 @@ export function independentResults(camp: readonly DonorResult[]): DonorResult[] 
 
 /** The fields by which an event names this part. */
 export const partPositionOf = ({ batch, range, round }: CheckedPart) => ({
-  ...(batch !== null && { part: batch }),
+  ...(batch !== null && { batch }),
   range: [range[0], range[1]] as [number, number],
   round,
 });
@@ -190,10 +190,10 @@ export function campsOf(part: CheckedPart, results: readonly DonorResult[]): Don
 export const isNear = (a: DonorResult, b: DonorResult): boolean =>
   a.event.body.near !== undefined && a.event.body.near === b.event.body.near;
 
-export type PartPosition = Pick<ComputedEvent['body'], 'part' | 'range' | 'round'>;
+export type PartPosition = Pick<ComputedEvent['body'], 'batch' | 'range' | 'round'>;
 
-export const partKeyOf = ({ part, range, round }: PartPosition): string =>
-  `${part ?? null} ${round} ${range[0]} ${range[1]}`;
+export const partKeyOf = ({ batch, range, round }: PartPosition): string =>
+  `${batch ?? null} ${round} ${range[0]} ${range[1]}`;
 
 export const storedResultOf = ({ event: { body } }: DonorResult): StoredResultRef => ({
   result: body.result,

@@ -1,6 +1,6 @@
 // Decides which results for a part win a vote, and which lose it (rule 14). Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { quorumOf, votesByItem, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import {
   campsOf,
   opinionOf,
@@ -9,6 +9,7 @@ import {
   type CheckedPart,
 } from './part-results.ts';
 import { isContradiction } from './strict-convictions.ts';
+import { votesByItem } from '../../../formats/job-rules.ts';
 
 /**
  * The camp with a quorum; `camps` is sorted by size. Identities are free, so no quorum beats the

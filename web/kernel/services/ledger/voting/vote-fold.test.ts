@@ -26,7 +26,7 @@ const wrong = hexNumber(666);
 const foldFor = (
   redundancy: Redundancy,
   list: readonly Named[],
-  changes: Partial<Extract<JobManifest, { v: 2 | 4 }>> = {},
+  changes: Partial<JobManifest> = {},
 ) => {
   const fold = new JobFold({ ...manifestOf(items), v: 2, redundancy, ...changes } as JobManifest);
   for (const [id, event] of list) fold.add(id, event);

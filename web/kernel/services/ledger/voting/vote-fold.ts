@@ -8,12 +8,7 @@
 import type { Evidence } from '../../../lib/verification/liar-evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { differingResultsMax } from '../../../limits.ts';
-import {
-  checkingOf,
-  quorumOf,
-  votesByItem,
-  type JobManifest,
-} from '../../../protocol/jobs/job-manifest.ts';
+import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import {
   checksPerReplyMax,
@@ -57,6 +52,7 @@ import { OpenParts } from './open-parts.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
 import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
+import { votesByItem } from '../../../formats/job-rules.ts';
 
 /** An event about a part other than a result. */
 export type VoteEvent = EventOfKind<'sealed' | 'tied' | 'recomputed' | 'compared' | 'repeated'>;
@@ -77,7 +73,7 @@ export class Votes {
   readonly #disputed = new Set<CheckedPart>();
   readonly open = new OpenParts(
     ({ batch, round, range }) =>
-      this.#parts.get(partKeyOf({ part: batch ?? undefined, round, range: [...range] })),
+      this.#parts.get(partKeyOf({ batch: batch ?? undefined, round, range: [...range] })),
     (part) => this.#voteStatus(part),
   );
   readonly #alone = new Set<CheckedPart>();
@@ -110,7 +106,7 @@ export class Votes {
     this.#byItem = votesByItem(manifest);
     this.#convictions =
       this.#byItem && redundancy !== 'intervals' ? new Convictions(manifest) : undefined;
-    this.#hasClosingChecks = redundancy === 'adaptive' && checkingOf(manifest).votes === 2;
+    this.#hasClosingChecks = redundancy === 'adaptive' && manifest.votes === 2;
     this.#records = new TrackRecords(manifest, job);
   }
 
@@ -178,7 +174,7 @@ export class Votes {
             .find(has) ?? []);
     const own = camp.find((result) => result.row === row);
     const others = own === undefined ? [] : camp.filter((result) => result !== own);
-    const near = checkingOf(this.manifest).close === undefined ? undefined : own?.event.body.near;
+    const near = this.manifest.close === undefined ? undefined : own?.event.body.near;
     // An open job may never end, so there it is enough that the author has passed a later check.
     const awaitsChecks = job.open
       ? this.#awaitsCheck(part)

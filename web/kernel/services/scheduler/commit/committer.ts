@@ -6,7 +6,7 @@ import type { EventId, IdentityId, JobId, ObjectId, RecordId } from '../../../li
 import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
 import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
 import { closeDefault, roundValues } from '../../../lib/verification/rounded-values.ts';
-import { decodeResultBlob } from '../../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { success, type Outcome } from '../../../lib/outcome.ts';
 import { expiryGraceMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
@@ -14,7 +14,7 @@ import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { noStorageReason } from '../../../protocol/donors/job-exclusions.ts';
-import { checkingOf, isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import { isStoreNode } from '../../../protocol/donors/offer.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -22,7 +22,7 @@ import type { ServiceContext } from '../../../service.ts';
 import { copyObjectToStores, isOutOfSpace } from '../../../store-node-backups.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { planComputedEvents, type PlannedEvent, type RoundSpan } from './commit-plan.ts';
-import { resultType } from '../../../lib/usage/result-media-type.ts';
+import { encodeResultMetadata, resultType } from '../../../formats/result-metadata.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import type { JobBackoff } from '../donor/job-backoff.ts';
 
@@ -111,7 +111,7 @@ export class Committer {
     for (const event of planComputedEvents(run.range, run.failed, spans)) {
       const { range } = event;
       const values = slicePacked(blob.values, range[0] - blob.first, range[1] - blob.first);
-      const close = checkingOf(manifest).close ?? closeDefault;
+      const close = manifest.close ?? closeDefault;
       const near = isVoted(manifest) ? { near: hashOfPacked(roundValues(values, close)) } : {};
       results.push({ ...event, resultHash: await this.#hash(values), ...near });
     }
@@ -133,7 +133,7 @@ export class Committer {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
       const body: EventBody = {
         kind: 'computed',
-        ...(run.batch !== null && { part: run.batch }),
+        ...(run.batch !== null && { batch: run.batch }),
         range: [...range],
         failed: failed.map((run) => [...run]),
         round,
@@ -198,7 +198,8 @@ export class Committer {
       buffers.push(run.bytes.subarray(at, at + step));
     const request = {
       name: '',
-      type: resultType(run.used, run.hasReceipts),
+      type: resultType,
+      metadata: encodeResultMetadata(run),
       expires: manifest.expires + expiryGraceMs,
       owner: manifest.submitter,
       segments: buffers.map((_, i) => i),

@@ -4,7 +4,6 @@ import { mathFingerprint } from '../../../lib/verification/math-fingerprint.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Limits } from '../../../protocol/contracts/resources.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
-import { checkingOf } from '../../../protocol/jobs/job-manifest.ts';
 
 export type JobFilter = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
@@ -18,7 +17,7 @@ export function filterReasonOf(
 ): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (filter === undefined) return '';
   if ((manifest.memoryMiB ?? 0) > filter.memoryMiB) return 'job-memory';
-  const { math } = checkingOf(manifest);
+  const { math } = manifest;
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';
   // Checks the job's present home and the group it was submitted in, because it may have moved

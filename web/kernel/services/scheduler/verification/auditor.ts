@@ -6,7 +6,8 @@ import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
 import { announcedIn } from '../../../lib/verification/result-hash.ts';
 import { intersect, union } from '../../../lib/collections/range-list.ts';
-import { decodeResultBlob, type ResultBlob } from '../../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
+import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
 import { roundValues } from '../../../lib/verification/rounded-values.ts';
 import { bufferBytesMax, slowTransferMsMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
@@ -16,7 +17,7 @@ import {
   type JobSummary,
 } from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { checkingOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -235,7 +236,7 @@ export class Auditor {
     { values, first }: ResultBlob,
     item: number,
   ): Promise<ValueHash> {
-    const { close } = checkingOf(manifest);
+    const { close } = manifest;
     const value = slicePacked(values, item - first, item - first + 1);
     return hexOf(
       await this.context.platform.digest.sha256(

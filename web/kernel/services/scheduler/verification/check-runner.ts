@@ -3,7 +3,7 @@
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import { recordId, type JobId, type RecordId } from '../../../lib/ids.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
-import { decodeResultBlob } from '../../../lib/jobs/result-blob-codec.ts';
+import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
 import {
   executorContract,

@@ -11,7 +11,7 @@ import { objectsOf, type Checkpoint } from '../../../protocol/checkpoints/checkp
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { hasLanes, quorumOf } from '../../../protocol/jobs/job-manifest.ts';
+import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
@@ -19,6 +19,7 @@ import type { Committer } from '../commit/committer.ts';
 import { chooseLane, type LaneFacts } from './choose-lane.ts';
 import type { ResumePolicy } from '../checkpoints/checkpointer.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
+import { hasLanes } from '../../../formats/job-rules.ts';
 
 export class CheckedResumePolicy implements ResumePolicy {
   /** A check was stopped. The part has to be released, or its item would restart for nothing. */
@@ -152,7 +153,7 @@ export class CheckedResumePolicy implements ResumePolicy {
     const sample = { item, by, interval: index + 1, intervals: ends.length, same, tookMs };
     const event = await this.committer.announce(job, {
       kind: 'repeated',
-      ...(batch !== null && { part: batch }),
+      ...(batch !== null && { batch }),
       range: [...range],
       round,
       ...sample,

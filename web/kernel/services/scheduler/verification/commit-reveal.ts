@@ -99,7 +99,7 @@ export class CommitReveal {
       const salt = (await platform.signer.sign(saltStatement(job, answer))).slice(0, sealSaltBytes);
       const body = {
         kind: 'sealed' as const,
-        ...(run.batch !== null && { part: run.batch }),
+        ...(run.batch !== null && { batch: run.batch }),
         range: [answer.range[0], answer.range[1]] as [number, number],
         round: answer.round,
         seal: sealOf(job, self.identity, salt, {
@@ -166,7 +166,7 @@ export class CommitReveal {
   ): Promise<{ said: PartVotes | null; decided: boolean }> {
     const reply = await this.context.ask(ledgerContract, 'votes', 'get', {
       job,
-      ...(batch !== null && { part: batch }),
+      ...(batch !== null && { batch }),
       range: [...range],
       round,
     });

@@ -12,13 +12,14 @@ import { ledgerContract, type JobSummary } from '../../../protocol/contracts/led
 import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
 import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { problemCharsMax } from '../../../protocol/jobs/ledger-event.ts';
-import { checkingOf, quorumOf, votesByItem } from '../../../protocol/jobs/job-manifest.ts';
+import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { RoundSpan } from '../commit/commit-plan.ts';
 import type { Committer } from '../commit/committer.ts';
 import { hasUndecidedItems } from '../job-predicates.ts';
+import { votesByItem } from '../../../formats/job-rules.ts';
 
 /**
  * The time that each donor gets for a closing check before the next one steps in, plus twice the
@@ -70,9 +71,7 @@ export class SpotChecks {
   async tick(job: JobSummary, donors: readonly IdentityId[]): Promise<void> {
     const { identity } = this.context.self;
     const hasTasks =
-      !hasUndecidedItems(job) ||
-      votesByItem(job.manifest) ||
-      checkingOf(job.manifest).comparator !== undefined;
+      !hasUndecidedItems(job) || votesByItem(job.manifest) || job.manifest.comparator !== undefined;
     if (!hasTasks || job.caught?.includes(identity)) return;
     const reply = await this.context.ask(ledgerContract, 'votes', 'query', { job: job.id });
     if (!reply.ok) return;
@@ -147,11 +146,11 @@ export class SpotChecks {
       .map(({ identity }) => identity);
   }
 
-  async #declareTie(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
+  async #declareTie(job: JobSummary, { batch, range, round }: ClosingCheck): Promise<boolean> {
     return (
       (await this.committer.announce(job.id, {
         kind: 'tied',
-        ...(part && { part }),
+        ...(batch && { batch }),
         range,
         round,
       })) !== undefined
@@ -166,7 +165,7 @@ export class SpotChecks {
     return true;
   }
 
-  async #recompute(job: JobSummary, { part, range, round }: ClosingCheck): Promise<boolean> {
+  async #recompute(job: JobSummary, { batch, range, round }: ClosingCheck): Promise<boolean> {
     const { ended, runs } = await this.runs.run(job, [range]);
     const [result] =
       ended === 'finished' && runs[0]
@@ -175,7 +174,7 @@ export class SpotChecks {
     if (result === undefined) return false;
     const { failed, resultHash, near } = result;
     const body = {
-      ...(part && { part }),
+      ...(batch && { batch }),
       range,
       round,
       failed: failed.map((run): [number, number] => [...run]),

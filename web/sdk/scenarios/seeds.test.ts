@@ -1,7 +1,5 @@
-// Manifest version 3 on full kernels: what the sandbox receives, and what a submitter learns about
-// older tabs.
+// The clock and seed that the sandbox receives, on full kernels.
 import { expect, test } from 'vitest';
-import { outdatedDonorsReason } from '../../kernel/lib/jobs/outdated-donors-reason.ts';
 import {
   reduceSemanticsOf,
   semanticsOf,
@@ -10,13 +8,12 @@ import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { checkSpec } from '../submit/validate-spec.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import { withOutdatedPeer } from '../testing/outdated-peer.ts';
 import type { JobSpec } from '../types.ts';
 
 const spec: JobSpec = { name: 'job', code: 'export default (n) => n', inputs: { range: [0, 1] } };
 
-async function groupOf(itemMs: number) {
-  const script = () => ({ ms: itemMs, value: 1 });
+async function groupOf() {
+  const script = () => ({ ms: 10, value: 1 });
   const group = new TestGroup({ seed: 'version 3', script });
   const sandbox = scriptedSandbox(group.clock, script);
   const [submitter, donor] = [
@@ -25,11 +22,11 @@ async function groupOf(itemMs: number) {
   ];
   await group.donate(donor);
   await group.joined([submitter, donor], 1);
-  return { group, submitter, donor, sandbox };
+  return { group, submitter, sandbox };
 }
 
 test('the seed alone determines the random numbers and the clock', async () => {
-  const { group, submitter, sandbox } = await groupOf(10);
+  const { group, submitter, sandbox } = await groupOf();
   const lull = lullOf(group, submitter);
   const opened = async (options: Partial<JobSpec>) => {
     await group.clock.finish(lull.submit({ ...spec, ...options }).then((job) => job.done));
@@ -67,33 +64,3 @@ test.each([1.5, 2 ** 53, Number.NaN, '', 'x'.repeat(201), null, true])(
     expect(() => checkSpec({ ...spec, seed: seed as never })).toThrow('"seed" must be');
   },
 );
-
-test('a job reports outdated donors while all reject its manifest, until a current one joins', async () => {
-  const { group, submitter, donor } = await groupOf(50_000);
-  const lull = lullOf(
-    group,
-    submitter,
-    withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer),
-  );
-  const [plain, seeded] = await group.clock.finish(
-    Promise.all([lull.submit(spec), lull.submit({ ...spec, seed: 1 })]),
-  );
-  await group.clock.advance(2_000);
-  expect([plain.reason, seeded.reason]).toEqual(['', outdatedDonorsReason]);
-  await group.donate(await group.start('reloaded'));
-  await group.clock.until(() => seeded.reason === '', 10_000, 'the reason to clear');
-});
-
-test('a checked job is not downgraded for older tabs, whose rules ban honest donors', async () => {
-  const { group, submitter, donor } = await groupOf(50_000);
-  const lull = lullOf(
-    group,
-    submitter,
-    withOutdatedPeer(submitter.kernel.bus, donor.kernel.self.peer),
-  );
-  const [plain, checked] = await group.clock.finish(
-    Promise.all([lull.submit(spec), lull.submit({ ...spec, redundancy: 2 })]),
-  );
-  await group.clock.advance(2_000);
-  expect([plain.reason, checked.reason]).toEqual(['', outdatedDonorsReason]);
-});

@@ -1,0 +1,43 @@
+// The rules that differ for jobs with an earlier manifest version. A stored job keeps the rules
+// under which it was submitted, because its events were written under them.
+import { isVoted, hasCheckpoints, type JobManifest } from '../protocol/jobs/job-manifest.ts';
+
+const fieldsSinceVersion2: readonly (keyof JobManifest)[] = [
+  'purpose',
+  'shared',
+  'columns',
+  'checkpoints',
+  'close',
+  'comparator',
+  'math',
+  'votes',
+  'known',
+  'layers',
+];
+
+function lowestVersionFor(manifest: JobManifest): number {
+  if (manifest.redundancy === 'audited' || manifest.wrongMax !== undefined) return 4;
+  if (manifest.seed !== undefined) return 3;
+  const isPlain =
+    manifest.runtime === 'js' &&
+    manifest.redundancy === 1 &&
+    fieldsSinceVersion2.every((field) => manifest[field] === undefined);
+  return isPlain ? 1 : 2;
+}
+
+/** Whether the manifest uses only what its version had. */
+export const fitsItsVersion = (manifest: JobManifest): boolean =>
+  manifest.v >= lowestVersionFor(manifest);
+
+/** Before version 3, a job runs only in its home group. */
+export const isShardable = (manifest: JobManifest): boolean => manifest.v >= 3;
+
+/** Before version 4, a disputed part fails as a whole, and one lost vote bans a donor. */
+export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 && isVoted(manifest);
+
+/**
+ * Whether a long item's copies run in lanes, which any donor may resume (rule 14). With
+ * 'intervals', only once it is in doubt.
+ */
+export const hasLanes = (manifest: JobManifest): boolean =>
+  votesByItem(manifest) && hasCheckpoints(manifest);
