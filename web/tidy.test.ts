@@ -94,7 +94,7 @@ const layers: readonly {
   { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
   {
     layer: 'platform',
-    files: /^web\/kernel\/(platform|service|group-caller|find-store-nodes|store-node-backups)\.ts$/,
+    files: /^web\/kernel\/(platform|service|group-caller|find-store-nodes|call-watchdog)\.ts$/,
     uses: ['lib', 'runtime', 'protocol'],
   },
   {
@@ -440,13 +440,13 @@ const recorded = {
   hashes: {
     apps: '09445f33baeefeb0',
     abuse: 'b3ecb11e4fc16cc5',
-    blocks: '2083e7a227ea2809',
+    blocks: '88da10bda0a669b9',
     directory: 'a0d982e57d667ea7',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: 'be20c0c3803e5cae',
+    ledger: '7762281bf6e9a7f3',
     shards: '42ff6079511122ce',
     membership: '75eee461507335fd',
     names: 'f74c82aefbbfbe8d',

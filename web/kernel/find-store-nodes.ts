@@ -4,10 +4,12 @@ import type { GroupId, PeerId } from './lib/ids.ts';
 import { membershipContract } from './protocol/contracts/membership.ts';
 import { trackerContract } from './protocol/contracts/tracker.ts';
 import { isStoreNode } from './protocol/donors/offer.ts';
-import type { Bus } from './service.ts';
+import type { Bus, ScopedBus } from './service.ts';
 
 /** What each store node announces to the tracker. */
 export const storeNodeKey = 'store nodes';
+
+const cacheMs = 5_000;
 
 export interface StoreNode {
   readonly group: GroupId;
@@ -34,4 +36,15 @@ export async function findStoreNodes(bus: Bus): Promise<StoreNode[]> {
     ({ group, contacts: [peer] }) => (peer === undefined ? [] : [{ group, peer }]),
   );
   return [...near, ...far];
+}
+
+/** `findStoreNodes` for background work, which may be a few seconds out of date. */
+export function storeNodeCache(bus: ScopedBus): () => Promise<readonly StoreNode[]> {
+  let cached: { readonly at: number; readonly nodes: Promise<StoreNode[]> } | undefined;
+  return () => {
+    const now = bus.scope.now();
+    if (cached === undefined || now - cached.at >= cacheMs)
+      cached = { at: now, nodes: findStoreNodes(bus) };
+    return cached.nodes;
+  };
 }

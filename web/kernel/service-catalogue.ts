@@ -3,6 +3,7 @@ import type { ServiceFactory } from './service.ts';
 import { abuseService } from './services/abuse/service.ts';
 import { appsService } from './services/apps/service.ts';
 import { blocksService } from './services/blocks/service.ts';
+import { durabilityService } from './services/durability/service.ts';
 import { executorService } from './services/executor/service.ts';
 import { groupsService } from './services/groups/service.ts';
 import { ledgerService } from './services/ledger/service.ts';
@@ -28,7 +29,14 @@ export type ServiceCatalogue = ReadonlyMap<string, AnyServiceFactory>;
  * document from a restarted server, and rejects services that it does not know, so newer services
  * are not listed there.
  */
-export const unlistedServices: readonly string[] = ['names', 'apps', 'usage', 'tracker', 'shards'];
+export const unlistedServices: readonly string[] = [
+  'durability',
+  'names',
+  'apps',
+  'usage',
+  'tracker',
+  'shards',
+];
 /** An older boot document may still name these, which is ignored. */
 export const retiredServices: readonly string[] = ['lending'];
 /** Started before all others: it must be listening when `membership` connects to the server. */
@@ -47,22 +55,32 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   abuse: ['groups', 'membership', 'resources'],
   blocks: ['abuse', 'groups', 'membership', 'resources', 'tracker'],
   ledger: ['abuse', 'blocks', 'groups', 'membership', 'tracker'],
+  durability: ['blocks', 'groups', 'ledger', 'membership', 'resources', 'tracker'],
   queue: ['blocks', 'groups', 'ledger', 'membership', 'tracker'],
   executor: ['blocks', 'ledger', 'resources'],
   apps: ['abuse', 'blocks', 'executor', 'groups', 'membership', 'resources', 'tracker'],
   usage: ['apps', 'blocks', 'ledger', 'membership', 'tracker'],
   scheduler: [
     'blocks',
+    'durability',
     'executor',
     'groups',
     'ledger',
     'membership',
     'queue',
     'resources',
-    'tracker',
     'usage',
   ],
-  shards: ['blocks', 'groups', 'ledger', 'membership', 'queue', 'scheduler', 'tracker'],
+  shards: [
+    'blocks',
+    'durability',
+    'groups',
+    'ledger',
+    'membership',
+    'queue',
+    'scheduler',
+    'tracker',
+  ],
 };
 
 export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFactory>([
@@ -73,6 +91,7 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['resources', resourcesService],
   ['blocks', blocksService],
   ['ledger', ledgerService],
+  ['durability', durabilityService],
   ['queue', queueService],
   ['executor', executorService],
   ['scheduler', schedulerService],

@@ -6,7 +6,8 @@ import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { makeUri } from '../kernel/protocol/transport/uri.ts';
-import { copyObjectToStores } from '../kernel/store-node-backups.ts';
+import { slowTransferMsMax } from '../kernel/limits.ts';
+import { durabilityContract } from '../kernel/protocol/contracts/durability.ts';
 import { createApps } from './apps/apps-api.ts';
 import { catchUpAllJobs } from './jobs/catch-up-all.ts';
 import { badInput, valueOf } from './errors.ts';
@@ -16,9 +17,7 @@ import type { KernelHost } from './host/kernel-host.ts';
 import { KernelMonitor } from './host/kernel-monitor.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
-import { getObject, objectIdOf, putObject } from './storage/put-get-objects.ts';
-import { PendingCopies } from './storage/copy-retrier.ts';
-import { copyToAnyOf, storingNeighbours } from './storage/remote-copies.ts';
+import { getObject, putObject } from './storage/put-get-objects.ts';
 import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
 import { callSemaphore } from './lib/call-semaphore.ts';
@@ -47,8 +46,7 @@ export function createLull(host: KernelHost): Lull {
   const finds = callSemaphore(concurrentFindsMax);
   const kernel = new KernelMonitor();
   const jobs = new JobRegistry(host, kernel);
-  const pendingCopies = new PendingCopies(bus, host.clock);
-  const submitter = new JobSubmitter(host, kernel, jobs, pendingCopies);
+  const submitter = new JobSubmitter(host, kernel, jobs);
 
   host.onKernel((current) => {
     jobs.watch(current);
@@ -147,14 +145,15 @@ export function createLull(host: KernelHost): Lull {
         const stored = await kernel.retryOnRestart(() =>
           putObject(bus(), data, host.clock.wall(), options),
         );
-        const isInStore =
-          (await copyObjectToStores(bus(), host.clock, stored.object, stored.size)) === 'copied';
-        const isCopied =
-          stored.copies === 0 &&
-          (isInStore ||
-            (await copyToAnyOf(bus(), await storingNeighbours(bus()), [stored.object])));
-        if (stored.copies === 0 && !isCopied) pendingCopies.add(objectIdOf(stored));
-        return isCopied ? { ...stored, copies: 1 } : stored;
+        const status = await bus().ask(
+          durabilityContract,
+          'copies',
+          'create',
+          { kind: 'file', id: stored.object, size: stored.size },
+          { timeoutMs: slowTransferMsMax },
+        );
+        const isCopied = status.ok && status.value.body.level !== 'local';
+        return isCopied && stored.copies === 0 ? { ...stored, copies: 1 } : stored;
       });
     },
     async get(ref, options) {

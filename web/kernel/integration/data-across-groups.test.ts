@@ -5,10 +5,11 @@ import { FaultError, unwrap } from '../lib/outcome.ts';
 import { resultType } from '../formats/result-metadata.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
+import { durabilityContract } from '../protocol/contracts/durability.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { serviceCatalogue } from '../service-catalogue.ts';
 import { WithBuffers, type Handlers } from '../service.ts';
-import { steadyAfterMs } from '../services/blocks/repair/group-handover.ts';
+import { steadyAfterMs } from '../services/durability/group-handover.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { bytesOf } from '../testing/blocks-cluster.ts';
 import { MultiGroupNetwork, groupOf, type UplinkedPeer } from '../testing/multi-group-network.ts';
@@ -133,48 +134,48 @@ describe('a shared file', () => {
 });
 
 describe('handover', () => {
-  const heirsOf = (tab: UplinkedPeer) => {
-    const heirs: (GroupId | null)[] = [];
-    tab.kernel.bus.watch(blocksContract, 'handover', ({ to }) => heirs.push(to));
-    return heirs;
+  const successorsOf = (tab: UplinkedPeer) => {
+    const successors: (GroupId | null)[] = [];
+    tab.kernel.bus.watch(durabilityContract, 'handover', ({ to }) => successors.push(to));
+    return successors;
   };
 
   test('the data of a draining group outlives its last tab', async () => {
     const net = new MultiGroupNetwork(5);
     const [home, other] = [await net.open(5), await net.open(3)];
-    const heirs = heirsOf(home.at(-1)!);
+    const successors = successorsOf(home.at(-1)!);
     const id = await net.upload(home[0]!, [small], resultType);
     for (const tab of home) {
       await net.clock.advance(15_000);
       await net.crash(tab);
     }
-    expect(heirs).toEqual([null, groupOf(other[0]!)]);
+    expect(successors).toEqual([null, groupOf(other[0]!)]);
     expect(await net.read(other[0]!, id)).toEqual(small);
   });
 
   test('a new group hands over only if it stays small', async () => {
     const net = new MultiGroupNetwork(2);
-    const [heir, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
+    const [successor, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
     const id = await net.upload(lone, [small]);
-    const heirs = [heirsOf(lone), heirsOf(heir)];
+    const successors = [successorsOf(lone), successorsOf(successor)];
     await net.clock.advance(steadyAfterMs - 20_000);
     expect(lone.uplink.sentBytes).toBe(0);
     await net.clock.advance(steadyAfterMs);
-    expect(heirs).toEqual([[null, groupOf(heir)], [null]]);
+    expect(successors).toEqual([[null, groupOf(successor)], [null]]);
     await net.crash(lone);
-    expect(await net.read(heir, id)).toEqual(small);
+    expect(await net.read(successor, id)).toEqual(small);
   });
 
   test('a donor whose upload allowance is used up hands nothing over', async () => {
     const net = new MultiGroupNetwork(2);
-    const [heir, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
-    const heirs = heirsOf(lone);
+    const [successor, , lone] = (await net.open(3)) as [UplinkedPeer, UplinkedPeer, UplinkedPeer];
+    const successors = successorsOf(lone);
     await net.upload(lone, [small]);
     unwrap(
       await lone.kernel.bus.ask(resourcesContract, 'limits', 'update', { uploadMiBPerDay: 0 }),
     );
     await net.clock.advance(30_000);
-    expect(heirs).toEqual([null, groupOf(heir)]);
+    expect(successors).toEqual([null, groupOf(successor)]);
     expect(lone.uplink.sentBytes).toBe(0);
   });
 });

@@ -58,3 +58,6 @@ export function ignoreFault(error: unknown): undefined {
   if (error instanceof FaultError) return undefined;
   throw error;
 }
+
+export const isOutOfSpace = ({ code }: Fault): boolean =>
+  code === 'storage' || code === 'overloaded';

@@ -2,12 +2,10 @@
 // likes, and the reconciler decides whether it is time to act.
 import { backoffMs } from '../lib/async/backoff.ts';
 import { evictOldest } from '../lib/collections/evict-oldest.ts';
+import type { Backoff } from './retry.ts';
 import type { Scope } from './scope.ts';
 
-export interface RetryPolicy {
-  /** The pause after a failure doubles from `retryMs` up to `retryMsMax`. */
-  readonly retryMs: number;
-  readonly retryMsMax: number;
+export interface RetryPolicy extends Backoff {
   /** The pause after a success. With Infinity, a key succeeds only once. */
   readonly repeatMs: number;
   /** Beyond this many keys, the oldest are forgotten. */

@@ -21,6 +21,7 @@ import { interruptionsMax, itemAttemptsMax } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
 import type { Platform } from '../platform.ts';
 import type { Contract } from '../protocol/contract.ts';
+import { durabilityContract } from '../protocol/contracts/durability.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { executorContract, type RunOutcome } from '../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary, type LongItem } from '../protocol/contracts/ledger.ts';
@@ -37,6 +38,7 @@ import { seededRandom } from './seeded-random.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
 import { stoppableService, type StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { durabilityService } from '../services/durability/service.ts';
 import { schedulerService } from '../services/scheduler/service.ts';
 
 export const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
@@ -363,6 +365,9 @@ export class SchedulerTab {
         delete: ({ records }: { records: RecordId[] | null }) => this.#stopRuns(records),
       },
     });
+    unwrap(
+      this.dispatcher.register(durabilityService(this.dispatcher.context(durabilityContract))),
+    );
     unwrap(this.dispatcher.register(this.scheduler));
     this.dispatcher
       .bus('test')

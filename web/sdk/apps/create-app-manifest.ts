@@ -161,7 +161,7 @@ export async function storeAppVersion(
       : (await putObject(bus, source, host.clock.wall(), { name, type, expiresAt })).object,
   );
   const { segments } = await fetchObjectManifest(bus, object);
-  const { files } = await storeSharedFiles(bus, host.clock, prepared, expiresAt, signal);
+  const files = await storeSharedFiles(bus, host.clock, prepared, expiresAt, signal);
   return { code: object, codeHash: segments[0]!.hash, shared: [...retained, ...files] };
 }
 

@@ -13,39 +13,27 @@ import { LullError } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from './list-shared-files.ts';
 import { objectIdOf, fetchObjectManifest, putObject } from '../storage/put-get-objects.ts';
 
-export interface StoredFiles {
-  readonly files: readonly SharedFile[];
-  /**
-   * The lowest number of copies that other stores have just acknowledged for any file; undefined if
-   * nothing was stored.
-   */
-  readonly copies: number | undefined;
-}
-
 /** @throws LullError that names the file */
-export async function storeSharedFiles(
+export function storeSharedFiles(
   bus: Bus,
   clock: Clock,
   files: readonly SharedFileInput[],
   expiresAt: Date,
   signal: AbortSignal,
-): Promise<StoredFiles> {
-  const stored = await Promise.all(
+): Promise<SharedFile[]> {
+  return Promise.all(
     files.map(async ({ role, path, data }) => {
       try {
         if (isObjectRef(data)) {
           const object = objectIdOf(data);
-          return {
-            file: { role, path, object, bytes: (await fetchObjectManifest(bus, object)).size },
-            copies: undefined,
-          };
+          return { role, path, object, bytes: (await fetchObjectManifest(bus, object)).size };
         }
-        const { object, size, copies } = await putObject(bus, data, clock.wall(), {
+        const { object, size } = await putObject(bus, data, clock.wall(), {
           name: path.split('/').at(-1)!,
           expiresAt,
           signal,
         });
-        return { file: { role, path, object, bytes: size }, copies };
+        return { role, path, object, bytes: size };
       } catch (error) {
         throw error instanceof LullError && error.code !== 'aborted'
           ? new LullError(error.code, `${path}: ${error.message}`)
@@ -53,11 +41,6 @@ export async function storeSharedFiles(
       }
     }),
   );
-  const copies = stored.flatMap((each) => each.copies ?? []);
-  return {
-    files: stored.map(({ file }) => file),
-    copies: copies.length === 0 ? undefined : Math.min(...copies),
-  };
 }
 
 /** Describes a job's code for a run in this tab's own sandbox, outside the queue. */

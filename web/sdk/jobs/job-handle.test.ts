@@ -19,8 +19,7 @@ class World extends FakeResults {
   refuses = false;
   /** The outcome of loading the code in this tab. */
   trial = '';
-  members: { peer: string; store: string | null; status: string }[] = [];
-  copies = 1;
+  level = 'local';
   /** How often the queue was polled for claims. */
   looks = 0;
   #waiting: (() => void)[] = [];
@@ -43,12 +42,8 @@ class World extends FakeResults {
               body: { records: [{ state: 'claimed', range: [0, 3] }] },
               buffers: [],
             });
-          case 'membership members query':
-            return success({ body: { members: this.members }, buffers: [] });
-          case 'blocks objects lookup':
-            return success({ body: { copies: this.copies }, buffers: [] });
-          case 'ledger jobs get':
-            return success({ body: {}, buffers: [] });
+          case 'durability copies create':
+            return success({ body: { level: this.level }, buffers: [] });
           case 'ledger decisions get':
             return success({
               body: {
@@ -225,11 +220,11 @@ describe('JobHandle', () => {
     const world = new World(1);
     await world.handle.checkClosable();
     expect(world.handle.closable).toBe(false);
-    world.members = [{ peer: 'other', store: 'store', status: 'alive' }];
+    world.level = 'replicated';
     world.handle.membersChanged();
     await settled();
     expect(world.handle.closable).toBe(true);
-    world.members = [{ peer: 'other', store: 'store', status: 'suspect' }];
+    world.level = 'local';
     world.handle.membersChanged();
     await settled();
     expect(world.handle.closable).toBe(false);

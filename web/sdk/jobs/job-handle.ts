@@ -10,7 +10,8 @@ import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
 import { cellsOf } from '../../kernel/lib/encoding/table-row-codec.ts';
 import { decodeItemForPython } from '../../kernel/lib/python/decode-item.ts';
 import { decodeForPython, decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { jobsPublishEveryMs } from '../../kernel/limits.ts';
+import { jobsPublishEveryMs, slowTransferMsMax } from '../../kernel/limits.ts';
+import { durabilityContract } from '../../kernel/protocol/contracts/durability.ts';
 import {
   ledgerContract,
   type DecidedSpan,
@@ -46,7 +47,6 @@ import { fetchObjectBytes } from '../storage/put-get-objects.ts';
 import { moveItem } from './move-item.ts';
 import { leasedRanges, overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
-import { isReplicated } from '../storage/replication-check.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from '../results/result-streams.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
@@ -69,7 +69,6 @@ import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
 import { settleUsage } from '../status/usage.ts';
 
-const standbyWaitMs = 10_000;
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
  * while they are cut off.
@@ -99,7 +98,6 @@ export class JobHandle implements Job {
   #statusMessage = '';
   #closable = false;
   #isCheckingClosable = false;
-  #standbyDeadline: number | undefined;
   readonly #loadCheck = new CodeLoadCheck();
   readonly #lost = new LostResults(
     () => this.host.bus(),
@@ -245,7 +243,7 @@ export class JobHandle implements Job {
     this.#streams.decided(ranges);
   }
 
-  setClosable(closable: boolean): void {
+  #setClosable(closable: boolean): void {
     if (this.#closable === closable) return;
     this.#closable = closable;
     this.#notify();
@@ -509,27 +507,30 @@ export class JobHandle implements Job {
     void this.checkClosable();
   }
 
-  /** The tab may be closed as long as another live member has the job's ledger, code and input. */
-  async checkClosable(isSubmitting = false): Promise<void> {
+  /**
+   * The tab may be closed as long as other stores have the job's ledger, code and input. Returns
+   * whether missing copies are worth waiting for.
+   */
+  async checkClosable(isSubmitting = false): Promise<boolean> {
     const summary = this.#summary;
     if (
       this.#isCheckingClosable ||
       (this.#closable && !this.#closableIsStale) ||
       summary === undefined ||
-      hasEnded(this) ||
-      (!isSubmitting && !this.#isSubmitted)
+      (!isSubmitting && (!this.#isSubmitted || hasEnded(this)))
     )
-      return;
+      return true;
+    const bus = this.host.bus();
+    const { id, manifest } = summary;
+    const options = { timeoutMs: slowTransferMsMax };
     this.#isCheckingClosable = true;
     this.#closableIsStale = false;
-    this.#standbyDeadline ??= this.host.now() + standbyWaitMs;
-    try {
-      this.setClosable(
-        await isReplicated(this.host.bus(), summary, this.host.now() < this.#standbyDeadline),
-      );
-    } finally {
-      this.#isCheckingClosable = false;
-    }
+    const status = await (manifest.submitter === bus.self.identity
+      ? bus.ask(durabilityContract, 'copies', 'create', { kind: 'job', id }, options)
+      : bus.ask(durabilityContract, 'copies', 'get', { job: id }, options));
+    this.#isCheckingClosable = false;
+    this.#setClosable(status.ok && status.value.body.level !== 'local');
+    return !status.ok || status.value.body.isPending === true;
   }
 
   #id(): JobId {

@@ -4,9 +4,7 @@ import type { JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import { findStoreNodes } from '../../kernel/find-store-nodes.ts';
 import { throwIfAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -15,10 +13,7 @@ import type { JobHandle } from '../jobs/job-handle.ts';
 import type { JobRegistry } from '../jobs/job-registry.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
-import type { PendingCopies } from '../storage/copy-retrier.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
-import { storingNeighbours } from '../storage/remote-copies.ts';
-import { needsStandby } from '../storage/replication-check.ts';
 import { JobQuota } from './job-quota.ts';
 import { checkSpec } from './validate-spec.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
@@ -43,7 +38,6 @@ export class JobSubmitter {
     private readonly host: KernelHost,
     private readonly kernel: KernelMonitor,
     private readonly jobs: JobRegistry,
-    private readonly pendingCopies: PendingCopies,
   ) {
     this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
     this.#uploadDeps = {
@@ -65,31 +59,23 @@ export class JobSubmitter {
 
   async #submit(handle: JobHandle, spec: JobSpec): Promise<void> {
     await this.host.started;
-    const isReplicated = await this.#quota.take(() =>
-      this.#submissions.run(() => this.#announce(handle, spec)),
-    );
-    if (isReplicated) handle.setClosable(true);
-    else await this.#waitUntilClosable(handle);
+    await this.#quota.take(() => this.#submissions.run(() => this.#announce(handle, spec)));
+    await this.#waitUntilClosable(handle);
     if (spec.signal?.aborted === true) await this.#cancel(handle.id as JobId);
     throwIfAborted(spec.signal);
-    if (!handle.closable && !hasEnded(handle))
-      void this.pendingCopies.addJob(this.jobs.summaryOf(handle.id as JobId));
     spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), {
       once: true,
     });
   }
 
-  /**
-   * Uploads, signs, announces and queues the job. Returns whether it is already known to be
-   * replicated.
-   */
-  async #announce(handle: JobHandle, spec: JobSpec): Promise<boolean> {
+  /** Uploads, signs, announces and queues the job. */
+  async #announce(handle: JobHandle, spec: JobSpec): Promise<void> {
     const { host, kernel, jobs } = this;
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
     const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
-    const { manifest, acknowledgedCopies, notes } = await kernel.retryOnRestart(() =>
+    const { manifest, notes } = await kernel.retryOnRestart(() =>
       uploadJob(this.#uploadDeps, resolved, files),
     );
     handle.addNotes(notes);
@@ -102,7 +88,7 @@ export class JobSubmitter {
           .ask(ledgerContract, 'jobs', 'create', { manifest }, { timeoutMs: announceTimeoutMs }),
         'The job could not be announced',
       );
-      const { job, acknowledged } = created.body;
+      const { job } = created.body;
       jobs.register(job, handle);
       const queued = await host
         .bus()
@@ -118,12 +104,6 @@ export class JobSubmitter {
         await jobs.nextChange(2 * jobsPublishEveryMs);
       const summary = jobs.summaryOf(job);
       if (summary !== undefined) jobs.updateHandle(summary);
-      return (
-        acknowledged > 0 &&
-        acknowledgedCopies > 0 &&
-        !(await needsStandby(host.bus(), manifest)) &&
-        !(await this.#hasStoreNode())
-      );
     } finally {
       jobs.submitting.delete(manifest.nonce);
     }
@@ -144,29 +124,16 @@ export class JobSubmitter {
     });
   }
 
-  /**
-   * Waits, for a limited time, until copies reach other stores. Does not wait if no peer stores
-   * data; a member without an offer yet may.
-   */
+  /** Waits, for a limited time, until copies reach other stores, unless there are none. */
   async #waitUntilClosable(handle: JobHandle): Promise<void> {
     const { host, kernel, jobs } = this;
     const deadline = host.clock.now() + closableMsMax;
     const isOver = () => hasEnded(jobs.summaryOf(handle.id as JobId) ?? handle);
-    const mayStore = ({ peer, store, offer }: Member) =>
-      peer !== host.bus().self.peer && store !== null && (offer === null || offer.storage.keeps);
-    const mayBeStored = async () =>
-      kernel.group === undefined ||
-      kernel.members.some(mayStore) ||
-      (await storingNeighbours(host.bus())).length > 0 ||
-      this.#hasStoreNode();
-    while (!handle.closable && !isOver() && host.clock.now() < deadline && (await mayBeStored())) {
-      await handle.checkClosable(true);
-      if (!handle.closable) await jobs.nextChange(closablePollMs);
+    for (;;) {
+      const isPending = (await handle.checkClosable(true)) || kernel.group === undefined;
+      if (handle.closable || !isPending || isOver() || host.clock.now() >= deadline) return;
+      await jobs.nextChange(closablePollMs);
     }
-  }
-
-  async #hasStoreNode(): Promise<boolean> {
-    return (await findStoreNodes(this.host.bus())).length > 0;
   }
 
   #cancel(job: JobId) {

@@ -30,10 +30,6 @@ export interface JobUploadDeps {
 
 interface UploadedJob {
   readonly manifest: JobManifest;
-  /**
-   * The lowest number of copies that other stores have acknowledged for any of the job's objects.
-   */
-  readonly acknowledgedCopies: number;
   readonly notes: readonly string[];
 }
 
@@ -57,7 +53,7 @@ export async function uploadJob(
   const signal =
     spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
   const expiresAt = new Date(expires);
-  const [code, reduce, { input, copies, columns, notes = [] }, shared] = await Promise.all([
+  const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
     uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
     spec.reduce === undefined || spec.reduce.trim() === ''
       ? null
@@ -81,14 +77,11 @@ export async function uploadJob(
     reduce: reduce?.object ?? null,
     args: await encodedArgs(spec.args),
     input,
-    files: shared.files,
+    files,
     columns,
     checking: await checkingFields(bus(), spec),
   });
-  const counts = [code.copies, reduce?.copies, copies, shared.copies].filter(
-    (count) => typeof count === 'number',
-  );
-  return { manifest, acknowledgedCopies: Math.min(...counts), notes };
+  return { manifest, notes };
 }
 
 async function uploadCode(
@@ -97,10 +90,8 @@ async function uploadCode(
   name: string,
   expires: number,
   signal: AbortSignal,
-): Promise<StoredObject> {
-  // The holders of stored code may have left since, so its copies are checked again before the job
-  // counts as replicated.
-  if (typeof code !== 'string') return { ...code, object: objectIdOf(code), copies: 0 };
+): Promise<Pick<StoredObject, 'object'>> {
+  if (typeof code !== 'string') return { object: objectIdOf(code) };
   if (code.trim() === '')
     throw badInput('There is no code. Pass an ES module with a default export.');
   const bytes = new TextEncoder().encode(code);

@@ -149,12 +149,13 @@ export const blocksContract = contract({
       ),
       /**
        * The objects that this tab knows, sorted by id: its own, those stored for others, or both.
+       * 'stewarded': the readable ones of which it is the first holder by rank (rule 8).
        * `named` omits those without a name, such as results.
        */
       query: operation(
         'local',
         v.strictObject({
-          of: v.picklist(['mine', 'kept', 'all']),
+          of: v.picklist(['mine', 'kept', 'all', 'stewarded']),
           after: v.optional(objectIdSchema),
           max: v.pipe(positive, v.maxValue(objectsListedMax)),
           named: v.optional(v.boolean()),
@@ -445,11 +446,6 @@ export const blocksContract = contract({
     },
   },
   publishes: {
-    /**
-     * The group to which this one copies its data because few stores are left here; null if there
-     * is none.
-     */
-    handover: v.strictObject({ to: v.nullable(groupIdSchema) }),
     usage: v.strictObject({
       usedBytes: amount,
       allowedBytes: amount,

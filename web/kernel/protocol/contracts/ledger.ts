@@ -583,7 +583,34 @@ export const ledgerContract = contract({
         v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
       ),
     },
+    objects: {
+      /**
+       * The objects that a job's ledger names: code, shared files and input, and the results from
+       * the cursor `resultsFrom` on. `bundledIn`: the groups that hold a bundle.
+       */
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, resultsFrom: v.optional(natural) }),
+        v.strictObject({
+          inputs: v.array(objectIdSchema),
+          results: v.array(
+            v.strictObject({ id: objectIdSchema, bundledIn: v.optional(v.array(groupIdSchema)) }),
+          ),
+          next: natural,
+        }),
+      ),
+    },
     replicas: {
+      /** Whether this tab acts for the job's home or for a standby. 'refused' for a denied job. */
+      get: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema }),
+        v.strictObject({
+          leadsHome: v.boolean(),
+          isStandby: v.boolean(),
+          homes: v.array(groupIdSchema),
+        }),
+      ),
       /**
        * Synchronises a job with its home and standbys in other groups, and returns those that now
        * have it.
@@ -593,10 +620,10 @@ export const ledgerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({ groups: v.array(groupIdSchema) }),
       ),
-      /** Synchronises a job with a store node. */
+      /** Synchronises a job with a group, or with one particular member of it. */
       create: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: peerIdSchema }),
+        v.strictObject({ job: jobIdSchema, group: groupIdSchema, peer: v.optional(peerIdSchema) }),
         empty,
       ),
     },

@@ -30,6 +30,10 @@ export const memberSchema = v.strictObject({
 });
 export type Member = v.InferOutput<typeof memberSchema>;
 
+/** Whether the member has agreed to store data for others. */
+export const storesForOthers = ({ store, offer }: Member): boolean =>
+  store !== null && offer?.storage.keeps === true;
+
 export const groupViewSchema = v.strictObject({
   group: groupIdSchema,
   /** A readable name, derived from the id. */

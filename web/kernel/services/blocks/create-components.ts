@@ -8,7 +8,6 @@ import { TrackerAnnouncer } from './holdings/tracker-announcer.ts';
 import { BundleCache } from './read/bundle-cache.ts';
 import { ObjectCopier } from './repair/object-copier.ts';
 import { ObjectReader } from './read/object-reader.ts';
-import { GroupHandover } from './repair/group-handover.ts';
 import {
   copiesOf,
   objectHealthOf,
@@ -30,8 +29,6 @@ import { createUploads } from './write/upload-tracker.ts';
 /** Updated by the service, and read by its components and handlers. */
 export interface BlocksState {
   donating: boolean;
-  /** False once a donor's upload allowance is used up. */
-  mayUpload: boolean;
   /** Resolves when the store has been read from the database. */
   loaded: Promise<void>;
 }
@@ -83,14 +80,6 @@ export function createBlocksComponents(
     locations,
     remoteReader,
     reader,
-  );
-  const handover = new GroupHandover(
-    context,
-    store,
-    members,
-    holdings,
-    locations,
-    () => state.mayUpload,
   );
   const bundles = new BundleCache(platform, store, reader, locations);
   const copier = new ObjectCopier(
@@ -163,7 +152,6 @@ export function createBlocksComponents(
     announcer,
     reader,
     swarm,
-    handover,
     bundles,
     copier,
     repair,

@@ -28,7 +28,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
    */
   let refusal = '';
   let isLoaded = false;
-  const state: BlocksState = { donating: false, mayUpload: true, loaded: Promise.resolve() };
+  const state: BlocksState = { donating: false, loaded: Promise.resolve() };
 
   const publishTimer = new Timer(scope, () => {
     const repairStatus = repair.status();
@@ -69,7 +69,6 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     locations,
     announcer,
     reader,
-    handover,
     bundles,
     repair,
   } = components;
@@ -94,9 +93,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
 
     async start() {
       state.loaded = store.load();
-      context.watch(resourcesContract, 'state', ({ donating, reasons, limits }) => {
+      context.watch(resourcesContract, 'state', ({ donating, limits }) => {
         state.donating = donating;
-        state.mayUpload = !donating || !reasons.some(({ code }) => code === 'upload-used');
         store.limit(limits.storageMiB * MiB);
       });
       context.watch(
@@ -111,17 +109,13 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         repair.onView();
       });
       scope.every(sweepEveryMs, sweep);
-      scope.defer(() => {
-        handover.stop();
-        uploads.clear();
-      });
+      scope.defer(uploads.clear);
       const begin = () => {
         if (scope.isClosed) return;
         isLoaded = true;
         holdings.start();
         repair.start();
         announcer.start();
-        if (!isStoreNode) handover.start();
         publishSoon();
       };
       const begun = state.loaded.then(begin);

@@ -184,7 +184,6 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       shards.sweep();
       if (hasMoved) for (const log of store.logs()) roleChanged(log);
     });
-    context.watch(blocksContract, 'handover', ({ to }) => replication.handOverTo(to));
   }
 
   const deps: LedgerHandlerDeps = {

@@ -1,12 +1,11 @@
 // The home group's side of sharding. Any member serves other groups, which spreads links and
 // verification; the coordinator decides.
-import type { GroupId, JobId } from '../../lib/ids.ts';
+import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
-import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { offersMax, shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
@@ -16,17 +15,15 @@ import { ShardCoordinator } from './coordinator.ts';
 import { JobDemand } from './job-demand.ts';
 import { leaderOf, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
 import { inFairOrder } from './offer-order.ts';
-import { whileResponsive } from './call-watchdog.ts';
 
 const callersMax = 64;
-const backupAttemptsMax = 3;
 const verificationsMax = 32;
 
 export class HomeGroup {
   readonly demand: JobDemand;
   readonly #coordinators = new Map<JobId, ShardCoordinator>();
   /** Groups that have a link to this tab, and when each last called. */
-  readonly #callers = new Map<GroupId, number>();
+  readonly #callers = new Map<GroupId, { readonly peer: PeerId; readonly at: number }>();
   #announced = '';
   #verifications = 0;
 
@@ -169,43 +166,25 @@ export class HomeGroup {
    * @throws FaultError
    */
   async #backUp({ bundle, groups }: Delivery): Promise<GroupId[]> {
-    const { context, caller, view } = this.host;
-    const [source, own] = [groups[0]!, context.self.group()];
-    const since = context.platform.clock.now() - heartbeatTimeoutMs / 3;
-    const linked = [...this.#callers].filter(([, at]) => at > since).map(([group]) => group);
-    const neighbours = view.neighbours.filter(({ up }) => up).map(({ group }) => group);
-    const candidates = [...new Set([...linked, ...neighbours, own])].filter(
-      (group) => group !== source,
+    const { context } = this.host;
+    const source = groups[0]!;
+    const since = context.scope.now() - heartbeatTimeoutMs / 3;
+    const linked = [...this.#callers].flatMap(([group, { peer, at }]) =>
+      at > since ? [{ group, peer }] : [],
     );
-    const request = { ids: [bundle], groups: [source] };
-    for (const group of new Set([
-      ...rankByRendezvous(bundle, candidates).slice(0, backupAttemptsMax),
-      own,
-    ])) {
-      if (group === source) continue;
-      const stored = await caller.call(group, (peer) =>
-        whileResponsive(
-          context,
-          context.platform.clock,
-          peer,
-          context.ask(blocksContract, 'backups', 'create', request, {
-            peer,
-            timeoutMs: slowTransferMsMax,
-          }),
-        ),
-      );
-      if (stored.ok) return [source, group];
-      // Only this group is trusted when it reports results as damaged or missing.
-      if (group === own && (stored.fault.code === 'malformed' || stored.fault.code === 'not-found'))
-        unwrap(stored);
-    }
-    return [source];
+    const subject = { kind: 'bundle', id: bundle, source, linked } as const;
+    const { group } = unwrap(
+      await context.ask(durabilityContract, 'copies', 'create', subject, {
+        timeoutMs: slowTransferMsMax,
+      }),
+    ).body;
+    return group === undefined ? [source] : [source, group];
   }
 
   #recordCaller(group: GroupId, { from }: Call): void {
     this.host.caller.suggest(group, from);
     this.#callers.delete(group);
-    this.#callers.set(group, this.host.context.platform.clock.now());
+    this.#callers.set(group, { peer: from, at: this.host.context.scope.now() });
     evictOldest(this.#callers, callersMax);
   }
 

@@ -13,7 +13,7 @@ import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
 import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
 import { needsShard } from './planner.ts';
-import { whileResponsive } from './call-watchdog.ts';
+import { whileResponsive } from '../../call-watchdog.ts';
 
 export const heartbeatMsMin = 2_000;
 /**

@@ -1,11 +1,13 @@
 // Handlers that store, read, list and drop objects for this tab.
 import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { ObjectId } from '../../../lib/ids.ts';
 import { unwrap } from '../../../lib/outcome.ts';
 import { segmentBytesMax, smallBytesMax } from '../../../limits.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
-import { combineGroupHealth } from '../holdings/object-health.ts';
+import { combineGroupHealth, objectHealthOf } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createObjectHandlers(
@@ -18,6 +20,7 @@ export function createObjectHandlers(
     store,
     placer,
     uploads,
+    holdings,
     admission,
     locations,
     remoteReader,
@@ -29,6 +32,14 @@ export function createObjectHandlers(
   } = components;
   // The page may reuse or transfer its bytes later.
   const copyOf = (bytes: Uint8Array) => bytes.slice();
+
+  const isSteward = (id: ObjectId, isAuthor: boolean) => {
+    const alive = holdings.of(id).filter(({ status }) => status === 'alive');
+    const { online, k } = objectHealthOf(alive, 1);
+    if (online < k) return (isAuthor || online > 0) && store.hasAllSegments(id);
+    const holders = alive.map(({ peer }) => peer);
+    return holders.includes(self.peer) && rendezvousRank(id, self.peer, holders) === 0;
+  };
 
   return {
     objects: {
@@ -89,7 +100,8 @@ export function createObjectHandlers(
           if (facts === undefined || (named === true && facts.name === '')) continue;
           const { name, type, size, expires, by } = facts;
           const mine = by === self.identity;
-          if (of !== 'all' && mine !== (of === 'mine')) continue;
+          if (of === (mine ? 'kept' : 'mine') || (of === 'stewarded' && !isSteward(id, mine)))
+            continue;
           const heldHereBytes = store.storedBytesOf(id);
           if (of === 'kept' && heldHereBytes === 0 && size > 0) continue;
           if (objects.length === max) return { objects, next: objects.at(-1)!.id };

@@ -11,6 +11,7 @@ import { smallBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import { blocksContract, type Referral } from '../../../protocol/contracts/blocks.ts';
+import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
@@ -19,7 +20,6 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from './object-locator.ts';
 import { idOfManifest, parseManifest } from '../coding/manifest-codec.ts';
 import type { MemberView } from '../member-view.ts';
-import { storesForOthers } from '../write/placement-order.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { HoldingsView } from '../holdings/slot-types.ts';
 

@@ -2,10 +2,10 @@
 // them, and which local slot is surplus. Pure.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
-import { storesForOthers, placementOrder, type StoreMember } from '../write/placement-order.ts';
+import { placementOrder, type StoreMember } from '../write/placement-order.ts';
 import type { Holding } from '../holdings/slot-types.ts';
 
 /** The properties of an object that determine its coding. */

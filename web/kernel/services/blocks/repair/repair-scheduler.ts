@@ -9,6 +9,7 @@ import {
   stewardDelayMs,
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
+import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
@@ -17,7 +18,7 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import type { HoldingsSync } from '../holdings/holdings-sync.ts';
 import type { HoldingsChange } from '../holdings/holdings-index.ts';
 import type { MemberView } from '../member-view.ts';
-import { storesForOthers, hasStore } from '../write/placement-order.ts';
+import { hasStore } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { SurplusReleaser } from './surplus-releaser.ts';
@@ -30,7 +31,7 @@ import {
 } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slot-types.ts';
-import { ByteThrottle } from './byte-throttle.ts';
+import { ByteThrottle } from '../../../runtime/byte-throttle.ts';
 
 /** Debounce delay: a tab that joins or leaves causes several views and announcements. */
 export const settleMs = 500;

@@ -21,7 +21,7 @@ import { falseRecodingMessage, hashAt, signRecoding, slicesOf } from '../coding/
 import type { SlotPlacement, RepairTask } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding } from '../holdings/slot-types.ts';
-import type { ByteThrottle } from './byte-throttle.ts';
+import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
 
 const segmentsInFlightMax = 2;
 /** How many bytes of small slices and their manifests fit in one message. */

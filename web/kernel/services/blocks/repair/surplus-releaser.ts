@@ -10,7 +10,7 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import { falseRecodingMessage, isRecodingCorrect } from '../coding/recoding.ts';
 import type { RepairSubject, SlotRelease } from './repair-plan.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { ByteThrottle } from './byte-throttle.ts';
+import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
 
 /**
  * The delay between two stores dropping slots of one object, long enough for the first one's

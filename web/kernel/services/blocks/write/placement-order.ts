@@ -1,16 +1,12 @@
 // Ranks members as holders of a new slot, and as sources of a read.
 import type { IdentityId, PeerId } from '../../../lib/ids.ts';
 import { orderByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 
 /** The leader tab of a store. */
 export type StoreMember = Member & { readonly store: NonNullable<Member['store']> };
 
 export const hasStore = (member: Member): member is StoreMember => member.store !== null;
-
-/** Whether the member has agreed to store data for others. */
-export const storesForOthers = (member: Member) =>
-  hasStore(member) && member.offer?.storage.keeps === true;
 
 /**
  * Candidate holders, best first: the owner's store, then consenting stores in rendezvous order for

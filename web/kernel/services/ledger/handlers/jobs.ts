@@ -1,4 +1,5 @@
 // Handles requests that create, list, find and replicate jobs.
+import type { JobId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
@@ -6,7 +7,7 @@ import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 export function jobHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'jobs' | 'finds' | 'replicas' | 'aliases'> {
+): LedgerHandlers<'jobs' | 'finds' | 'objects' | 'replicas' | 'aliases'> {
   const {
     store,
     members,
@@ -23,6 +24,11 @@ export function jobHandlers(
     sendJob,
   } = deps;
   const { platform, self } = deps.context;
+  const permittedLogOf = async (job: JobId) => {
+    const log = await logOf(job);
+    if (log.denial !== undefined) throw new FaultError('refused', log.denial);
+    return log;
+  };
   return {
     jobs: {
       insert: async (signed, call) => {
@@ -87,10 +93,24 @@ export function jobHandlers(
         return { jobs: finder.latestOf(submitter) };
       },
     },
+    objects: {
+      get: async ({ job, resultsFrom = Infinity }) => {
+        const log = await permittedLogOf(job);
+        const results = Array.from(log.computed(resultsFrom), ({ event: { body } }) => ({
+          id: body.result,
+          bundledIn: body.shard?.groups,
+        }));
+        return { inputs: [...new Set(log.inputs())], results, next: log.size };
+      },
+    },
     replicas: {
+      get: async ({ job }) => {
+        const log = await permittedLogOf(job);
+        return { ...replication.roleIn(log), homes: [...log.fold.homes] };
+      },
       update: async ({ job }) => ({ groups: await replication.syncHomes(await logOf(job)) }),
-      create: async ({ job, ...storeNode }) => {
-        if (!(await groups.syncWith(await logOf(job), storeNode)))
+      create: async ({ job, group, peer }) => {
+        if (!(await groups.sync(await permittedLogOf(job), group, peer)))
           throw new FaultError('unreachable', 'The peer did not accept the job.');
         return {};
       },

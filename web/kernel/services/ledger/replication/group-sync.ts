@@ -6,7 +6,6 @@ import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
-import type { StoreNode } from '../../../find-store-nodes.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
@@ -36,14 +35,10 @@ export class GroupSync {
     this.caller = new GroupCaller(bus);
   }
 
-  /** False if no member of the group responded and accepted the job. */
-  async sync(log: JobLog, group: GroupId): Promise<boolean> {
-    return (await this.caller.call(group, (peer) => this.#exchange(log, group, peer))).ok;
-  }
-
-  /** The same with one particular peer. */
-  async syncWith(log: JobLog, { group, peer }: StoreNode): Promise<boolean> {
-    return (await this.#exchange(log, group, peer)).ok;
+  /** Syncs with `member`, or else with any member. False if none responded and accepted the job. */
+  async sync(log: JobLog, group: GroupId, member?: PeerId): Promise<boolean> {
+    const exchange = (peer: PeerId) => this.#exchange(log, group, peer);
+    return (await (member === undefined ? this.caller.call(group, exchange) : exchange(member))).ok;
   }
 
   /** Other groups that have announced `key`. */

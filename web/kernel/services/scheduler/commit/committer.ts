@@ -2,24 +2,27 @@
 // event, acknowledged by members.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
-import type { EventId, IdentityId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
+import type { EventId, JobId, ObjectId, RecordId } from '../../../lib/ids.ts';
 import { slicePacked, type Packed } from '../../../lib/bytes/packed-list.ts';
 import { hashOfPacked } from '../../../lib/verification/result-hash.ts';
 import { closeDefault, roundValues } from '../../../lib/verification/rounded-values.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
-import { success, type Outcome } from '../../../lib/outcome.ts';
-import { expiryGraceMs, goneAfterMs, segmentBytes, segmentBytesMax } from '../../../limits.ts';
+import { isOutOfSpace, success, type Outcome } from '../../../lib/outcome.ts';
+import {
+  expiryGraceMs,
+  segmentBytes,
+  segmentBytesMax,
+  slowTransferMsMax,
+} from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { durabilityContract } from '../../../protocol/contracts/durability.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { noStorageReason } from '../../../protocol/donors/job-exclusions.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
-import { isStoreNode } from '../../../protocol/donors/offer.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { copyObjectToStores, isOutOfSpace } from '../../../store-node-backups.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { planComputedEvents, type PlannedEvent, type RoundSpan } from './commit-plan.ts';
 import { encodeResultMetadata, resultType } from '../../../formats/result-metadata.ts';
@@ -39,9 +42,6 @@ const storeBytesPerMs = 10;
  */
 const fullRetryMsMax = 15_000;
 const segmentsPerPut = 64;
-/** A member that has not responded for this long is gone, and is no longer waited for. */
-const replicationWaitMsMax = goneAfterMs + 5_000;
-const skipWaitMs = 60_000;
 
 export interface FinishedRun {
   readonly range: Range;
@@ -66,12 +66,6 @@ export interface PlannedResult extends PlannedEvent {
 export class Committer {
   /** The mark of the team that this tab donates for. */
   team: string | null = null;
-  /**
-   * Set when a result found no second store in time. Until then, later results do not wait for one.
-   */
-  #skipReplicationUntil = -Infinity;
-  /** Likewise, when no store node took a result. */
-  #noStoreNodeUntil = -Infinity;
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
@@ -215,72 +209,22 @@ export class Committer {
     if (stored === undefined) return undefined;
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
-    return copies > 1 ||
-      (await this.#awaitReplication(job, id, manifest.submitter, run.bytes.length))
-      ? id
-      : 'full';
-  }
-
-  async #copyToStoreNode(
-    object: ObjectId,
-    bytes: number,
-    waitsForSpace: boolean,
-  ): Promise<'copied' | 'full' | 'none'> {
-    const { clock } = this.context.platform;
-    if (clock.now() < this.#noStoreNodeUntil) return 'none';
-    const status = await copyObjectToStores(this.context, clock, object, bytes);
-    if (status === 'none') this.#noStoreNodeUntil = clock.now() + skipWaitMs;
-    return status === 'full' && !waitsForSpace ? 'none' : status;
-  }
-
-  /**
-   * Resolves to whether a result may be announced. Every peer relies on an announced result, and a
-   * single store may leave for good.
-   *
-   * If others store data, this waits until repair has copied the result to one more of them, or to
-   * the submitter. A lone donor asks a store node, and waits if that is full. If no peer accepts a
-   * copy, one store has to do. A result that exists only in this page's memory, or has been lost,
-   * is announced only if no other peer stores anything and it is still here.
-   */
-  async #awaitReplication(
-    job: JobId,
-    object: ObjectId,
-    submitter: IdentityId,
-    bytes: number,
-  ): Promise<boolean> {
-    const { platform, self } = this.context;
-    const { clock } = platform;
-    const until = clock.now() + replicationWaitMsMax;
-    for (;;) {
-      const found = await this.context.ask(blocksContract, 'objects', 'lookup', { id: object });
-      const { held, k, heldHereBytes } = found.ok
-        ? found.value.body
-        : { held: 0, k: 1, heldHereBytes: 0 };
-      if (held > k || (held === k && clock.now() < this.#skipReplicationUntil)) return true;
-      const view = await this.context.ask(membershipContract, 'members', 'query', {});
-      const members = view.ok ? view.value.body.members : [];
-      const keeps = ({ store, offer }: Member) => store !== null && offer?.storage.keeps === true;
-      if (
-        !members.some(
-          (member) =>
-            member.identity !== self.identity && keeps(member) && !isStoreNode(member.offer),
-        )
-      ) {
-        // A submitter who is online reads the result, and a shard's results get their second copy
-        // on delivery.
-        const isUnattended =
-          !this.isSharded(job) && !members.some(({ identity }) => identity === submitter);
-        const status = await this.#copyToStoreNode(object, bytes, isUnattended);
-        return status === 'none' ? held >= k || heldHereBytes > 0 : status === 'copied';
-      }
-      const accepts = (member: Member) =>
-        keeps(member) || (member.store !== null && member.identity === submitter);
-      const acceptors = new Set(members.filter(accepts).map(({ identity }) => identity));
-      if (held >= k && held >= acceptors.size) return true;
-      if (clock.now() < until && (await this.context.scope.sleep(retryAfterMs))) continue;
-      this.#skipReplicationUntil = clock.now() + skipWaitMs;
-      return held >= k;
-    }
+    if (copies > 1) return id;
+    const status = await this.context.ask(
+      durabilityContract,
+      'copies',
+      'create',
+      {
+        kind: 'result',
+        id,
+        size: run.bytes.length,
+        submitter: manifest.submitter,
+        isSharded: this.isSharded(job),
+      },
+      { timeoutMs: slowTransferMsMax },
+    );
+    if (!status.ok) return undefined;
+    return status.value.body.isPending === true ? 'full' : id;
   }
 
   /** Most faults are transient, so this retries a few times with backoff. */

@@ -43,6 +43,48 @@ test.each([
   await expectToSurvive(net, object, net.tabs[2]!);
 });
 
+test('a file is still copied after its page has reloaded, and then leaves the queue', async () => {
+  const net = await TestNetwork.open('reload', { groups: 2, size: 1, viewers: 2 });
+  const [author, other] = net.tabs as [Tab, Tab];
+  const { object } = await putAlone(net);
+  await net.kill([author]);
+  const reloaded = await net.join(author.name, false);
+  await net.donate(other);
+  await net.clock.advance(30_000);
+  expect(unwrap(await reloaded.storage.keys('meta', 'durability/'))).toEqual([]);
+  await net.kill([reloaded]);
+  expect(await (await net.settle(other.lull.get(object))).text()).toBe(text);
+});
+
+test('a job is closable with a shared file of another group, but not with one that only its tab has', async () => {
+  const net = await TestNetwork.open('stored files', {
+    groups: 2,
+    size: 3,
+    script: tripleIn(60_000),
+  });
+  const far = await net.settle(net.tabs[3]!.lull.put(text));
+  expect((await net.map(1, { shared: { far } })).closable).toBe(true);
+  await net.setLimits(net.tabs.slice(1), { storageMiB: 1 });
+  const own = await net.settle(net.tabs[0]!.lull.put(text.repeat(10)));
+  expect((await net.map(1, { code: 'export default (n) => n', shared: { own } })).closable).toBe(
+    false,
+  );
+});
+
+test("a standby fetches a job's code after five minutes without space", async () => {
+  const net = await TestNetwork.open('late standby', { groups: 2, size: 2 });
+  const [submitter, donor, ...standbys] = net.tabs as [Tab, Tab, Tab, Tab];
+  await net.setLimits(standbys, { storageMiB: 0 });
+  const { id } = await net.map(0, { open: true });
+  await net.kill([submitter]);
+  await net.clock.advance(300_000);
+  await net.setLimits(standbys, { storageMiB: 100 });
+  await net.clock.advance(130_000);
+  await net.kill([donor]);
+  const source = standbys[0].lull.find(id).then((job) => job.source());
+  expect((await net.settle(source)).code).toContain('3 * n');
+});
+
 test('a file is copied to a group that is not a neighbour', async () => {
   const net = await TestNetwork.open('far donor', { groups: 8, size: 1, viewers: 8 });
   const { object } = await putAlone(net);

@@ -1,5 +1,5 @@
 // Limits a byte rate, with bursts. Waiting callers are served in order.
-import type { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from './scope.ts';
 
 /** The time over which the rate is measured. */
 const rateOverMs = 5_000;

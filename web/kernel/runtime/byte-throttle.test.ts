@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Scope } from '../../../runtime/scope.ts';
-import { VirtualClock } from '../../../testing/virtual-clock.ts';
+import { Scope } from './scope.ts';
+import { VirtualClock } from '../testing/virtual-clock.ts';
 import { ByteThrottle } from './byte-throttle.ts';
 
 describe('a throttle', () => {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { TestGroup } from '../../testing/test-group.ts';
+import { TestGroup } from './testing/test-group.ts';
 import { whileResponsive } from './call-watchdog.ts';
 
 test.each(['crash', 'freeze'] as const)(

@@ -1,0 +1,170 @@
+// Makes the copies that follow from one job's ledger and this tab's role in it:
+//
+//   leader of the home  pushes the ledger to the store nodes
+//   store node          fetches everything that the ledger names
+//   standby             fetches code, input, and the results that only one group has
+//   submitter           fetches the bundles, while its store has space
+import type { StoreNode } from '../../find-store-nodes.ts';
+import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { slowTransferMsMax } from '../../limits.ts';
+import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import type { durabilityContract } from '../../protocol/contracts/durability.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { retry } from '../../runtime/retry.ts';
+import { Semaphore } from '../../runtime/semaphore.ts';
+import { Timer } from '../../runtime/timer.ts';
+import type { ServiceContext } from '../../service.ts';
+import type { Targets } from './targets.ts';
+
+const slow = { timeoutMs: slowTransferMsMax };
+const batchMs = 500;
+/** Roles and store nodes change without an event. */
+const recheckMs = 5_000;
+const concurrentFetchesMax = 4;
+/** A store node that knows the job also catches up by itself. */
+const pushRetries = { retryMs: 1_000, retryMsMax: 60_000, attemptsMax: 6 };
+
+interface FetchRule {
+  readonly attemptsMax: number;
+  readonly wantsInputs: boolean;
+  /** `bundledIn`: the groups that hold a bundle; undefined for a loose result. */
+  wantsResult(bundledIn: readonly GroupId[] | undefined): boolean;
+}
+
+const fetchRules = {
+  // Until the job expires: space may be freed, or a holder may return.
+  storeNode: { attemptsMax: Infinity, wantsInputs: true, wantsResult: () => true },
+  // It cannot take over without the data, so its attempts outlast a partition of an hour.
+  standby: {
+    attemptsMax: 40,
+    wantsInputs: true,
+    wantsResult: (groups) => (groups?.length ?? 1) === 1,
+  },
+  submitter: { attemptsMax: 3, wantsInputs: false, wantsResult: (groups) => groups !== undefined },
+} satisfies Record<string, FetchRule>;
+type Role = keyof typeof fetchRules;
+
+/** Changes whenever the ledger does. */
+export const versionOf = ({ events, state }: JobSummary): string => `${events} ${state}`;
+
+export class JobBackup {
+  readonly #timer: Timer;
+  readonly #passes = new Semaphore(1);
+  readonly #fetches = new Semaphore(concurrentFetchesMax);
+  readonly #inputs = new Set<ObjectId>();
+  /** For each role, how far the ledger has been read. */
+  readonly #cursors: Record<Role, number> = { storeNode: 0, standby: 0, submitter: 0 };
+  /** The version that each store node has, or null during a push. */
+  readonly #pushed = new Map<PeerId, string | null>();
+  #missing = 0;
+  #wasUnfinished = false;
+  #isDropped = false;
+
+  constructor(
+    private readonly context: ServiceContext<typeof durabilityContract>,
+    private readonly targets: Targets,
+    private readonly storeNodes: () => Promise<readonly StoreNode[]>,
+    public job: JobSummary,
+  ) {
+    this.#timer = new Timer(context.scope, () => void this.#passes.run(() => this.#reconcile()));
+  }
+
+  update(job: JobSummary): void {
+    const hasChanged = job !== this.job && versionOf(job) !== versionOf(this.job);
+    this.job = job;
+    if (hasChanged) this.schedule();
+  }
+
+  schedule(): void {
+    this.#wasUnfinished ||= !hasEnded(this.job);
+    // A store node does not wait, because the only holder of a result may be about to leave.
+    this.#timer.startWithin(this.#isStoreNode ? 0 : batchMs);
+  }
+
+  drop(): void {
+    this.#isDropped = true;
+    this.#timer.cancel();
+  }
+
+  get #isStoreNode(): boolean {
+    return this.context.platform.profileRole === 'store';
+  }
+
+  async #reconcile(): Promise<void> {
+    const { context, job } = this;
+    if (this.#isDropped) return;
+    if (!hasEnded(job)) this.#timer.start(recheckMs);
+    const reply = await context.ask(ledgerContract, 'replicas', 'get', { job: job.id });
+    // The operator has denied the job.
+    if (!reply.ok && reply.fault.code === 'refused') return;
+    if (!reply.ok) return this.#timer.start(recheckMs);
+    const { leadsHome, isStandby, homes } = reply.value.body;
+    if (leadsHome)
+      void this.storeNodes().then((nodes) => Promise.all(nodes.map((node) => this.#push(node))));
+    const roles: Role[] = this.#isStoreNode ? ['storeNode'] : isStandby ? ['standby'] : [];
+    // Merely listing a finished job must not download it.
+    if (job.manifest.submitter === context.self.identity && job.sharding && this.#wasUnfinished)
+      roles.push('submitter');
+    for (const role of roles)
+      if (!(await this.#fetchNew(role, homes))) return this.#timer.start(recheckMs);
+    if (this.#isStoreNode && hasEnded(job) && this.#missing === 0)
+      context.platform.report('info', `The ended job ${job.id} is stored in full.`);
+  }
+
+  async #push(node: StoreNode): Promise<void> {
+    const { context, job } = this;
+    const pushed = this.#pushed.get(node.peer);
+    if (pushed === null || pushed === versionOf(job)) return;
+    this.#pushed.set(node.peer, null);
+    const push = async () =>
+      (await context.ask(ledgerContract, 'replicas', 'create', { job: job.id, ...node }, slow)).ok;
+    if (await retry(context.scope, pushRetries, push)) this.#pushed.set(node.peer, versionOf(job));
+    else this.#pushed.delete(node.peer);
+    if (versionOf(this.job) !== versionOf(job)) this.schedule();
+  }
+
+  /** Starts fetching the objects that are new in the ledger. False if it could not be read. */
+  async #fetchNew(role: Role, homes: GroupId[]): Promise<boolean> {
+    const rule: FetchRule = fetchRules[role];
+    const request = { job: this.job.id, resultsFrom: this.#cursors[role] };
+    const reply = await this.context.ask(ledgerContract, 'objects', 'get', request);
+    if (!reply.ok) return false;
+    const { inputs, results, next } = reply.value.body;
+    this.#cursors[role] = next;
+    for (const id of rule.wantsInputs ? inputs : []) {
+      if (!this.#inputs.has(id)) void this.#fetch(role, id, homes);
+      this.#inputs.add(id);
+    }
+    for (const { id, bundledIn } of results)
+      if (rule.wantsResult(bundledIn)) void this.#fetch(role, id, bundledIn ?? homes);
+    return true;
+  }
+
+  async #fetch(role: Role, id: ObjectId, groups: GroupId[]): Promise<void> {
+    const { context } = this;
+    const { self, scope } = context;
+    const attempt = async () => {
+      if (this.#isDropped || this.job.state === 'cancelled') return true;
+      // A standby's copy belongs to its group, whereas the others are this store's own.
+      const copied = await (role === 'standby'
+        ? this.targets.copyToPeer(self.peer, [id], groups)
+        : context.ask(
+            blocksContract,
+            'copies',
+            'create',
+            { id, groups, owner: self.identity },
+            slow,
+          ));
+      return copied.ok;
+    };
+    const policy = {
+      retryMs: 2_000,
+      retryMsMax: 120_000,
+      attemptsMax: fetchRules[role].attemptsMax,
+    };
+    this.#missing++;
+    await retry(scope, policy, () => this.#fetches.run(attempt));
+    if (--this.#missing === 0 && role === 'storeNode') this.schedule();
+  }
+}

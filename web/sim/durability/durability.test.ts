@@ -1,0 +1,35 @@
+import { expect, test, vi } from 'vitest';
+import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
+import { SeededRng } from '../seeded-rng.ts';
+import { patchHandler } from '../testing/plants.ts';
+import { checkDurability } from './run.ts';
+
+vi.setConfig({ testTimeout: 180_000 });
+
+const seeds = Array.from({ length: process.env['SOAK'] === '1' ? 300 : 20 }, (_, n) => String(n));
+
+test.each(seeds)('data survives what its level promises, seed %s', async (seed) => {
+  expect((await checkDurability(seed)).loss).toBeUndefined();
+});
+
+test.each([
+  ['replicated', 2, 'donor', 'slices', 'insert'],
+  ['remote', 1, 'donor', 'backups', 'create'],
+  ['archived', 1, 'store node', 'backups', 'create'],
+] as const)(
+  "the level '%s' holds, but not if stores acknowledge what they do not keep",
+  async (level, groupSize, other, resource, verb) => {
+    const plan = { kind: 'file', bytes: 100, groupSize, tabs: ['visitor', other] } as const;
+    expect(await checkDurability(level, plan)).toEqual({ level, loss: undefined });
+
+    const plant = patchHandler('blocks', resource, verb, () => () => ({})).service!;
+    const services = new Map(serviceCatalogue).set('blocks', (context) => {
+      const tab = { storage: context.platform.storage, draw: new SeededRng(level) };
+      return plant('blocks', serviceCatalogue.get('blocks')!, tab)(context);
+    });
+    expect(await checkDurability(level, plan, services)).toEqual({
+      level,
+      loss: expect.any(String),
+    });
+  },
+);
