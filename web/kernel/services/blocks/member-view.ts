@@ -48,6 +48,7 @@ const hasSamePlacementState = (a: Member, b: Member) =>
 export class MemberView {
   #members: readonly Member[] = [];
   #own: Member | undefined;
+  #firstSeenAt = new Map<PeerId, number>();
   readonly forgers = new Set<IdentityId>();
   #lastForgers: readonly Forger[] = [];
   readonly #load = new Map<PeerId, number>();
@@ -80,7 +81,11 @@ export class MemberView {
         this.#members.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
       );
       for (const peer of this.#waiting.keys()) if (!alive.has(peer)) this.#onSuspected(peer);
-      if (!same) changed();
+      if (same) return;
+      this.#firstSeenAt = new Map(
+        view.members.map(({ peer }) => [peer, this.#firstSeenAt.get(peer) ?? this.clock.now()]),
+      );
+      changed();
     });
   }
 
@@ -96,6 +101,12 @@ export class MemberView {
 
   alive(): readonly Member[] {
     return this.#members.filter(({ status }) => status === 'alive');
+  }
+
+  /** A lower bound, because the member may have joined before this tab. */
+  onlineMs(peer: PeerId): number {
+    const now = this.clock.now();
+    return now - (this.#firstSeenAt.get(peer) ?? now);
   }
 
   loadOf(peer: PeerId): number {

@@ -38,7 +38,7 @@ const holds = (members: readonly Member[], person: number, k: number, index: num
   return { peer, identity, store: store!, status, k, index };
 };
 const id = objectId('ab'.repeat(32));
-const large: RepairSubject = { id, small: false, k: 2, by: member(1).identity };
+const large: RepairSubject = { id, small: false, isLazy: false, k: 2, by: member(1).identity };
 const small: RepairSubject = { ...large, small: true, k: 1 };
 const seenBy = (
   person: number,
@@ -50,10 +50,37 @@ const seenBy = (
   upK: 1,
   mayLowerK: true,
   refusing: new Set<PeerId>(),
+  onlineMs: () => 0,
   ...over,
 });
 const peersOf = (plan: ReturnType<typeof planRepair>) =>
   plan.job?.placements.map(({ to }) => to.peer) ?? [];
+
+describe('lazy repair', () => {
+  const members = group(20);
+  const planFor = (k: number, held: number, context: Partial<RepairContext> = {}) =>
+    planRepair(
+      { ...large, isLazy: true, k },
+      Array.from({ length: held }, (_, i) => holds(members, i + 1, k, k === 1 ? 0 : i)),
+      seenBy(1, members, { upK: 4, ...context }),
+    );
+
+  it.each([
+    [1, 3],
+    [2, 4],
+    [3, 8],
+    [4, 10],
+  ])('keeps k = %i, with %i slots', (k, slots) => {
+    expect(planFor(k, slots).job).toBeUndefined();
+    expect(planFor(k, slots - 1)).toMatchObject({ lacking: 1, job: { k } });
+  });
+
+  it('prefers the members that have been online longest', () => {
+    const seniors = [member(9).peer, member(17).peer];
+    const onlineMs = (peer: PeerId) => (seniors.includes(peer) ? 3_600_000 : 60_000);
+    expect(peersOf(planFor(2, 2, { onlineMs })).toSorted()).toEqual(seniors);
+  });
+});
 
 describe('an object of 2 of 6', () => {
   const nine = group(9);

@@ -13,6 +13,8 @@ export interface RepairSubject {
   readonly id: ObjectId;
   /** Always replicated, never coded. */
   readonly small: boolean;
+  /** Results and bundles: most of the data, and the only kind that can be computed again. */
+  readonly isLazy: boolean;
   /** The k in the manifest. */
   readonly k: number;
   readonly by: IdentityId;
@@ -31,6 +33,8 @@ export interface RepairContext {
   readonly mayLowerK: boolean;
   /** Members that have just refused slices. */
   readonly refusing: ReadonlySet<PeerId>;
+  /** How long this tab has seen the member online. */
+  readonly onlineMs: (peer: PeerId) => number;
 }
 
 export interface SlotPlacement {
@@ -78,6 +82,16 @@ export const capacityOf = ({ small }: RepairSubject, k: number, identities: numb
   small ? smallCopiesFor(identities) : nMaxOf(k);
 const capacityMaxOf = ({ small }: RepairSubject, k: number) =>
   small ? smallCopiesFor(Infinity) : nMaxOf(k);
+
+/**
+ * Lazy repair keeps half of the spare slots, and at least two. Holders often return, and a slot on
+ * a newcomer is soon lost again.
+ */
+function wantedSlotsOf(facts: RepairSubject, k: number, identities: number): number {
+  const capacity = capacityOf(facts, k, identities);
+  if (!facts.isLazy) return capacity;
+  return Math.min(capacity, k + Math.max(2, Math.ceil((capacity - k) / 2)));
+}
 
 export function planRepair(
   facts: RepairSubject,
@@ -131,7 +145,8 @@ function targetKOf(
   if (facts.small) return 1;
   // With fewer than k + 2 identities, one more loss would leave no slice to spare.
   if (identities < current + 2 && mayLowerK) return Math.min(current, kFor(identities));
-  return Math.max(current, Math.min(upK, kFor(identities)));
+  // A higher k would mean sending the whole object again.
+  return facts.isLazy ? current : Math.max(current, Math.min(upK, kFor(identities)));
 }
 
 function missingSlotsOf(
@@ -139,7 +154,7 @@ function missingSlotsOf(
   k: number,
   holdings: readonly Holding[],
   present: readonly Holding[],
-  { members, refusing }: RepairContext,
+  { members, refusing, onlineMs }: RepairContext,
   identities: number,
 ): { lacking: number; placements: SlotPlacement[] } {
   const indexesOf = new Map<IdentityId, Set<number>>();
@@ -157,9 +172,12 @@ function missingSlotsOf(
     holdings.filter((holding) => holding.k === k).map(({ identity }) => identity),
   );
   const eligible = placementOrder(facts.id, members, without);
+  // The longer a tab has been open, the longer it tends to stay. Similar ones share the load.
+  const seniority = ({ peer }: Member) => Math.floor(Math.log2(1 + onlineMs(peer) / 60_000));
+  if (facts.isLazy) eligible.sort((a, b) => seniority(b) - seniority(a));
   const lacking = Math.max(
     0,
-    Math.min(capacityOf(facts, k, identities), held + eligible.length) - held,
+    Math.min(wantedSlotsOf(facts, k, identities), held + eligible.length) - held,
   );
   const free = Array.from({ length: nMaxOf(k) }, (_, index) => index).filter(
     (index) => !taken.has(index),
@@ -191,7 +209,7 @@ function releaseFor(
       alive.filter((holding) => holding.k !== current || holding.store !== store),
       current,
     );
-  const isFull = held >= Math.min(capacityOf(facts, current, identities), identities);
+  const isFull = held >= Math.min(wantedSlotsOf(facts, current, identities), identities);
   const other = own.find(({ k }) => k !== current && k !== targetK);
   if (isFull && other !== undefined) return { k: other.k, rank: 0, for: current, urgent: false };
   if (targetK !== current || !own.some(({ k }) => k === current)) return undefined;

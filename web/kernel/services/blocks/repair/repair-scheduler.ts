@@ -1,6 +1,7 @@
 // Schedules repair. An object is checked whenever its holdings or the membership change. If slices
 // are missing and this tab is the acting steward (rule 8), it places them, most endangered objects
 // first. Each store drops its own surplus slots.
+import { isResultType } from '../../../formats/result-metadata.ts';
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import {
   recodeUpAfterMs,
@@ -10,6 +11,7 @@ import {
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
+import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
@@ -312,6 +314,7 @@ export class RepairScheduler {
       upK: this.#recodes.upK(now),
       mayLowerK: now >= this.#recodes.settledAt(),
       refusing: new Set(this.#refusing.keys()),
+      onlineMs: (peer) => this.memberView.onlineMs(peer),
     };
   }
 
@@ -510,10 +513,11 @@ export class RepairScheduler {
       return current.expires > this.platform.clock.wall() ? current : undefined;
     const manifest = this.store.manifest(id);
     if (manifest === undefined || manifest.expires <= this.platform.clock.wall()) return undefined;
-    const { k, by, size, expires, holders } = manifest;
+    const { k, by, size, expires, holders, type } = manifest;
     const facts: TrackedObject = {
       id,
       small: k === 1 && isSmall(manifest),
+      isLazy: type === bundleType || isResultType(type),
       k,
       by,
       size,
