@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { wireVersion } from './kernel/limits.ts';
 import * as directoryProtocol from './kernel/protocol/signaling/directory.ts';
-import { abuseContract } from './kernel/protocol/contracts/abuse.ts';
+import { abuseContract, listsTopic } from './kernel/protocol/contracts/abuse.ts';
 import { blocksContract } from './kernel/protocol/contracts/blocks.ts';
 import { executorContract } from './kernel/protocol/contracts/executor.ts';
 import { groupsContract } from './kernel/protocol/contracts/groups.ts';
@@ -13,13 +13,13 @@ import { shardsContract } from './kernel/protocol/contracts/shards.ts';
 import { ledgerContract } from './kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from './kernel/protocol/contracts/membership.ts';
 import { appsContract } from './kernel/protocol/contracts/apps.ts';
-import { namesContract } from './kernel/protocol/contracts/names.ts';
+import { namesContract, namesTopic } from './kernel/protocol/contracts/names.ts';
 import { networkContract } from './kernel/protocol/contracts/network.ts';
 import { queueContract } from './kernel/protocol/contracts/queue.ts';
 import { resourcesContract } from './kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from './kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from './kernel/protocol/contracts/tracker.ts';
-import { usageContract } from './kernel/protocol/contracts/usage.ts';
+import { finalStatementsTopic, usageContract } from './kernel/protocol/contracts/usage.ts';
 import type { Contract } from './kernel/protocol/contract.ts';
 import * as denyList from './kernel/protocol/operator/deny-list.ts';
 import * as event from './kernel/protocol/jobs/ledger-event.ts';
@@ -98,9 +98,14 @@ const layers: readonly {
     uses: ['lib', 'runtime', 'protocol'],
   },
   {
+    layer: 'gossip',
+    files: /^web\/kernel\/gossip\//,
+    uses: ['lib', 'runtime', 'protocol', 'platform'],
+  },
+  {
     layer: 'services',
     files: /^web\/kernel\/services\//,
-    uses: ['lib', 'runtime', 'protocol', 'formats', 'platform'],
+    uses: ['lib', 'runtime', 'protocol', 'formats', 'platform', 'gossip'],
   },
   {
     layer: 'managers',
@@ -439,24 +444,25 @@ const recorded = {
   version: 2,
   hashes: {
     apps: '09445f33baeefeb0',
-    abuse: 'b3ecb11e4fc16cc5',
+    abuse: '832e4f19e6a30049',
     blocks: '2083e7a227ea2809',
     directory: 'a0d982e57d667ea7',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
+    gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
     ledger: 'be20c0c3803e5cae',
     shards: '42ff6079511122ce',
     membership: '75eee461507335fd',
-    names: 'f74c82aefbbfbe8d',
+    names: '8d30799f801779e3',
     network: 'c36fda607a2a732e',
     queue: '8c80af6cc0aaa46c',
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
     signed: '61b98ed3b989a70a',
-    usage: 'c431cf4aac7c0c58',
+    usage: '2528f37761e10ee7',
   },
 };
 
@@ -475,6 +481,7 @@ test('the wire schemas match their recorded hashes', () => {
       ...schemasOf(object),
       ...schemasOf(record),
     },
+    gossip: [listsTopic, namesTopic, finalStatementsTopic],
     directory: schemasOf(directoryProtocol),
     tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
   };

@@ -363,6 +363,5 @@ export const denyListBytesMax = 512 * 1024;
 export const reportBytesMax = 8 * 1024;
 /** Reports queued for the server; beyond this the oldest is dropped. */
 export const reportsWaitingMax = 64;
-/** How often a tab requests the deny list from the server, and from another tab. */
+/** How often a tab requests the deny list from the server. */
 export const denyListFetchEveryMs = 300_000;
-export const denyListRequestEveryMs = 60_000;

@@ -170,6 +170,22 @@ test('a list spreads between tabs without the server, also to tabs that join lat
   );
 });
 
+test('a list crosses bridges to all other groups', async () => {
+  const script = () => ({ ms: 1, value: 1 });
+  const group = new TestGroup({ seed: 'bridges', script, directory: { groupPeersMax: 3 } });
+  const informed = new FakeOperatorClient();
+  informed.list = await signedList(7, []);
+  const peers: TestPeer[] = [];
+  for (let i = 0; i < 9; i++)
+    peers.push(
+      await group.start(`tab ${i}`, { operator: i === 8 ? informed : new FakeOperatorClient() }),
+    );
+  const versions = peers.map(deniedAt);
+  await group.clock.until(() => versions.every((at) => at()?.version === 7), minute, 'the list');
+  expect(new Set(peers.map(({ kernel }) => kernel.self.group())).size).toBe(3);
+  noBugs(peers);
+});
+
 test('a forged or older list is refused and reported, and stored lists survive a restart', async () => {
   const group = new TestGroup({ seed: 'refuse', script: () => ({ ms: 1, value: 1 }) });
   const desk = new FakeOperatorClient();

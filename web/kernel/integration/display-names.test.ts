@@ -87,9 +87,9 @@ test('a peer cannot set the name of another', async () => {
     await group.clock.finish(
       eve.kernel.bus.ask(
         namesContract,
-        'told',
-        'update',
-        { names: [forged] },
+        'gossip',
+        'insert',
+        { records: encodeWire([forged]) },
         { peer: ben.kernel.self.peer },
       ),
     ),

@@ -12,7 +12,11 @@ import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
+import {
+  usageContract,
+  type FinalStatement,
+  type Statement,
+} from '../../kernel/protocol/contracts/usage.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { catchUpAllJobs } from '../jobs/catch-up-all.ts';
 import { jobFindings } from './anomaly-findings.ts';
@@ -238,25 +242,22 @@ test("after a cancel all peers have the submitter's statement, and only the subm
 
   const { bus } = back.kernel;
   const { peer } = ann.kernel.self;
-  const { body, buffers } = unwrap(
-    await group.clock.finish(bus.ask(usageContract, 'finals', 'get', { job: of }, { peer })),
+  const { body } = unwrap(
+    await group.clock.finish(
+      bus.ask(usageContract, 'gossip', 'get', { key: of, version: [] }, { peer }),
+    ),
   );
-  const send = (job: JobId, bytes: Uint8Array) =>
-    group.clock.finish(
-      bus.ask(
-        usageContract,
-        'finals',
-        'insert',
-        { job, ...body.signed! },
-        { peer, buffers: [bytes] },
-      ),
-    );
-  const statement = decodeWire(buffers[0]!) as Statement;
+  const [signed] = decodeWire(body.records as Uint8Array) as [FinalStatement];
+  const send = (job: JobId, bytes: Uint8Array) => {
+    const records = encodeWire([{ ...signed, job, bytes }]);
+    return group.clock.finish(bus.ask(usageContract, 'gossip', 'insert', { records }, { peer }));
+  };
+  const statement = decodeWire(signed.bytes) as Statement;
   const inflated = encodeWire({ ...statement, lines: [...statement.lines, ...statement.lines] });
   expect(await send(of, inflated)).toMatchObject({
     fault: { message: expect.stringContaining('not signed') },
   });
-  expect(await send(other, buffers[0]!)).toMatchObject({
+  expect(await send(other, signed.bytes)).toMatchObject({
     fault: { message: expect.stringContaining('names another job') },
   });
   expect(await usage(ann, { of })).toEqual(taken);

@@ -3,7 +3,8 @@ import * as v from 'valibot';
 import { accessListSchema } from '../operator/access-list.ts';
 import { codePolicySchema } from '../operator/code-policy.ts';
 import { contract, operation } from '../contract.ts';
-import { denyEntriesMax } from '../../limits.ts';
+import { gossipOperations, type Topic } from '../gossip.ts';
+import { denyEntriesMax, denyListBytesMax } from '../../limits.ts';
 import {
   denyEntrySchema,
   reportReasonSchema,
@@ -19,7 +20,6 @@ import {
   listOf,
   natural,
   peerIdSchema,
-  positive,
   text,
 } from '../schemas.ts';
 
@@ -56,23 +56,20 @@ export const deniedSchema = v.strictObject({
 });
 export type DeniedState = v.InferOutput<typeof deniedSchema>;
 
-const signedList = {
-  /** The signed list, if the one here is newer than `version`. */
-  query: operation(
-    'member',
-    v.strictObject({ version: natural }),
-    v.strictObject({ list: v.nullable(signedDenyListSchema) }),
-  ),
-  /** Announces the sender's version. A peer with an older one requests the list. */
-  update: operation('member', v.strictObject({ version: positive }), empty),
+const listRecordSchema = v.strictObject({
+  key: v.picklist(['list', 'access', 'policy']),
+  signed: signedDenyListSchema,
+});
+export const listsTopic: Topic<v.InferOutput<typeof listRecordSchema>> = {
+  service: 'abuse',
+  record: listRecordSchema,
+  payloadBytesMax: denyListBytesMax + 256,
 };
 
 export const abuseContract = contract({
   name: 'abuse',
   resources: {
-    list: signedList,
-    access: signedList,
-    policy: signedList,
+    gossip: { update: gossipOperations.update, get: gossipOperations.get },
     /** Fetches all lists from the server now: the operator has just changed one. */
     lists: { update: operation('local', empty, empty) },
     reports: {

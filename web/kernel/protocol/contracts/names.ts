@@ -3,15 +3,15 @@
 import * as v from 'valibot';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { contract, operation } from '../contract.ts';
+import { gossipOperations, type Topic } from '../gossip.ts';
 import { bytes, empty, identityIdSchema, listOf, natural, text } from '../schemas.ts';
 
 /** Untrusted text. `sanitizeDisplayName` is applied wherever it is shown. */
 const nameText = text(200);
 /** For the members of a group and of its neighbours. */
 export const namesMax = 512;
-export const namesPerMessageMax = 64;
 
-export const signedNameSchema = v.strictObject({
+const signedNameSchema = v.strictObject({
   identity: identityIdSchema,
   /** '' if the user has removed the name. */
   name: nameText,
@@ -20,6 +20,11 @@ export const signedNameSchema = v.strictObject({
   signature: bytes(64),
 });
 export type SignedName = v.InferOutput<typeof signedNameSchema>;
+export const namesTopic: Topic<SignedName> = {
+  service: 'names',
+  record: signedNameSchema,
+  payloadBytesMax: 64 * 1024,
+};
 
 /**
  * What the identity signs. The network is part of it, so a name does not count in another network.
@@ -33,13 +38,8 @@ export const namesContract = contract({
   name: 'names',
   resources: {
     own: { replace: operation('local', v.strictObject({ name: nameText, at: natural }), empty) },
-    told: {
-      update: operation(
-        'member',
-        v.strictObject({ names: listOf(signedNameSchema, namesPerMessageMax) }),
-        empty,
-      ),
-    },
+    /** Names cannot be pulled, so the sender decides how far they spread. */
+    gossip: { insert: gossipOperations.insert },
   },
   publishes: {
     /** Only identities that have a name. */

@@ -2,9 +2,9 @@
 // tab computes this itself, except for the final statement of a cancelled job.
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
+import { gossipOperations, type Topic } from '../gossip.ts';
 import {
   amount,
-  bufferIndex,
   bytes,
   empty,
   hashSchema,
@@ -37,6 +37,21 @@ export const statementSchema = v.object({
 });
 export type Statement = v.InferOutput<typeof statementSchema>;
 
+const statementBytesMax = 4 * 1024 * 1024;
+export const signedStatementSchema = v.object({
+  bytes: bytes(statementBytesMax),
+  signature: bytes(64),
+});
+export type SignedStatement = v.InferOutput<typeof signedStatementSchema>;
+
+const finalStatementSchema = v.strictObject({ job: jobIdSchema, ...signedStatementSchema.entries });
+export type FinalStatement = v.InferOutput<typeof finalStatementSchema>;
+export const finalStatementsTopic: Topic<FinalStatement> = {
+  service: 'usage',
+  record: finalStatementSchema,
+  payloadBytesMax: statementBytesMax + 256,
+};
+
 export const measures = ['time', 'calls', 'memory', 'output'] as const;
 export type Measure = (typeof measures)[number];
 
@@ -58,8 +73,6 @@ const findingSchema = v.strictObject({
 export type Finding = v.InferOutput<typeof findingSchema>;
 
 const ofJob = v.strictObject({ job: jobIdSchema });
-/** `data`: the encoded statement. */
-const signedStatementSchema = v.strictObject({ data: bufferIndex, signature: bytes(64) });
 const fileSchema = v.strictObject({
   path: v.string(),
   opened: amount,
@@ -102,20 +115,8 @@ export const usageContract = contract({
         v.strictObject({ statements: v.array(statementSchema) }),
       ),
     },
-    /** The final statement of a cancelled job. */
-    finals: {
-      insert: operation(
-        'member',
-        v.strictObject({ ...ofJob.entries, ...signedStatementSchema.entries }),
-        empty,
-      ),
-      /** Null if the member has none, or the one with the signature `held`. */
-      get: operation(
-        'member',
-        v.strictObject({ ...ofJob.entries, held: v.optional(bytes(64)) }),
-        v.strictObject({ signed: v.nullable(signedStatementSchema) }),
-      ),
-    },
+    /** The final statements of cancelled jobs. */
+    gossip: { insert: gossipOperations.insert, get: gossipOperations.get },
     /** The files that a job has used. This reads results, which statements do not. */
     files: {
       query: operation(

@@ -15,7 +15,7 @@ export interface ListKind<List extends Versioned = Versioned> {
   readonly name: string;
   /** Its name in the operator's directory, and its path on the site. */
   readonly file: string;
-  /** Its name in the abuse service's contract and in a tab's store. */
+  /** Its key in gossip and in a tab's store. */
   readonly resource: 'list' | 'access' | 'policy';
   /** The list in effect before the first one is signed. */
   readonly empty: List;

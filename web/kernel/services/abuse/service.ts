@@ -1,13 +1,13 @@
 // The abuse service: maintains the operator's signed lists and sends donors' reports to the
 // operator. Lists come from the server or from other tabs, and only their signature is trusted. The
 // ledger, blocks, apps and the kernel enforce them.
+import { Disseminator } from '../../gossip/disseminator.ts';
+import { Gossip } from '../../gossip/gossip.ts';
 import type { PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
-import { abuseContract, type DeniedState } from '../../protocol/contracts/abuse.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { abuseContract, listsTopic, type DeniedState } from '../../protocol/contracts/abuse.ts';
 import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
 import {
   reportStatement,
@@ -22,7 +22,6 @@ import {
   type Versioned,
 } from '../../protocol/operator/signed-lists.ts';
 import type { Service, ServiceContext, ServiceFactory } from '../../service.ts';
-import { ListGossip } from './list-gossip.ts';
 import { SignedListStore } from './signed-list-store.ts';
 import { ReportOutbox } from './report-outbox.ts';
 
@@ -39,71 +38,63 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
     operator === undefined
       ? undefined
       : new ReportOutbox(scope, context.platform, operator, () => publish());
-  const denyList = follow(denyListKind);
-  const accessList = follow(accessListKind);
-  const codePolicy = follow(codePolicyKind);
-  const lists = [denyList, accessList, codePolicy];
+  const storeFor = <List extends Versioned>(kind: ListKind<List>) =>
+    operator && new SignedListStore(context.platform, operator.key, kind);
+  const denyList = storeFor(denyListKind);
+  const accessList = storeFor(accessListKind);
+  const codePolicy = storeFor(codePolicyKind);
+  const lists = [denyList, accessList, codePolicy].filter((list) => list !== undefined);
+  const listFor = (key: string) => lists.find(({ kind }) => kind.resource === key);
 
-  /** Keeps one list up to date, from the server and from other tabs. */
-  function follow<List extends Versioned>(kind: ListKind<List>) {
-    const keeper =
-      operator === undefined
-        ? undefined
-        : new SignedListStore(context.platform, operator.key, kind);
-    const accept = async (list: SignedDenyList, by: PeerId | null) => {
-      const accepted = !scope.isClosed && (await keeper?.offer(list, by)) === true;
-      publish();
-      return accepted;
-    };
-    const gossip = new ListGossip(context, kind.resource, () => keeper?.version ?? 0, accept);
-    /** An unreachable server is not reported: other tabs have the list too. */
-    const fetch = async () => {
-      const reply = await operator?.fetchList(kind);
-      if (reply?.ok === true && reply.value !== null && (await accept(reply.value, null)))
-        gossip.announce(undefined);
-    };
-    const handlers: Service<AbuseApi>['handlers']['list'] = {
-      query: ({ version }, call) => {
-        if (keeper === undefined) return { list: null };
-        gossip.onVersion(call.from, version);
-        return { list: version < keeper.version ? keeper.signed! : null };
-      },
-      update: ({ version }, call) => {
-        if (keeper !== undefined) gossip.onVersion(call.from, version);
-        return {};
-      },
-    };
-    return { keeper, gossip, fetch, handlers };
+  const entries = () =>
+    lists.flatMap(({ kind: { resource: key }, version, signed }) =>
+      signed ? [{ key, version: [version], record: { key, signed } }] : [],
+    );
+  const gossip = new Gossip(context, listsTopic, {
+    get: (key) => entries().find((entry) => entry.key === key),
+    follows: (key) => listFor(key) !== undefined,
+    accept: ({ key, signed }, from) => accept(key, signed, from),
+  });
+  const disseminator = new Disseminator(context, entries, (peer, missing) =>
+    gossip.announce(peer, missing),
+  );
+
+  async function accept(key: string, signed: SignedDenyList, from: PeerId | null): Promise<void> {
+    if (!scope.isClosed && (await listFor(key)?.offer(signed, from))) disseminator.schedule();
+    publish();
   }
 
   const state = (): DeniedState => ({
     operator: operator?.key ?? null,
-    version: denyList.keeper?.version ?? 0,
-    signedAt: denyList.keeper?.list?.signedAt ?? 0,
-    entries: denyList.keeper?.list?.entries ?? [],
-    access: accessList.keeper?.list ?? null,
-    policy: codePolicy.keeper?.list ?? null,
-    refused: [...(denyList.keeper?.refused ?? [])],
+    version: denyList?.version ?? 0,
+    signedAt: denyList?.list?.signedAt ?? 0,
+    entries: denyList?.list?.entries ?? [],
+    access: accessList?.list ?? null,
+    policy: codePolicy?.list ?? null,
+    refused: [...(denyList?.refused ?? [])],
     reportsWaiting: outbox?.waiting ?? 0,
   });
   let published = '';
   function publish(): void {
     if (scope.isClosed) return;
     const now = state();
-    const stamp = `${lists.map(({ keeper }) => keeper?.version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
+    const stamp = `${lists.map(({ version }) => version).join()} ${now.refused.at(-1)?.at ?? 0} ${now.refused.length} ${now.reportsWaiting}`;
     if (stamp === published) return;
     published = stamp;
     context.publish('denied', now);
   }
 
-  const fetchLists = () => Promise.all(lists.map(({ fetch }) => fetch()));
+  /** An unreachable server is not reported: other tabs have the lists too. */
+  async function fetchList(kind: ListKind): Promise<void> {
+    const reply = await operator?.fetchList(kind);
+    if (reply?.ok && reply.value !== null) await accept(kind.resource, reply.value, null);
+  }
+  const fetchLists = () => Promise.all(lists.map(({ kind }) => fetchList(kind)));
 
   return {
     contract: abuseContract,
     handlers: {
-      list: denyList.handlers,
-      access: accessList.handlers,
-      policy: codePolicy.handlers,
+      gossip: gossip.handlers,
       lists: { update: () => fetchLists().then(() => ({})) },
       reports: {
         create: async ({ job, manifest, reason, words, submitter: theirs }) => {
@@ -139,15 +130,11 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
       },
     },
     start: async () => {
-      for (const { keeper } of lists) await keeper?.load();
+      for (const list of lists) await list.load();
       publish();
       if (operator === undefined) return;
       await outbox!.start();
-      for (const { gossip } of lists) {
-        gossip.start();
-        context.watch(membershipContract, 'view', ({ members }) => gossip.setMembers(members));
-        context.watch(groupsContract, 'view', (view) => gossip.setGroups(view));
-      }
+      disseminator.start();
       scope.after(random.fraction() * firstFetchMsMax, () => {
         scope.every(
           () => denyListFetchEveryMs * (0.75 + random.fraction() / 2),

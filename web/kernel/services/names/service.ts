@@ -3,67 +3,57 @@
 //
 //   a tab with a name   -> every member it meets, and again when the name changes
 //   an active bridge    -> its group's names to the neighbour, and the neighbour's to its members
+import { Disseminator, type Audience } from '../../gossip/disseminator.ts';
+import { Gossip } from '../../gossip/gossip.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, PeerId } from '../../lib/ids.ts';
 import { sanitizeDisplayName } from '../../lib/identity/sanitize-display-name.ts';
-import { activeBridgeOf } from '../../lib/distributed/active-bridge.ts';
-import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import {
   namesContract,
   namesMax,
-  namesPerMessageMax,
+  namesTopic,
   nameStatement,
   type SignedName,
 } from '../../protocol/contracts/names.ts';
-import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 
-/** Delay before resending to an unreachable tab. */
-const retryMs = 5_000;
+const toEntry = (record: SignedName) => ({ key: record.identity, version: [record.at], record });
 
 export const namesService: ServiceFactory<typeof namesContract> = (
   context,
 ): Service<typeof namesContract> => {
-  const { self, scope } = context;
+  const { self } = context;
   const { signer } = context.platform;
   /** Ordered from least to most recently updated. */
   const cached = new Map<IdentityId, SignedName>();
   /** Names received over a bridge, which this tab forwards to its own group. */
   const imported = new Set<IdentityId>();
-  /** The names sent to each tab, with their timestamps. */
-  const sent = new Map<PeerId, Map<IdentityId, number>>();
-  let members: readonly Member[] = [];
-  let bridges: readonly PeerId[] = [];
-  const retry = new Timer(scope, () => sendAll());
+  const gossip = new Gossip(context, namesTopic, { accept });
+  const disseminator = new Disseminator(
+    context,
+    (audience) => namesFor(audience).map(toEntry),
+    (peer, missing) => gossip.push(peer, missing),
+  );
 
-  const isMember = (peer: PeerId) => members.some((member) => member.peer === peer);
-
-  const sendAll = () => {
-    if (cached.size === 0) return;
-    const here = new Set(members.map(({ identity }) => identity));
-    const names = [...cached.values()];
-    const inside = names.filter(
-      ({ identity }) => identity === self.identity || imported.has(identity),
+  function namesFor(audience: Audience): SignedName[] {
+    return [...cached.values()].filter(({ identity }) =>
+      audience === 'members'
+        ? identity === self.identity || imported.has(identity)
+        : disseminator.members.some((member) => member.identity === identity),
     );
-    for (const { peer } of members) if (peer !== self.peer) void send(peer, inside);
-    const outside = names.filter(({ identity }) => here.has(identity));
-    for (const peer of bridges) void send(peer, outside);
-  };
+  }
 
-  const send = async (peer: PeerId, names: readonly SignedName[]) => {
-    const sentToPeer = sent.get(peer) ?? new Map<IdentityId, number>();
-    const updates = names
-      .filter(({ identity, at }) => (sentToPeer.get(identity) ?? -1) < at)
-      .slice(-namesPerMessageMax);
-    if (updates.length === 0) return;
-    sent.set(peer, sentToPeer);
-    for (const { identity, at } of updates) sentToPeer.set(identity, at);
-    const reply = await context.ask(namesContract, 'told', 'update', { names: updates }, { peer });
-    if (reply.ok) return;
-    for (const { identity } of updates) sentToPeer.delete(identity);
-    retry.start(retryMs);
-  };
+  async function accept(name: SignedName, from: PeerId): Promise<void> {
+    const { identity, at, signature } = name;
+    if (identity === self.identity) return;
+    const isNewer = () => (cached.get(identity)?.at ?? -1) < at;
+    const isRemote = !disseminator.members.some(({ peer }) => peer === from);
+    const statement = nameStatement(self.network, name);
+    if (isNewer() && !(await signer.verify(identity, statement, signature))) return;
+    if (isNewer()) cache(name);
+    if (isRemote) imported.add(identity);
+    disseminator.schedule();
+  }
 
   const publish = () => {
     const names = [...cached.values()].flatMap(({ identity, name: chosen }) => {
@@ -78,12 +68,8 @@ export const namesService: ServiceFactory<typeof namesContract> = (
     cached.delete(name.identity);
     cached.set(name.identity, name);
     evictOldest(cached, namesMax);
+    for (const identity of imported) if (!cached.has(identity)) imported.delete(identity);
     publish();
-  };
-
-  const pruneSent = () => {
-    for (const peer of sent.keys())
-      if (!isMember(peer) && !bridges.includes(peer)) sent.delete(peer);
   };
 
   return {
@@ -93,49 +79,15 @@ export const namesService: ServiceFactory<typeof namesContract> = (
         replace: async ({ name, at }) => {
           const own = { identity: self.identity, name, at };
           cache({ ...own, signature: await signer.sign(nameStatement(self.network, own)) });
-          sendAll();
+          disseminator.schedule();
           return {};
         },
       },
-      told: {
-        update: async ({ names }, { from }) => {
-          const isRemote = !isMember(from);
-          for (const name of names) {
-            if (name.identity === self.identity) continue;
-            const isNewer = () => (cached.get(name.identity)?.at ?? -1) < name.at;
-            if (
-              isNewer() &&
-              !(await signer.verify(
-                name.identity,
-                nameStatement(self.network, name),
-                name.signature,
-              ))
-            )
-              continue;
-            if (isNewer()) cache(name);
-            if (isRemote) imported.add(name.identity);
-          }
-          for (const identity of imported) if (!cached.has(identity)) imported.delete(identity);
-          sendAll();
-          return {};
-        },
-      },
+      gossip: gossip.handlers,
     },
     start: () => {
       publish();
-      context.watch(membershipContract, 'view', (view) => {
-        members = view.members;
-        pruneSent();
-        sendAll();
-      });
-      context.watch(groupsContract, 'view', ({ neighbours }) => {
-        bridges = neighbours.flatMap(({ up, bridges: between }) => {
-          const speaking = up ? activeBridgeOf(between) : undefined;
-          return speaking?.here === self.peer ? [speaking.there] : [];
-        });
-        pruneSent();
-        sendAll();
-      });
+      disseminator.start();
     },
   };
 };

@@ -2,25 +2,28 @@
 // Instead the submitter signs the statement of what had reached it, and all tabs adopt that. It is
 // pushed once, and pulled by tabs that missed it.
 import * as v from 'valibot';
+import { Gossip, isNewer } from '../../gossip/gossip.ts';
 import { GroupCaller } from '../../group-caller.ts';
-import { concatBytes, equalBytes, hexOf } from '../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId, PeerId } from '../../lib/ids.ts';
-import { failure, FaultError, type Outcome } from '../../lib/outcome.ts';
+import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { jobId, type JobId, type PeerId } from '../../lib/ids.ts';
+import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { statementSchema, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
-import type { ServiceContext } from '../../service.ts';
 import {
-  signedBytesMax,
-  type StatementArchive,
+  finalStatementsTopic,
+  statementSchema,
+  type FinalStatement,
   type SignedStatement,
-} from './statement-archive.ts';
+  type Statement,
+  type usageContract,
+} from '../../protocol/contracts/usage.ts';
+import { Reconciler } from '../../runtime/reconciler.ts';
+import type { ServiceContext } from '../../service.ts';
+import type { StatementArchive } from './statement-archive.ts';
 import { callsIn } from './compute-statement.ts';
 
-const pullEveryMs = 10_000;
-const pullsRememberedMax = 1_000;
+const pullPolicy = { retryMs: 10_000, retryMsMax: 10_000, repeatMs: 10_000, keysMax: 1_000 };
 const membersPulledMax = 3;
 /**
  * Anybody can cancel jobs and sign statements, so those that do not involve this identity share a
@@ -35,25 +38,33 @@ const tagged = (bytes: Uint8Array): Uint8Array =>
  * The submitter signs again as bundles and measurements arrive, possibly in several browsers. The
  * most complete statement wins.
  */
-const supersedes = (
-  a: Statement,
-  ofA: SignedStatement,
-  b: Statement,
-  ofB: SignedStatement,
-): boolean =>
-  (callsIn(a) - callsIn(b) ||
-    (b.unread ?? 0) - (a.unread ?? 0) ||
-    b.pending - a.pending ||
-    Number(hexOf(ofA.signature) > hexOf(ofB.signature))) > 0;
+const versionOf = (statement: Statement, { signature }: SignedStatement) => [
+  callsIn(statement),
+  -(statement.unread ?? 0),
+  -statement.pending,
+  ...signature,
+];
 
 export class FinalStatements {
-  readonly #pulledAt = new Map<JobId, number>();
+  readonly gossip: Gossip<FinalStatement>;
+  readonly #pulls: Reconciler<JobId>;
   readonly #groups: GroupCaller;
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
     private readonly archive: () => Promise<StatementArchive>,
+    private readonly allJobs: () => Promise<JobSummary[]>,
   ) {
+    this.gossip = new Gossip(context, finalStatementsTopic, {
+      get: async (job) => {
+        const entry = (await archive()).entries.get(job);
+        if (entry?.signed === undefined) return undefined;
+        const record = { job: jobId(job), ...entry.signed };
+        return { version: versionOf(entry.statement, entry.signed), record };
+      },
+      accept: (record) => this.#accept(record),
+    });
+    this.#pulls = new Reconciler(context.scope, pullPolicy);
     this.#groups = new GroupCaller(context);
   }
 
@@ -66,25 +77,23 @@ export class FinalStatements {
     const bytes = encodeWire(statement);
     const signature = await context.platform.signer.sign(tagged(bytes));
     if (!(await this.#store(job, statement, { bytes, signature }))) return;
-    const push = (peer: PeerId) =>
-      context.ask(
-        usageContract,
-        'finals',
-        'insert',
-        { job: job.id, data: 0, signature },
-        { peer, buffers: [bytes] },
-      );
-    await Promise.all([
-      ...(await this.#otherMembers()).map(({ peer }) => push(peer)),
-      this.#sendToHome(job, push),
-    ]);
+    const record = { job: job.id, bytes, signature };
+    await this.#contact(job, Infinity, (peer) => this.gossip.push(peer, [{ record }]));
+  }
+
+  pull(job: JobSummary): Promise<void> {
+    return this.#pulls.attempt(job.id, async () => {
+      await this.#contact(job, membersPulledMax, (peer) => this.gossip.pull(peer, job.id));
+      return true;
+    });
   }
 
   /** @throws FaultError unless the job's submitter has signed it for this job */
-  async adopt(job: JobSummary, signed: SignedStatement): Promise<void> {
+  async #accept({ job: id, ...signed }: FinalStatement): Promise<void> {
+    const job = (await this.allJobs()).find((one) => one.id === id);
+    if (job?.state !== 'cancelled')
+      throw new FaultError('not-found', 'This tab knows no cancelled job with that id.');
     const { submitter } = job.manifest;
-    if (signed.bytes.length > signedBytesMax)
-      throw new FaultError('too-large', 'The usage statement is too large.');
     if (
       !(await this.context.platform.signer.verify(
         submitter,
@@ -106,52 +115,6 @@ export class FinalStatements {
     await this.#store(job, statement, signed);
   }
 
-  async get(job: JobId, held: Uint8Array | undefined): Promise<SignedStatement | undefined> {
-    const signed = (await this.archive()).entries.get(job)?.signed;
-    return signed && held && equalBytes(signed.signature, held) ? undefined : signed;
-  }
-
-  /** Queries a few members, the submitter first, and the job's home. */
-  async pull(job: JobSummary): Promise<void> {
-    const { context } = this;
-    const { clock, random } = context.platform;
-    if (clock.now() - (this.#pulledAt.get(job.id) ?? -Infinity) < pullEveryMs) return;
-    this.#pulledAt.set(job.id, clock.now());
-    evictOldest(this.#pulledAt, pullsRememberedMax);
-    const held = (await this.get(job.id, undefined))?.signature;
-    const pullFrom = async (peer: PeerId): Promise<Outcome<unknown>> => {
-      const reply = await context.ask(
-        usageContract,
-        'finals',
-        'get',
-        { job: job.id, ...(held && { held }) },
-        { peer },
-      );
-      if (!reply.ok || reply.value.body.signed === null) return reply;
-      const { data, signature } = reply.value.body.signed;
-      try {
-        await this.adopt(job, {
-          bytes: reply.value.buffers[data]?.slice() ?? new Uint8Array(0),
-          signature,
-        });
-        return reply;
-      } catch (error) {
-        if (!(error instanceof FaultError)) throw error;
-        return failure('refused', error.message);
-      }
-    };
-    const members = (await this.#otherMembers())
-      .map(({ peer, identity }) => ({
-        peer,
-        rank: identity === job.manifest.submitter ? -1 : random.fraction(),
-      }))
-      .toSorted((a, b) => a.rank - b.rank);
-    await Promise.all([
-      ...members.slice(0, membersPulledMax).map(({ peer }) => pullFrom(peer)),
-      this.#sendToHome(job, pullFrom),
-    ]);
-  }
-
   async #store(
     { events, manifest }: JobSummary,
     statement: Statement,
@@ -162,7 +125,7 @@ export class FinalStatements {
     const existing = archive.entries.get(statement.id);
     if (
       existing?.signed !== undefined &&
-      !supersedes(statement, signed, existing.statement, existing.signed)
+      !isNewer(versionOf(statement, signed), versionOf(existing.statement, existing.signed))
     )
       return false;
     const isParty =
@@ -179,17 +142,24 @@ export class FinalStatements {
     return true;
   }
 
-  async #sendToHome(
-    { home }: JobSummary,
+  /** Sends a request to the job's home and to random members, the submitter first. */
+  async #contact(
+    { home, manifest }: JobSummary,
+    membersMax: number,
     request: (peer: PeerId) => Promise<Outcome<unknown>>,
   ): Promise<void> {
-    if (home !== this.context.self.group()) await this.#groups.call(home, request);
-  }
-
-  async #otherMembers() {
+    const { self, platform } = this.context;
     const view = await this.context.ask(membershipContract, 'members', 'query', {});
-    return (view.ok ? view.value.body.members : []).filter(
-      ({ peer, status }) => peer !== this.context.self.peer && status === 'alive',
-    );
+    const requests = (view.ok ? view.value.body.members : [])
+      .filter(({ peer, status }) => peer !== self.peer && status === 'alive')
+      .map(({ peer, identity }) => ({
+        peer,
+        rank: identity === manifest.submitter ? -1 : platform.random.fraction(),
+      }))
+      .toSorted((a, b) => a.rank - b.rank)
+      .slice(0, membersMax)
+      .map(({ peer }) => request(peer));
+    if (home !== self.group()) requests.push(this.#groups.call(home, request));
+    await Promise.all(requests);
   }
 }

@@ -10,7 +10,7 @@ import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { measures, usageContract, type Statement } from '../../protocol/contracts/usage.ts';
 import { Timer } from '../../runtime/timer.ts';
-import { WithBuffers, type Service, type ServiceFactory } from '../../service.ts';
+import type { Service, ServiceFactory } from '../../service.ts';
 import { StatementArchive } from './statement-archive.ts';
 import { AppSamples } from './anomalies/app-samples.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
@@ -44,7 +44,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
   const archiveTimer = new Timer(scope, archiveQuietWork);
 
   const archive = () => (opening ??= StatementArchive.open(platform));
-  const finals = new FinalStatements(context, archive);
+  const finals = new FinalStatements(context, archive, () => allJobs());
   const deadline = () => clock.now() + fetchMsMax;
   const allJobs = async () =>
     unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
@@ -255,24 +255,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
           };
         },
       },
-      finals: {
-        insert: async ({ job: id, data, signature }, { buffers }) => {
-          const job = (await allJobs()).find((one) => one.id === id);
-          if (job?.state !== 'cancelled')
-            throw new FaultError('not-found', 'This tab knows no cancelled job with that id.');
-          await finals.adopt(job, {
-            bytes: buffers[data]?.slice() ?? new Uint8Array(0),
-            signature,
-          });
-          return {};
-        },
-        get: async ({ job, held }) => {
-          const signed = await finals.get(job, held);
-          return signed
-            ? new WithBuffers({ signed: { data: 0, signature: signed.signature } }, [signed.bytes])
-            : { signed: null };
-        },
-      },
+      gossip: finals.gossip.handlers,
       files: { query: ({ job }) => usageOf(job).files(deadline()) },
       contributions: { get: ({ job, waitMs }) => usageOf(job).contributions(clock.now() + waitMs) },
       teams: {

@@ -2,14 +2,16 @@
 // totals are needed later than that.
 import * as v from 'valibot';
 import type { Platform, WriteOp } from '../../platform.ts';
-import { statementSchema } from '../../protocol/contracts/usage.ts';
-import { amount, bytes, natural } from '../../protocol/schemas.ts';
+import {
+  signedStatementSchema,
+  statementSchema,
+  type SignedStatement,
+} from '../../protocol/contracts/usage.ts';
+import { amount, natural } from '../../protocol/schemas.ts';
 
 const prefix = 'usage/';
 const retentionMs = 400 * 86_400_000;
 const statementsMax = 20_000;
-
-export const signedBytesMax = 4 * 1024 * 1024;
 
 /**
  * `events`: how many the job had when the statement was made. `signed`: a final statement in its
@@ -19,10 +21,9 @@ const entrySchema = v.object({
   statement: statementSchema,
   events: natural,
   at: amount,
-  signed: v.optional(v.object({ bytes: bytes(signedBytesMax), signature: bytes(64) })),
+  signed: v.optional(signedStatementSchema),
 });
 type ArchiveEntry = v.InferOutput<typeof entrySchema>;
-export type SignedStatement = NonNullable<ArchiveEntry['signed']>;
 
 export class StatementArchive {
   private constructor(
