@@ -1,0 +1,61 @@
+// Polls the usage counters of apps, archives them as statements, and samples them for anomalies.
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { roundUsed } from '../../lib/usage/resource-usage.ts';
+import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
+import { measures } from '../../protocol/contracts/usage.ts';
+import type { ScopedBus } from '../../service.ts';
+import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
+import { AppSamples } from './anomalies/app-samples.ts';
+import type { AnomalyHistoryStore } from './history-store.ts';
+import type { StatementArchive } from './statement-archive.ts';
+
+const pollMsMax = 8_000;
+const appsInMemoryMax = 32;
+
+export class AppStatements {
+  readonly #samples = new Map<string, Promise<AppSamples>>();
+
+  constructor(
+    private readonly bus: ScopedBus,
+    private readonly archive: () => Promise<StatementArchive>,
+    private readonly histories: AnomalyHistoryStore,
+  ) {}
+
+  samplesOf(app: string): Promise<AppSamples> {
+    const samples =
+      this.#samples.get(app) ??
+      this.histories
+        .load(app)
+        .then((stored) => new AppSamples(new AnomalyDetector(measures, stored)));
+    this.#samples.delete(app);
+    this.#samples.set(app, samples);
+    evictOldest(this.#samples, appsInMemoryMax);
+    return samples;
+  }
+
+  /**
+   * An app's counters are with its keepers. While they do not respond, the last statement stands.
+   */
+  async refresh({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
+    const archived = await this.archive();
+    const ended = history.members.length === 0;
+    const reply =
+      ended || problem !== ''
+        ? undefined
+        : await this.bus.ask(appsContract, 'usage', 'get', { app: id }, { timeoutMs: pollMsMax });
+    const before = archived.entries.get(id)?.statement;
+    const fresh = reply?.ok
+      ? {
+          id,
+          name,
+          lines: reply.value.body.lines.map((line) => ({ ...line, used: roundUsed(line.used) })),
+          pending: 0,
+        }
+      : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
+    if (JSON.stringify(fresh) !== JSON.stringify(before)) await archived.put(fresh, 0);
+    if (!reply?.ok) return;
+    const samples = await this.samplesOf(id);
+    samples.add(reply.value.body.lines, this.bus.scope.wall());
+    await this.histories.save(id, samples.detector.histories());
+  }
+}

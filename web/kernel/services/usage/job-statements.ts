@@ -1,0 +1,217 @@
+// Keeps the archived statements of jobs up to date: on request, when a job goes quiet, and when it
+// is cancelled.
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
+import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
+import { Semaphore } from '../../runtime/semaphore.ts';
+import type { ServiceContext } from '../../service.ts';
+import { binMs } from './anomalies/binned-history.ts';
+import { callsIn } from './compute-statement.ts';
+import { FinalStatements } from './final-statements.ts';
+import type { AnomalyHistoryStore } from './history-store.ts';
+import { JobUsage } from './job-usage.ts';
+import type { StatementArchive } from './statement-archive.ts';
+
+/** How long one request waits for measurements. The next one continues where it stopped. */
+const fetchMsMax = 8_000;
+export const jobsInMemoryMax = 32;
+
+export class JobStatements {
+  readonly finals: FinalStatements;
+  readonly #inMemory = new Map<JobId, JobUsage>();
+  readonly #lookups = new Semaphore(4, 64);
+  /**
+   * Own jobs that were cancelled while this page was open, so that it still has their events in
+   * memory.
+   */
+  readonly #cancelledHere = new Set<JobId>();
+  #live = new Set<JobId>();
+
+  constructor(
+    private readonly context: ServiceContext<typeof usageContract>,
+    private readonly archive: () => Promise<StatementArchive>,
+    private readonly histories: AnomalyHistoryStore,
+  ) {
+    this.finals = new FinalStatements(context, archive, () => this.#allJobs());
+  }
+
+  deadline(): number {
+    return this.context.scope.now() + fetchMsMax;
+  }
+
+  /** Brings the archive up to date for these jobs, within the time of one request. */
+  async refresh(filter: (job: JobSummary) => boolean, party?: IdentityId): Promise<void> {
+    const jobs = await this.completeJobs(filter);
+    const until = this.deadline();
+    for (const job of jobs) await this.#update(job, party, until);
+    await this.#pullFinals(jobs.filter(({ id }) => !this.#cancelledHere.has(id)));
+  }
+
+  archiveQuietJobs(): void {
+    void this.#archiveJobs(
+      ({ events, ratePerSecond }, archivedEvents) =>
+        ratePerSecond === 0 && events !== archivedEvents,
+    );
+  }
+
+  onJobs(jobs: readonly JobSummary[]): void {
+    // The events of a job that was just cancelled are only in memory, so this cannot wait.
+    const cancelled = new Set(
+      jobs
+        .filter(({ id, state }) => state === 'cancelled' && this.#live.has(id))
+        .map(({ id }) => id),
+    );
+    this.#live = new Set(jobs.filter(({ state }) => state !== 'cancelled').map(({ id }) => id));
+    for (const { id, manifest } of jobs)
+      if (cancelled.has(id) && manifest.submitter === this.context.self.identity)
+        this.#cancelledHere.add(id);
+    evictOldest(this.#cancelledHere, 1_000);
+    if (cancelled.size > 0) void this.#archiveJobs(({ id }) => cancelled.has(id));
+  }
+
+  usageOf(job: JobId): JobUsage {
+    const usage =
+      this.#inMemory.get(job) ??
+      new JobUsage(this.context, this.context.platform, job, this.histories);
+    this.#inMemory.delete(job);
+    this.#inMemory.set(job, usage);
+    evictOldest(this.#inMemory, jobsInMemoryMax);
+    return usage;
+  }
+
+  /**
+   * A group that only computed shards of a job does not know which of them count, so it fetches the
+   * root ledger first.
+   */
+  async completeJobs(filter: (job: JobSummary) => boolean): Promise<JobSummary[]> {
+    const partial = (await this.#allJobs()).filter((job) => job.partial && filter(job));
+    await this.#lookUpAll(partial, ({ id }) =>
+      this.context.ask(ledgerContract, 'finds', 'lookup', { job: id }, { timeoutMs: fetchMsMax }),
+    );
+    return (await this.#allJobs()).filter(filter);
+  }
+
+  /** Brings the job's statement in the archive up to date. */
+  async #update(
+    job: JobSummary,
+    party: IdentityId | undefined,
+    until: number,
+    readsBundles = true,
+  ): Promise<void> {
+    const { id, manifest, events, state, partial } = job;
+    const archived = await this.archive();
+    if (this.#cancelledHere.has(id) && !partial) {
+      // The first statement does not wait for measurements, in case the page is about to close.
+      if (!archived.entries.get(id)?.signed)
+        void this.finals.issue(
+          job,
+          await this.usageOf(id).statement(manifest, undefined, 0, false),
+        );
+      return this.finals.issue(
+        job,
+        await this.usageOf(id).statement(manifest, undefined, until, true),
+      );
+    }
+    const before = archived.entries.get(id);
+    if (before?.signed) return;
+    const cancelled = state === 'cancelled';
+    if (
+      before?.events === events &&
+      before.statement.pending === 0 &&
+      !before.statement.unread &&
+      !cancelled
+    )
+      return;
+    const fresh = {
+      ...(partial && { unread: 1 }),
+      ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
+    };
+    const stored = archived.entries.get(id);
+    // A cancel drops the events, and measurements leave with their holders. Neither may shrink the
+    // archived statement.
+    if (stored !== undefined && (cancelled || stored.events === events)) {
+      const more = callsIn(fresh) - callsIn(stored.statement);
+      if (
+        more < 0 ||
+        (more === 0 &&
+          fresh.pending >= stored.statement.pending &&
+          fresh.unread === stored.statement.unread)
+      )
+        return;
+    }
+    // After a reload the bundles are read again. Until that has caught up, the earlier lines stand.
+    const isBehind =
+      stored !== undefined &&
+      fresh.unread !== undefined &&
+      callsIn(fresh) < callsIn(stored.statement);
+    await archived.put(isBehind ? { ...stored.statement, unread: fresh.unread } : fresh, events);
+  }
+
+  #pullFinals(jobs: readonly JobSummary[]): Promise<void> {
+    const cancelled = jobs.filter(({ state }) => state === 'cancelled');
+    return this.#lookUpAll(cancelled, (job) => this.finals.pull(job));
+  }
+
+  #lookUpAll(jobs: readonly JobSummary[], lookUp: (job: JobSummary) => Promise<unknown>) {
+    const all = Promise.allSettled(jobs.map((job) => this.#lookups.run(() => lookUp(job))));
+    return waitAtMost(
+      this.context.scope,
+      fetchMsMax,
+      all.then(() => undefined),
+    );
+  }
+
+  /**
+   * In the background only the submitter reads bundles, and continues while that makes progress.
+   */
+  async #archiveJob(job: JobSummary): Promise<void> {
+    const isOwn = job.manifest.submitter === this.context.self.identity;
+    for (let before = Infinity; !this.context.scope.isClosed;) {
+      await this.#update(job, this.context.self.identity, this.deadline(), isOwn);
+      const unread = (await this.archive()).entries.get(job.id)?.statement.unread;
+      if (!isOwn || unread === undefined || unread >= before) return;
+      before = unread;
+    }
+  }
+
+  /**
+   * Runs in the background, so it fetches only the measurements of work that this identity donated
+   * or submitted.
+   */
+  async #archiveJobs(
+    filter: (job: JobSummary, archivedEvents: number | undefined) => boolean,
+  ): Promise<void> {
+    try {
+      const { entries } = await this.archive();
+      const jobs = await this.#allJobs();
+      for (const job of jobs)
+        if (
+          (job.committed + job.failed > 0 || this.#cancelledHere.has(job.id)) &&
+          filter(job, entries.get(job.id)?.events)
+        )
+          await this.#archiveJob(job);
+      // Only a long-running job has a cycle to learn.
+      for (const { id, manifest, state } of jobs)
+        if (
+          state === 'running' &&
+          manifest.submitter === this.context.self.identity &&
+          this.context.scope.wall() - manifest.createdAt > binMs
+        )
+          await this.usageOf(id).sample(this.deadline());
+      const isOpen = (statement?: Statement) =>
+        statement?.lines.some(({ giver }) => giver === this.context.self.identity) &&
+        (!statement.final || statement.pending > 0 || statement.unread);
+      await this.#pullFinals(jobs.filter(({ id }) => isOpen(entries.get(id)?.statement)));
+    } catch (error) {
+      // A job has expired meanwhile, or the kernel stops.
+      if (!(error instanceof FaultError)) throw error;
+    }
+  }
+
+  async #allJobs(): Promise<JobSummary[]> {
+    return unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
+  }
+}
