@@ -3,13 +3,13 @@
 import type { PeerId } from '../../../lib/ids.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
+import { Reconciler } from '../../../runtime/reconciler.ts';
 import { isSameIdentity, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions, type MemberId } from '../raft/raft-types.ts';
 import type { AppsContext, AppRegistry } from '../registry/app-registry.ts';
 
 const addressesMax = 64;
-const searchBackoffMsMin = 500;
-const searchBackoffMsMax = 8_000;
+const searchPolicy = { retryMs: 500, retryMsMax: 8_000, repeatMs: 0 };
 
 export class MemberAddresses {
   readonly #peers = new Map<MemberId, PeerId>();
@@ -18,13 +18,14 @@ export class MemberAddresses {
   readonly lost = new Set<MemberId>();
   /** The most up-to-date log that another member has reported. */
   reported: LogStatus | undefined;
-  #search = { at: 0, backoffMs: searchBackoffMsMin };
+  readonly #searches: Reconciler<string>;
 
   constructor(
     private readonly context: AppsContext,
     private readonly registry: AppRegistry,
     private readonly self: MemberId,
   ) {
+    this.#searches = new Reconciler(context.scope, searchPolicy);
     this.set(self, context.self.peer);
   }
 
@@ -55,19 +56,17 @@ export class MemberAddresses {
    * opens the links that Raft messages need.
    */
   locate(app: RegisteredApp, missing: readonly MemberId[]): void {
-    const now = this.context.platform.clock.now();
-    if (missing.length === 0) return void (this.#search = { at: 0, backoffMs: searchBackoffMsMin });
+    if (missing.length === 0) return this.#searches.retainOnly(() => false);
     const probe = (peers: readonly PeerId[]) => {
       for (const peer of peers)
         if (missing.some((member) => isSameIdentity(member, peer))) void this.#probe(app, peer);
     };
     probe(this.registry.groupMembers.map(({ peer }) => peer));
-    if (now < this.#search.at) return undefined;
-    this.#search = {
-      at: now + this.#search.backoffMs,
-      backoffMs: Math.min(searchBackoffMsMax, 2 * this.#search.backoffMs),
-    };
-    return void this.registry.distantPeers(app.id).then(probe);
+    // Every search counts as failed, until no member is missing.
+    return void this.#searches.attempt(app.id, async () => {
+      void this.registry.distantPeers(app.id).then(probe);
+      return false;
+    });
   }
 
   async #probe({ id, signed }: RegisteredApp, peer: PeerId): Promise<void> {
