@@ -172,7 +172,7 @@ export const callsStatement = (
 ): Uint8Array => encodeWire(['lull app calls v1', app, caller, number, calls]);
 
 /** A command in the replicated log. */
-export const turnSchema = v.variant('kind', [
+export const logCommandSchema = v.variant('kind', [
   /** `at` and `chance` are the clock and the random numbers that the program sees. */
   v.strictObject({
     kind: v.literal('calls'),
@@ -193,7 +193,7 @@ export const turnSchema = v.variant('kind', [
   /** `state` is a snapshot of the entries up to `index`. */
   v.strictObject({ kind: v.literal('saved'), index: natural, state: objectIdSchema }),
 ]);
-export type AppLogCommand = v.InferOutput<typeof turnSchema>;
+export type AppLogCommand = v.InferOutput<typeof logCommandSchema>;
 export type CallsCommand = Extract<AppLogCommand, { kind: 'calls' }>;
 export type RevisionCommand = Extract<AppLogCommand, { kind: 'revised' }>;
 
@@ -201,7 +201,7 @@ export const positionSchema = v.strictObject({ term: natural, index: natural });
 const members = listOf(peerIdSchema, appMembersMax + 1);
 export const entrySchema = v.strictObject({
   term: natural,
-  body: v.nullable(turnSchema),
+  body: v.nullable(logCommandSchema),
   members: v.optional(members),
 });
 export const snapshotSchema = v.strictObject({

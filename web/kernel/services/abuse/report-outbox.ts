@@ -69,8 +69,8 @@ export class ReportOutbox {
     // Drop the oldest on overflow.
     this.#waiting.splice(0, this.#waiting.length - reportsWaitingMax);
     await this.#persist();
-    const why = await this.#send();
-    return this.#waiting.includes(report) ? why || 'Earlier reports are still being sent.' : '';
+    const reason = await this.#send();
+    return this.#waiting.includes(report) ? reason || 'Earlier reports are still being sent.' : '';
   }
 
   /**
@@ -80,7 +80,7 @@ export class ReportOutbox {
   async #send(): Promise<string> {
     if (this.#sending) return 'Earlier reports are still being sent.';
     this.#sending = true;
-    let why = '';
+    let reason = '';
     try {
       for (
         let next = this.#waiting[0];
@@ -89,7 +89,7 @@ export class ReportOutbox {
       ) {
         const sent = await this.client.sendReport(next);
         if (!sent.ok && sent.fault.code !== 'refused') {
-          why = sent.fault.message;
+          reason = sent.fault.message;
           break;
         }
         if (!sent.ok)
@@ -104,7 +104,7 @@ export class ReportOutbox {
     await this.#persist();
     if (this.#waiting.length > 0) this.#retry.start(backoffMs(++this.#attempts, 30_000, 600_000));
     this.changed();
-    return why;
+    return reason;
   }
 
   async #persist(): Promise<void> {

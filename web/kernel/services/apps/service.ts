@@ -43,7 +43,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const rules = new OperatorRules();
   const whyDenied = (app: RegisteredApp) => rules.whyNotRun(app);
 
-  const hindrance: KeeperDeps['hindrance'] = (app) => {
+  const unavailability: KeeperDeps['unavailability'] = (app) => {
     const {
       id,
       manifest: { owner },
@@ -131,7 +131,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     return stores.peers;
   };
   const keepers: KeeperManager = new KeeperManager(
-    { context, platform, registry, objects, forks, cores, whyDenied, hindrance, storeNodes },
+    { context, platform, registry, objects, forks, cores, whyDenied, unavailability, storeNodes },
     rules,
     publish,
   );
@@ -160,7 +160,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   return {
     contract: appsContract,
     handlers: {
-      ...createAppClientHandlers({ ...shared, primaries, rules, hindrance, whyDenied }),
+      ...createAppClientHandlers({ ...shared, primaries, rules, unavailability, whyDenied }),
       ...createAppReplicationHandlers({ ...shared, forks, dropState }),
     },
     start: () => {

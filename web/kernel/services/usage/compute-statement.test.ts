@@ -22,12 +22,8 @@ const reading: PartMeasurement = {
   by: giver,
   used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 },
 };
-const lineOf = (said: ComputedPart, items: number, read: PartMeasurement) =>
-  usageLinesOf(
-    manifest,
-    [{ part: said, ranges: [[0, items]] }],
-    new Map([[part.result, read]]),
-  )[0]!;
+const lineOf = (part: ComputedPart, items: number, read: PartMeasurement) =>
+  usageLinesOf(manifest, [{ part, ranges: [[0, items]] }], new Map([[part.result, read]]))[0]!;
 
 test('credits a partly counted part proportionally, except for its peaks', () => {
   expect(lineOf(part, 4, reading)).toEqual({

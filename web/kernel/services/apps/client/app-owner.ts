@@ -170,9 +170,9 @@ export class AppOwner {
   async move(id: AppId, target: PeerId | null): Promise<PeerId> {
     const app = await this.#requireOwned(id);
     const members = appMembersOf(app);
-    const people = await this.#groupOf(members[0]);
-    const keepers = people.filter(({ peer }) => members.includes(peer));
-    const nonKeepers = people.filter(
+    const groupMembers = await this.#groupOf(members[0]);
+    const keepers = groupMembers.filter(({ peer }) => members.includes(peer));
+    const nonKeepers = groupMembers.filter(
       ({ identity }) => !keepers.some((one) => one.identity === identity),
     );
     const to =
@@ -216,10 +216,11 @@ export class AppOwner {
 
   /** An app moves within the group of its primary, which need not be the owner's. */
   async #groupOf(peer: PeerId | undefined): Promise<readonly Member[]> {
-    const { groupMembers: people } = this.registry;
-    if (peer === undefined || people.some((member) => member.peer === peer)) return people;
+    const { groupMembers } = this.registry;
+    if (peer === undefined || groupMembers.some((member) => member.peer === peer))
+      return groupMembers;
     const status = await this.context.ask(trackerContract, 'status', 'get', {}, { peer });
-    return status.ok ? status.value.body.members : people;
+    return status.ok ? status.value.body.members : groupMembers;
   }
 
   async #requireOwned(id: AppId): Promise<RegisteredApp> {

@@ -51,7 +51,7 @@ export class PrimaryRouter {
   ): Promise<Answer<T>> {
     const { scope, registry } = this;
     const beganAt = scope.now();
-    let why = 'The keepers of this app did not respond in time.';
+    let reason = 'The keepers of this app did not respond in time.';
     let hint: PeerId | null = null;
     for (let tries = 0; ; tries++) {
       if (scope.isClosed) throw new FaultError('unreachable', interruptedMessage);
@@ -61,7 +61,7 @@ export class PrimaryRouter {
         scope.now() - beganAt >=
         (problem === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs)
       )
-        throw new FaultError('unreachable', problem || why);
+        throw new FaultError('unreachable', problem || reason);
       const hasMoved = () => registry.get(id)?.standing?.primary !== app.standing?.primary;
       const members = appMembersOf(app).filter((member) => registry.isAlive(member));
       const peer: PeerId | undefined = hint ?? members[tries % members.length];
@@ -78,7 +78,7 @@ export class PrimaryRouter {
           if (peer !== registry.get(id)?.standing?.primary) void registry.pull(id, peer!);
           return reply.value;
         }
-        why = body.why || why;
+        reason = body.why || reason;
         if (body.primary !== null && registry.isAlive(body.primary)) hint = body.primary;
       }
       // Pausing breaks a redirect loop between two members with stale views.

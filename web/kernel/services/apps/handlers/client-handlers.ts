@@ -15,7 +15,7 @@ import { keeperForOwner, verifyCalls } from './guards.ts';
 
 export interface AppClientHandlerDeps extends Pick<
   KeeperDeps,
-  'context' | 'registry' | 'hindrance' | 'whyDenied'
+  'context' | 'registry' | 'unavailability' | 'whyDenied'
 > {
   readonly keepers: KeeperManager;
   readonly owner: AppOwner;
@@ -32,7 +32,7 @@ const noBytes = new Uint8Array(0);
 export function createAppClientHandlers(
   deps: AppClientHandlerDeps,
 ): Pick<Handlers<typeof appsContract>, ClientResource> {
-  const { context, registry, keepers, owner, primaries, rules, hindrance, whyDenied, loaded } =
+  const { context, registry, keepers, owner, primaries, rules, unavailability, whyDenied, loaded } =
     deps;
   const { self, platform } = context;
   const { signer } = platform;
@@ -66,7 +66,7 @@ export function createAppClientHandlers(
         const app = await verifyApp(platform, { ...received, standing: null });
         await loaded();
         const isWelcome =
-          (hindrance(app) ?? 'store') === 'store' &&
+          (unavailability(app) ?? 'store') === 'store' &&
           whyDenied(app) === undefined &&
           app.manifest.network === self.network;
         return { keeps: isWelcome && (await keepers.reserve(app.id)) };

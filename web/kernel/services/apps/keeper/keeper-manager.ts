@@ -23,7 +23,7 @@ import {
 import type { OperatorRules } from '../registry/operator-rules.ts';
 
 /** How many apps one tab keeps, including its user's own. A store node runs none of them. */
-const appsKeptMax = { tab: 8, storeNode: 64 };
+const replicasMax = { tab: 8, storeNode: 64 };
 /** Including fenced logs. */
 const logsPerAppMax = 16;
 const forkSyncEveryMs = 10_000;
@@ -197,7 +197,7 @@ export class KeeperManager {
       .filter((log) => !this.#isFenced(log))
       .map(({ app }) => app);
     const max =
-      this.deps.platform.profileRole === 'store' ? appsKeptMax.storeNode : appsKeptMax.tab;
+      this.deps.platform.profileRole === 'store' ? replicasMax.storeNode : replicasMax.tab;
     return (
       this.#isOpen &&
       new Set([...this.running.keys(), ...current, id]).size <= max &&

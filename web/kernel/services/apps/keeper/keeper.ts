@@ -62,7 +62,7 @@ export interface KeeperDeps extends AppInstanceDeps {
   readonly forks: ForkTracker;
   storeNodes(): readonly PeerId[];
   /** Why the app may not run in this tab now; undefined if it may. */
-  hindrance(app: RegisteredApp): 'busy' | 'leaving' | 'store' | undefined;
+  unavailability(app: RegisteredApp): 'busy' | 'leaving' | 'store' | undefined;
 }
 
 export class Keeper {
@@ -151,13 +151,13 @@ export class Keeper {
 
   get condition(): ReplicaCondition {
     const { broken, isReady } = this.replica;
-    const hindrance = this.deps.hindrance(this.app);
+    const unavailability = this.deps.unavailability(this.app);
     if (
-      hindrance !== 'leaving' &&
+      unavailability !== 'leaving' &&
       (this.#diskProblem !== undefined || this.deps.store.quota.isFull)
     )
       return 'full';
-    return hindrance ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
+    return unavailability ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
   }
 
   /** Whether the cluster continues without this replica, so that its log can be discarded. */
@@ -201,10 +201,10 @@ export class Keeper {
         0,
         whyCharsMax,
       );
-    const hindrance = this.deps.hindrance(this.app);
-    if (hindrance === 'leaving')
+    const unavailability = this.deps.unavailability(this.app);
+    if (unavailability === 'leaving')
       return 'The keepers of this app have chosen to stop running it, and no other donor is available.';
-    if (hindrance !== undefined)
+    if (unavailability !== undefined)
       return 'The keepers of this app are using their machines, and no other donor is available.';
     const exhausted = this.deps.registry.certificates.isExhausted(this.app)
       ? chainTooLongMessage
@@ -285,7 +285,7 @@ export class Keeper {
     const { replica, app, deps } = this;
     const { raft } = replica;
     replica.tick();
-    replica.setAllowed(deps.hindrance(app) === undefined);
+    replica.setAllowed(deps.unavailability(app) === undefined);
     for (const [peer, at] of this.#refusedAt)
       if (this.#now() - at > refusalCooldownMs) this.#refusedAt.delete(peer);
     for (const member of this.#conditions.keys())
@@ -470,7 +470,7 @@ export class Keeper {
       self: deps.context.self.peer,
       voters,
       replicas,
-      people: deps.registry.groupMembers,
+      groupMembers: deps.registry.groupMembers,
       storeNodes: replicas >= replicasWithStoreMin ? deps.storeNodes() : [],
       refused: new Set(this.#refusedAt.keys()),
     });

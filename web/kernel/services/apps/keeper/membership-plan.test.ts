@@ -29,29 +29,32 @@ const member = (
 /** The voters are the donors 1, 2, ..., and the first is the leader. */
 const change = (
   statuses: readonly VoterStatus[],
-  people: readonly Member[],
+  groupMembers: readonly Member[],
   { refused = [] as PeerId[], storeNodes = [] as PeerId[] } = {},
 ) =>
   nextMembershipChange({
     self: peerOf(1),
     voters: statuses.map((status, i) => ({ peer: peerOf(i + 1), status })),
     replicas: 3,
-    people,
+    groupMembers,
     storeNodes,
     refused: new Set(refused),
   });
 
 test('recruits distinct donors that are available', () => {
-  const people = [
+  const groupMembers = [
     member(1),
     member(1, { tab: 1 }),
     member(2, { workers: 0 }),
     member(3),
     member(4),
   ];
-  expect(initialMemberCandidates(people, new Set([peerOf(4)]))).toEqual([peerOf(1), peerOf(3)]);
-  expect(change(['fit'], people)).toEqual({ invite: peerOf(3) });
-  expect(change(['fit'], people, { refused: [peerOf(3), peerOf(4)] })).toBeUndefined();
+  expect(initialMemberCandidates(groupMembers, new Set([peerOf(4)]))).toEqual([
+    peerOf(1),
+    peerOf(3),
+  ]);
+  expect(change(['fit'], groupMembers)).toEqual({ invite: peerOf(3) });
+  expect(change(['fit'], groupMembers, { refused: [peerOf(3), peerOf(4)] })).toBeUndefined();
 });
 
 test.each(['absent', 'unfit'] as const)(

@@ -19,7 +19,7 @@ export interface ClusterState {
   readonly self: PeerId;
   readonly voters: readonly Voter[];
   readonly replicas: number;
-  readonly people: readonly Member[];
+  readonly groupMembers: readonly Member[];
   readonly storeNodes: readonly PeerId[];
   /** Peers that recently refused to keep the app. */
   readonly refused: ReadonlySet<PeerId>;
@@ -45,7 +45,7 @@ export function nextMembershipChange({
   self,
   voters,
   replicas,
-  people,
+  groupMembers,
   storeNodes,
   refused,
 }: ClusterState): MembershipChange | undefined {
@@ -81,7 +81,7 @@ export function nextMembershipChange({
     !present.some((one) => isSameIdentity(one, peer));
   const needsDonor = voters.length < replicas || worst !== undefined;
   const donor = needsDonor
-    ? people.find((one) => isAvailableDonor(one) && isNew(one.peer))?.peer
+    ? groupMembers.find((one) => isAvailableDonor(one) && isNew(one.peer))?.peer
     : undefined;
   const invite =
     donor ??
@@ -91,11 +91,11 @@ export function nextMembershipChange({
 
 /** Candidates for a new app's members: one available tab per identity. */
 export function initialMemberCandidates(
-  people: readonly Member[],
+  groupMembers: readonly Member[],
   refused: ReadonlySet<PeerId>,
 ): PeerId[] {
   const seen = new Set<IdentityId>();
-  return people
+  return groupMembers
     .filter((one) => isAvailableDonor(one) && !refused.has(one.peer))
     .filter(({ identity }) => !seen.has(identity) && seen.add(identity))
     .map(({ peer }) => peer);

@@ -90,10 +90,10 @@ export class AppInstance {
 
   /** Applies the calls and records each caller's responses. */
   async call(
-    turns: readonly CallsCommand[],
+    commands: readonly CallsCommand[],
     { careful = true, isNew = false },
   ): Promise<{ readonly answers: AppResponses; readonly used: ResourceUsage }[]> {
-    const items = turns.flatMap(({ calls, at, chance, failed }) =>
+    const items = commands.flatMap(({ calls, at, chance, failed }) =>
       calls.calls.flatMap((call, place): AppItem[] =>
         failed.some((one) => one.call === place)
           ? []
@@ -102,7 +102,7 @@ export class AppInstance {
     );
     const results = await this.#sandbox.run(items, careful);
     let next = 0;
-    return turns.map(({ calls, failed }) => {
+    return commands.map(({ calls, failed }) => {
       const first = next;
       const answers = calls.calls.map((_, place): AppResponse => {
         const failure = failed.find((one) => one.call === place);

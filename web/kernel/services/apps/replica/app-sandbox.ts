@@ -46,7 +46,7 @@ export class AppSandbox {
   #next = 0;
   #items: readonly AppItem[] = [];
   #results: AppItemResult[] = [];
-  #waiting: { resolve(): void; reject(why: SandboxLostError): void } | undefined;
+  #waiting: { resolve(): void; reject(error: SandboxLostError): void } | undefined;
   #lost: SandboxLostError | undefined;
 
   constructor(private readonly cores: CoreLeases) {}
@@ -112,8 +112,8 @@ export class AppSandbox {
   }
 
   /** Works at any time, also while the code loads. */
-  kill(why = sandboxStoppedMessage): void {
-    this.#lost ??= new SandboxLostError(this.#results.length, why);
+  kill(message = sandboxStoppedMessage): void {
+    this.#lost ??= new SandboxLostError(this.#results.length, message);
     this.#sandbox?.kill();
     this.#waiting?.reject(this.#lost);
   }

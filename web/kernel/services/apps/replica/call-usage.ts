@@ -16,18 +16,22 @@ const keyOf = ({ month, giver, taker }: Omit<UsageLine, 'used'>) => `${month} ${
  */
 export function addCallUsage(
   before: readonly UsageLine[],
-  turns: readonly (AppLogCommand | null)[],
+  commands: readonly (AppLogCommand | null)[],
   owner: IdentityId,
 ): UsageLine[] {
   const lines = new Map(before.map((line) => [keyOf(line), line]));
-  for (const turn of turns) {
-    if (turn?.kind !== 'calls' || turn.metered === undefined) continue;
-    const own = { month: monthOf(turn.at), giver: turn.metered.giver, taker: turn.calls.identity };
+  for (const command of commands) {
+    if (command?.kind !== 'calls' || command.metered === undefined) continue;
+    const own = {
+      month: monthOf(command.at),
+      giver: command.metered.giver,
+      taker: command.calls.identity,
+    };
     const line =
       lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
     lines.set(keyOf(line), {
       ...line,
-      used: addUsed(lines.get(keyOf(line))?.used ?? {}, turn.metered.used),
+      used: addUsed(lines.get(keyOf(line))?.used ?? {}, command.metered.used),
     });
   }
   return [...lines.values()].slice(-usageLinesMax);

@@ -39,7 +39,7 @@ import { VariableMonitor } from '../snapshots/variable-monitor.ts';
 
 const sleepAfterMs = 60_000;
 const queuedMax = 1_024;
-const turnsPerBatchMax = 64;
+const commandsPerBatchMax = 64;
 /**
  * After this many consecutive failures a replica counts as broken, and retries only occasionally.
  */
@@ -115,7 +115,7 @@ export class AppReplica {
   #awake: boolean;
   #working = false;
   #allowed = false;
-  #failures = { count: 0, why: '', retryAt: 0 };
+  #failures = { count: 0, message: '', retryAt: 0 };
   #transferTarget: { readonly peer: MemberId; readonly until: number } | undefined;
   #lastTimestamp = 0;
   #usedAt: number;
@@ -165,13 +165,13 @@ export class AppReplica {
       !this.raft.joining &&
       this.#resetAt === Infinity &&
       (this.asleep ||
-        this.#lastApplied >= Math.max(this.#warmAt, this.raft.commitIndex - turnsPerBatchMax))
+        this.#lastApplied >= Math.max(this.#warmAt, this.raft.commitIndex - commandsPerBatchMax))
     );
   }
 
   /** Why the app does not run here; undefined if it does. */
   get broken(): string | undefined {
-    return this.#failures.count >= failuresMax ? this.#failures.why : undefined;
+    return this.#failures.count >= failuresMax ? this.#failures.message : undefined;
   }
 
   get warning(): string {
@@ -249,13 +249,13 @@ export class AppReplica {
   /** The usage of the calls up to the entry `index`. */
   async usage(index = this.raft.commitIndex): Promise<UsageLine[]> {
     const { state } = this.raft.snapshot;
-    const turns = this.#turnsUpTo(index);
+    const commands = this.#commandsUpTo(index);
     if (this.#savedUsage.state !== state)
       this.#savedUsage = {
         state,
         lines: (state && (await this.deps.objects.readEnvelope(state)).usage) ?? [],
       };
-    return addCallUsage(this.#savedUsage.lines, turns, this.deps.app().manifest.owner);
+    return addCallUsage(this.#savedUsage.lines, commands, this.deps.app().manifest.owner);
   }
 
   /**
@@ -283,8 +283,8 @@ export class AppReplica {
     });
   }
 
-  /** The turns after the snapshot. */
-  #turnsUpTo(index: number): (AppLogCommand | null)[] {
+  /** The commands after the snapshot. */
+  #commandsUpTo(index: number): (AppLogCommand | null)[] {
     const { snapshot, uncommitted } = this.raft;
     return [...this.raft.committedAfter(snapshot.index), ...uncommitted]
       .slice(0, index - snapshot.index)
@@ -292,7 +292,7 @@ export class AppReplica {
   }
 
   #logUpTo(index: number): ReplacedLog {
-    return { snapshot: this.raft.snapshot.state, turns: this.#turnsUpTo(index) };
+    return { snapshot: this.raft.snapshot.state, commands: this.#commandsUpTo(index) };
   }
 
   #uncommittedBytes(): number {
@@ -371,7 +371,7 @@ export class AppReplica {
     const count = this.#failures.count + 1;
     this.#failures = {
       count,
-      why: messageOf(error),
+      message: messageOf(error),
       retryAt: this.#now() + (count < failuresMax ? retryMs : brokenRetryMs),
     };
     if (count >= failuresMax) this.#abortPending();
@@ -433,26 +433,26 @@ export class AppReplica {
     const from = this.#lastApplied;
     // The batch ends at the next entry with a pending inspection.
     const count = Math.min(
-      turnsPerBatchMax,
+      commandsPerBatchMax,
       ...this.#inspections.map((one) => one.from - from).filter((ahead) => ahead > 0),
     );
-    const turns = this.raft
+    const commands = this.raft
       .committedAfter(from)
       .slice(0, count)
       .map(({ body }) => body);
     // A revision is applied on its own.
-    const revision = turns.findIndex((turn) => turn?.kind === 'revised');
-    if (revision >= 0) turns.length = Math.max(1, revision);
-    if (turns[0]?.kind === 'revised') await instance.revise(turns[0]);
+    const revision = commands.findIndex((command) => command?.kind === 'revised');
+    if (revision >= 0) commands.length = Math.max(1, revision);
+    if (commands[0]?.kind === 'revised') await instance.revise(commands[0]);
     // The primary has already blamed and metered these calls. A careful run is slower, but
     // tolerates a busy machine better.
     else
       await instance.call(
-        turns.filter((turn) => turn?.kind === 'calls'),
+        commands.filter((command) => command?.kind === 'calls'),
         { careful: this.#failures.count > 0 },
       );
-    this.#lastTimestamp = turns.findLast(changesState)?.at ?? this.#lastTimestamp;
-    if (this.#instance === instance) this.#lastApplied = from + turns.length;
+    this.#lastTimestamp = commands.findLast(changesState)?.at ?? this.#lastTimestamp;
+    if (this.#instance === instance) this.#lastApplied = from + commands.length;
   }
 
   #moment(): ClockAndSeed {
@@ -462,15 +462,15 @@ export class AppReplica {
   }
 
   /**
-   * Appends a turn that the instance applied in `term`. If that leadership has ended, kills the
+   * Appends a command that the instance applied in `term`. If that leadership has ended, kills the
    * instance and returns false.
    */
-  #append(instance: AppInstance, term: number, turn: AppLogCommand): boolean {
+  #append(instance: AppInstance, term: number, command: AppLogCommand): boolean {
     if (this.#instance !== instance || !this.raft.isLeader || this.raft.term !== term) {
       this.#killInstance();
       return false;
     }
-    this.#lastApplied = this.raft.append(turn)!;
+    this.#lastApplied = this.raft.append(command)!;
     return true;
   }
 
@@ -485,7 +485,11 @@ export class AppReplica {
       const { calls, credential, reply } = queued;
       const last = answered.get(calls.caller);
       const refusal = whyCallerRefused(app.manifest, calls.identity, credential);
-      if (taken.has(calls.caller) || taken.size >= turnsPerBatchMax || bytes >= uncommittedBytesMax)
+      if (
+        taken.has(calls.caller) ||
+        taken.size >= commandsPerBatchMax ||
+        bytes >= uncommittedBytesMax
+      )
         this.#calls.push(queued);
       else if (last !== undefined && calls.number <= last.number)
         this.#whenCommitted(() => reply(calls.number === last.number ? last.answers : undefined));
@@ -508,7 +512,7 @@ export class AppReplica {
   async #proposeCalls(instance: AppInstance): Promise<void> {
     const { term } = this.raft;
     const taken = this.#takeBatch(instance);
-    const turns = taken.map(({ calls, failed }): CallsCommand => ({
+    const commands = taken.map(({ calls, failed }): CallsCommand => ({
       kind: 'calls',
       calls,
       ...this.#moment(),
@@ -516,14 +520,14 @@ export class AppReplica {
     }));
     try {
       for (const [position, { answers, used }] of (
-        await instance.call(turns, { isNew: true })
+        await instance.call(commands, { isNew: true })
       ).entries()) {
-        const turn = turns[position]!;
+        const command = commands[position]!;
         const metered = {
           giver: this.deps.platform.signer.identity,
-          used: { ...used, users: this.#users.count(turn.calls.identity, this.#now()) },
+          used: { ...used, users: this.#users.count(command.calls.identity, this.#now()) },
         };
-        if (!this.#append(instance, term, { ...turn, metered })) return;
+        if (!this.#append(instance, term, { ...command, metered })) return;
         this.#whenCommitted(() => {
           this.callsServed += answers.length;
           taken[position]!.reply(answers);
@@ -564,9 +568,9 @@ export class AppReplica {
 
   async #proposeRevision(instance: AppInstance, revision: Revision): Promise<void> {
     const { term } = this.raft;
-    const turn = { kind: 'revised', revision, ...this.#moment() } as const;
-    await instance.revise(turn);
-    this.#append(instance, term, turn);
+    const command = { kind: 'revised', revision, ...this.#moment() } as const;
+    await instance.revise(command);
+    this.#append(instance, term, command);
   }
 
   async #takeSnapshot(instance: AppInstance): Promise<void> {
@@ -611,8 +615,9 @@ export class AppReplica {
 }
 
 const changesState = (
-  turn: AppLogCommand | null,
-): turn is Exclude<AppLogCommand, { kind: 'saved' }> => turn !== null && turn.kind !== 'saved';
+  command: AppLogCommand | null,
+): command is Exclude<AppLogCommand, { kind: 'saved' }> =>
+  command !== null && command.kind !== 'saved';
 
 /** Returns the calls for a retry, with the one that crashed the sandbox marked as failed. */
 function markCrashedCall(

@@ -2,13 +2,15 @@
 // from the new snapshot and another replays the log that it replaces. Both then receive the log's
 // calls again, and must return the same responses and reach the same state. Repeated writes could
 // refill a lost variable before it is read, so the calls are also tried in reverse order.
+// `VariableMonitor` complements this: it names a changed variable, but cannot tell data from a cache
+// or check an app's custom `save`.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app-schemas.ts';
 import type { AppInstance, SavedApp } from '../replica/app-instance.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
 import type { ScratchInstances } from '../replica/scratch-instances.ts';
 
-const turnsPerBatchMax = 64;
+const commandsPerBatchMax = 64;
 /** Above these costs, the check runs only if there is reason for suspicion. */
 const routineMax = { cpuMs: 1_000, stateBytes: 16 * 1024 * 1024 };
 /** Bounds how long callers wait while a waking app replays its log. */
@@ -20,7 +22,7 @@ const hiddenStateMessage = `The app behaves differently after a restore, so it h
 /** The log that a snapshot replaces. */
 export interface ReplacedLog {
   readonly snapshot: ObjectId | null;
-  readonly turns: readonly (AppLogCommand | null)[];
+  readonly commands: readonly (AppLogCommand | null)[];
 }
 
 /** The live instance's state at the end of that log. */
@@ -36,7 +38,8 @@ export const captureState = async (instance: AppInstance): Promise<CapturedState
   variables: await instance.variables(),
 });
 
-const callsIn = ({ turns }: ReplacedLog) => turns.filter((turn) => turn?.kind === 'calls');
+const callsIn = ({ commands }: ReplacedLog) =>
+  commands.filter((command) => command?.kind === 'calls');
 const cpuMsOf = (log: ReplacedLog) =>
   callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);
 
@@ -116,10 +119,13 @@ export class HiddenStateCheck {
   }
 
   /** One hash per call, because the responses of a whole log may not fit in memory. */
-  async #responseHashes(instance: AppInstance, turns: readonly CallsCommand[]): Promise<string[]> {
+  async #responseHashes(
+    instance: AppInstance,
+    commands: readonly CallsCommand[],
+  ): Promise<string[]> {
     const hashes: string[] = [];
-    for (let at = 0; at < turns.length; at += turnsPerBatchMax) {
-      const results = await instance.call(turns.slice(at, at + turnsPerBatchMax), {
+    for (let at = 0; at < commands.length; at += commandsPerBatchMax) {
+      const results = await instance.call(commands.slice(at, at + commandsPerBatchMax), {
         careful: false,
       });
       hashes.push(
@@ -132,20 +138,20 @@ export class HiddenStateCheck {
   }
 }
 
-const reversed = (turns: readonly CallsCommand[]): CallsCommand[] =>
-  turns.toReversed().map(({ calls, failed, ...turn }) => ({
-    ...turn,
+const reversed = (commands: readonly CallsCommand[]): CallsCommand[] =>
+  commands.toReversed().map(({ calls, failed, ...command }) => ({
+    ...command,
     calls: { ...calls, calls: calls.calls.toReversed() },
     failed: failed.map(({ call, message }) => ({ call: calls.calls.length - 1 - call, message })),
   }));
 
-async function replay(instance: AppInstance, { snapshot, turns }: ReplacedLog): Promise<void> {
+async function replay(instance: AppInstance, { snapshot, commands }: ReplacedLog): Promise<void> {
   await instance.start(snapshot);
   const batch: CallsCommand[] = [];
   const flush = () => instance.call(batch.splice(0), { careful: false });
-  for (const turn of turns) {
-    if (turn?.kind === 'calls' && batch.push(turn) === turnsPerBatchMax) await flush();
-    if (turn?.kind === 'revised') await flush().then(() => instance.revise(turn));
+  for (const command of commands) {
+    if (command?.kind === 'calls' && batch.push(command) === commandsPerBatchMax) await flush();
+    if (command?.kind === 'revised') await flush().then(() => instance.revise(command));
   }
   await flush();
 }

@@ -3,7 +3,7 @@ import type { AppLogCommand } from '../../../protocol/app-schemas.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 
-const turnOf = (mebibytes: number) =>
+const commandOf = (mebibytes: number) =>
   ({
     kind: 'calls',
     calls: { calls: [{ length: mebibytes * 2 ** 20 }] },
@@ -11,11 +11,11 @@ const turnOf = (mebibytes: number) =>
 
 test('a postponed snapshot lets the app sleep, and becomes due before the log can fill', () => {
   const plan = new SnapshotSchedule(new VirtualClock());
-  plan.onCommitted(turnOf(5));
+  plan.onCommitted(commandOf(5));
   plan.begin()({ postponed: true });
   expect([plan.isPending, plan.isDue(false)]).toEqual([false, false]);
-  plan.onCommitted(turnOf(20));
+  plan.onCommitted(commandOf(20));
   expect([plan.isPending, plan.isDue(false), plan.mayPostpone]).toEqual([true, false, true]);
-  plan.onCommitted(turnOf(10));
+  plan.onCommitted(commandOf(10));
   expect([plan.isDue(false), plan.mayPostpone, plan.isFull(false)]).toEqual([true, false, false]);
 });

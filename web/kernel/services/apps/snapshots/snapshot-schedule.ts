@@ -50,11 +50,11 @@ export class SnapshotSchedule {
     );
   }
 
-  onCommitted(turn: AppLogCommand | null): void {
-    if (turn === null || turn.kind === 'saved') return;
+  onCommitted(command: AppLogCommand | null): void {
+    if (command === null || command.kind === 'saved') return;
     this.#bytes +=
-      turn.kind === 'calls'
-        ? turn.calls.calls.reduce((sum, { length }) => sum + length, entryBytes)
+      command.kind === 'calls'
+        ? command.calls.calls.reduce((sum, { length }) => sum + length, entryBytes)
         : entryBytes;
     this.#dueAt = Math.min(
       this.#dueAt,
@@ -63,10 +63,10 @@ export class SnapshotSchedule {
     );
   }
 
-  /** The log has been compacted, and these turns remain. */
+  /** The log has been compacted, and these commands remain. */
   onCompacted(remaining: readonly (AppLogCommand | null)[]): void {
     [this.#bytes, this.#dueAt, this.problem, this.#isPostponed] = [0, Infinity, '', false];
-    for (const turn of remaining) this.onCommitted(turn);
+    for (const command of remaining) this.onCommitted(command);
   }
 
   /**

@@ -141,8 +141,8 @@ describe('among three donors', () => {
     }
     return detector;
   }
-  const findingsWith = (...given: Parameters<typeof detectorWith>): Finding[] =>
-    detectorWith(...given).findings();
+  const findingsWith = (...args: Parameters<typeof detectorWith>): Finding[] =>
+    detectorWith(...args).findings();
 
   test.each([
     ['time', { cpuMs: 9_000 }, 9],
