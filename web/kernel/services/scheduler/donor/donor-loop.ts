@@ -6,7 +6,11 @@
 // Claiming continues while other parts run and commit. A part that ends early first commits its
 // finished items.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import {
+  executorContract,
+  type Running,
+  type RunOutcome,
+} from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
@@ -42,6 +46,7 @@ import { lookUpUndecided } from './look-up-undecided.ts';
 import { isUnreliable } from './retry-policy.ts';
 import { findAbleDonors } from './able-donors.ts';
 import { idleReasonOf } from './idle-reason.ts';
+import { claimEndingOf, type PartOutcome } from './claim-ending.ts';
 
 const claimsInFlightMax = 4;
 /**
@@ -49,14 +54,8 @@ const claimsInFlightMax = 4;
  * claimed.
  */
 const commitsMax = (workers: number) => 2 * workers + 4;
-const deferredAvoidMs = 3_000;
-/** How long parts that were shed are left to others. */
-const shedAvoidMs = 2_000;
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
-const errorAvoidMs = 1_000;
-/** How long a part that waits for another donor's result is left to others. */
-const sealedAvoidMs = 30_000;
 
 interface ClaimedPart extends SheddablePart {
   readonly claim: Claim;
@@ -184,7 +183,7 @@ export class DonorLoop {
       // A part that has not started has nothing to commit, so it can be released before this tab
       // closes.
       if (claimedPart.phase === 'running' && !this.#shedder.hasBegun(claimedPart.claim.record))
-        this.#endClaim(claimedPart.claim, 'release', 0);
+        this.#endClaim(claimedPart.claim, { kind: 'declined' });
     }
     if (this.#claimed.size > 0)
       void this.context.ask(executorContract, 'runs', 'delete', { records: null });
@@ -423,7 +422,7 @@ export class DonorLoop {
       this.#finishing() ||
       this.#claimed.has(claim.record)
     )
-      return this.#endClaim(claim, 'release', 0);
+      return this.#endClaim(claim, { kind: 'declined' });
     const { submitter } = job.manifest;
     const skipped = new Set(
       preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter),
@@ -446,12 +445,14 @@ export class DonorLoop {
     };
     this.#claimed.set(claim.record, claimedPart);
     this.changed();
-    void this.#runPart(claimedPart).finally(() => {
-      this.#claimed.delete(claim.record);
-      this.#fairShare.onPartEnded(claimedPart.debit, claimedPart.workerMs);
-      this.changed();
-      this.#pump();
-    });
+    void this.#runPart(claimedPart)
+      .then((outcome) => this.#endClaim(claim, outcome))
+      .finally(() => {
+        this.#claimed.delete(claim.record);
+        this.#fairShare.onPartEnded(claimedPart.debit, claimedPart.workerMs);
+        this.changed();
+        this.#pump();
+      });
   }
 
   #preference(): BackloggedJob[] {
@@ -475,22 +476,20 @@ export class DonorLoop {
     return this.#fairShare.order(backlogged);
   }
 
-  /** Runs and commits one claimed part, then ends its claim. */
-  async #runPart(claimedPart: ClaimedPart): Promise<void> {
+  /** Runs and commits one claimed part. */
+  async #runPart(claimedPart: ClaimedPart): Promise<PartOutcome> {
     const { claim, job } = claimedPart;
     const found = await lookUpUndecided(this.context, claim);
-    if (found === undefined) return this.#endClaim(claim, 'release', errorAvoidMs);
+    if (found === undefined) return { kind: 'error' };
     const { pieces } = found;
-    if (pieces.length === 0 || wasSplit(claim.range, pieces))
-      return this.#endClaim(claim, 'done', 0);
+    if (pieces.length === 0 || wasSplit(claim.range, pieces)) return { kind: 'exhausted' };
     const checked = isVoted(job.manifest);
     const runnable = checked
       ? this.#verifier.filterRunnable(job.id, pieces)
       : await this.#deferral.filterRunnable(job, claim.record, found, () =>
           this.#pendingItems(job.id),
         );
-    if (runnable.length === 0)
-      return this.#endClaim(claim, 'release', checked ? sealedAvoidMs : deferredAvoidMs);
+    if (runnable.length === 0) return { kind: checked ? 'awaiting-votes' : 'deferred' };
     const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;
     const checkpointed = await this.#checkpoints.attach(
       claim,
@@ -499,7 +498,7 @@ export class DonorLoop {
       resumePolicy,
     );
     if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
-      return this.#endClaim(claim, 'release', claimedPart.isShed ? shedAvoidMs : 0);
+      return { kind: claimedPart.isShed ? 'shed' : 'declined' };
     claimedPart.runnable = runnable;
     claimedPart.interruptedBefore = found.interrupted;
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
@@ -529,16 +528,44 @@ export class DonorLoop {
         'broken',
         `This tab could not run a part: ${reply.fault.message}`,
       );
-      return this.#endClaim(claim, 'release', errorAvoidMs);
+      return { kind: 'error' };
     }
-    const { ended, message, timedOut, workerMs, interrupted, blobs, saved } = reply.value.body;
+    const { ended, workerMs, blobs, saved } = reply.value.body;
     claimedPart.workerMs = workerMs;
     if (ended === 'finished') this.#preemptor.onPartFinished(job.manifest.submitter, workerMs);
     const handover = checkpointed.end(saved, reply.value.buffers);
     if (!checked || ended === 'finished') await partCommit.commitBlobs(blobs, reply.value.buffers);
     await handover;
     const committed = partCommit.blobs > 0;
-    const failures = partCommit.failed > 0;
+    const hasFailures = partCommit.failed > 0;
+    await this.#recordRun(claimedPart, reply.value.body, partCommit);
+    await this.#updateBackoff(job.id, reply.value.body, partCommit);
+    // Until the shed tail has been appended, this part covers all items.
+    await claimedPart.shedding;
+    const owed =
+      claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
+    // A checked part stays in the queue until enough donors have computed it.
+    if (checked && committed)
+      return {
+        kind: (await this.#verifier.waitUntilSettled(claim)) ? 'exhausted' : 'awaiting-votes',
+      };
+    const isComplete =
+      ended === 'finished' &&
+      partCommit.isComplete &&
+      !hasFailures &&
+      countSpanItems(retained()) === countSpanItems(owed);
+    if (isComplete) return { kind: 'exhausted' };
+    const wasInterrupted =
+      ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
+    return this.#resolveRemainder(claimedPart, { hasFailures, wasInterrupted });
+  }
+
+  /** Records the work done, and announces a long item that was interrupted. */
+  async #recordRun(
+    { job, runnable = [], isPreempted }: ClaimedPart,
+    { ended, workerMs, interrupted }: RunOutcome,
+    partCommit: PartCommit,
+  ): Promise<void> {
     this.contribution.addWorkerTime(workerMs);
     if (ended !== 'no-engine')
       this.receipts.add(job, {
@@ -551,7 +578,7 @@ export class DonorLoop {
     if (
       interrupted !== null &&
       interrupted.ranMs >= longItemMsMin &&
-      (this.#allowed() === 0 || claimedPart.isPreempted) &&
+      (this.#allowed() === 0 || isPreempted) &&
       !this.#hasEnded(job.id)
     ) {
       const round =
@@ -559,44 +586,31 @@ export class DonorLoop {
           ?.round ?? 0;
       await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
     }
-    if (timedOut) await this.#onLoadTimeout(job.id, message, workerMs);
+  }
+
+  async #updateBackoff(
+    job: JobId,
+    { ended, message, timedOut, workerMs }: RunOutcome,
+    partCommit: PartCommit,
+  ): Promise<void> {
+    if (timedOut) await this.#onLoadTimeout(job, message, workerMs);
     else if (ended === 'unloadable')
-      await this.#unloadable.report(job.id, message, this.#deferral.othersMayTry({ failedBy: [] }));
+      await this.#unloadable.report(job, message, this.#deferral.othersMayTry({ failedBy: [] }));
     else if (ended === 'no-engine')
-      this.#backoff.backOffFor(job.id, unloadableBackoffMs, 1, ended, message);
+      this.#backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
     else if (ended === 'no-data')
       this.#backoff.backOff(
-        job.id,
+        job,
         'no-data',
         message === '' ? 'Waiting for input data from others.' : message,
       );
     else if (ended === 'died')
       this.#backoff.backOff(
-        job.id,
+        job,
         'broken',
         message === '' ? 'The last part crashed its sandbox.' : message,
       );
-    else if (partCommit.items > partCommit.failed) this.#backoff.reset(job.id);
-    // Until the shed tail has been appended, this part covers all items.
-    await claimedPart.shedding;
-    const owed =
-      claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
-    // A checked part stays in the queue until enough donors have computed it.
-    if (checked && committed)
-      return this.#endClaim(
-        claim,
-        (await this.#verifier.waitUntilSettled(claim)) ? 'done' : 'release',
-        sealedAvoidMs,
-      );
-    const complete =
-      ended === 'finished' &&
-      partCommit.isComplete &&
-      !failures &&
-      countSpanItems(retained()) === countSpanItems(owed);
-    // A part that stopped by itself without results must not be reclaimed immediately.
-    const free =
-      ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
-    await this.#finish(claimedPart, complete, failures, free);
+    else if (partCommit.items > partCommit.failed) this.#backoff.reset(job);
   }
 
   /**
@@ -636,39 +650,28 @@ export class DonorLoop {
     return partCommit;
   }
 
-  /**
-   * 'done' only if every item of the record is decided. What failed or did not run stays for
-   * others.
-   */
-  async #finish(
+  /** Looks up what an incomplete run has left undecided, and requeues it if the part was split. */
+  async #resolveRemainder(
     claimedPart: ClaimedPart,
-    complete: boolean,
-    failures: boolean,
-    releaseImmediately: boolean,
-  ): Promise<void> {
+    { hasFailures, wasInterrupted }: { hasFailures: boolean; wasInterrupted: boolean },
+  ): Promise<PartOutcome> {
     const { claim, shedFrom } = claimedPart;
-    const found = complete ? undefined : await lookUpUndecided(this.context, claim);
-    const undecided = complete ? [] : found?.pieces;
-    if (failures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
+    const found = await lookUpUndecided(this.context, claim);
+    const undecided = found?.pieces;
+    if (hasFailures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
       this.#backoff.backOff(claim.job, 'broken', 'Items that fail here succeed on other donors.');
     const left =
       undecided === undefined || shedFrom === undefined
         ? undecided
         : spansBefore(undecided, shedFrom);
-    if (left?.length === 0) return this.#endClaim(claim, 'done', 0);
+    if (left?.length === 0) return { kind: 'exhausted' };
     // The tail has its own parts. The rest of the head gets one too, so that claiming this record
     // does not rerun the tail.
     const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
-    if (isShared && (await this.#shedder.append(claim.job, left, 1)))
-      return this.#endClaim(claim, 'done', 0);
-    if (claimedPart.isShed) return this.#endClaim(claim, 'release', shedAvoidMs);
-    if (releaseImmediately) return this.#endClaim(claim, 'release', 0);
-    const elsewhere = failures && left?.some((span) => this.#deferral.othersMayTry(span)) === true;
-    return this.#endClaim(
-      claim,
-      'release',
-      elsewhere ? deferredAvoidMs : failures ? 0 : errorAvoidMs,
-    );
+    if (isShared && (await this.#shedder.append(claim.job, left, 1))) return { kind: 'exhausted' };
+    if (claimedPart.isShed) return { kind: 'shed' };
+    const othersMayRetry = left?.some((span) => this.#deferral.othersMayTry(span)) === true;
+    return { kind: 'incomplete', wasInterrupted, hasFailures, othersMayRetry };
   }
 
   #hasEnded(id: JobId): boolean {
@@ -676,7 +679,8 @@ export class DonorLoop {
     return state === 'cancelled' || state === 'failed' || state === 'done';
   }
 
-  #endClaim(claim: Claim, how: 'done' | 'release', avoidMs: number): void {
+  #endClaim(claim: Claim, outcome: PartOutcome): void {
+    const { how, avoidMs } = claimEndingOf(outcome);
     if (how === 'done') this.#deferral.delete(claim.record);
     const heir = this.migrator.takeTarget(claim.record);
     void this.context.ask(queueContract, 'claims', 'delete', {
