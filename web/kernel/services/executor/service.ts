@@ -1,5 +1,6 @@
 // The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
 // worker that the donor allows, and stops them the moment the donor returns.
+import { assert } from '../../lib/assert.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
@@ -95,6 +96,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     for (const ticket of runsToAdmit({ allowed: cores.forJobs, running, waiting })) {
       waiting = waiting.filter(({ id }) => id !== ticket.id);
       running = [...running, ticket];
+      assert(running.length + cores.leased <= allowed, 'a run starts only on a free core');
       entries.get(ticket.id)?.admit?.();
     }
     // An app that let a run go first now has to wait for that run.

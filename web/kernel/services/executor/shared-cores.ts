@@ -3,6 +3,7 @@
 //
 // An app gets the next free core, and after a grace period takes one from the youngest run. Apps
 // and jobs alternate on the last core.
+import { assert } from '../../lib/assert.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
@@ -128,6 +129,10 @@ export class SharedCores {
   #grant(owedMs: number): void {
     const { lease, grant } = this.#requests.shift()!;
     this.#leases.set(lease, owedMs);
+    assert(
+      this.#allowed === 0 || this.runs.running().length + this.leased <= this.#allowed,
+      'an app leases only a free core',
+    );
     grant();
   }
 

@@ -2,6 +2,7 @@
 // learners, single-server changes and leadership transfer from Ongaro's thesis. Term, vote and
 // entries are on disk before a message depends on them; changes made during one write share the
 // next.
+import { assert } from '../../../lib/assert.ts';
 import type { Cancel, Clock, Random } from '../../../platform.ts';
 import { RaftLog } from './raft-log.ts';
 import {
@@ -283,6 +284,8 @@ export class Raft<T, S> {
 
   async #write(): Promise<void> {
     if (this.#timer === undefined) return;
+    assert(this.#currentWrite === undefined, 'only one write is in flight');
+    assert(this.#term >= this.#stable.term, 'the term never falls');
     const [term, snapshot, waiting] = [this.#term, this.snapshot, this.#nextWrite!];
     [this.#currentWrite, this.#nextWrite] = [waiting, undefined];
     this.#stable.writingIndex = this.last.index;
@@ -311,6 +314,7 @@ export class Raft<T, S> {
 
   /** What is on disk after `index` is no longer this log. */
   #invalidateAfter(index: number): void {
+    assert(index >= this.#commitIndex, 'a committed entry is never replaced');
     this.#stable.index = Math.min(this.#stable.index, index);
     this.#stable.writingIndex = Math.min(this.#stable.writingIndex, index);
   }
@@ -373,6 +377,7 @@ export class Raft<T, S> {
   }
 
   #becomeLeader(): void {
+    assert(this.#votedFor === this.deps.self, 'a leader has voted for itself');
     this.#role = 'leader';
     this.#leader = this.deps.self;
     this.#followers = new Map();
@@ -409,6 +414,7 @@ export class Raft<T, S> {
    * The leader writes while its followers do, and counts itself only afterwards (thesis, §10.2.1).
    */
   #propose(entry: RaftEntry<T>): number {
+    assert(this.isLeader, 'only the leader proposes entries');
     this.#transferTarget = undefined;
     this.#log.push(entry);
     this.#persist();
@@ -528,7 +534,9 @@ export class Raft<T, S> {
   #commitUpTo(target: number): void {
     while (this.#commitIndex < target) {
       const index = ++this.#commitIndex;
-      this.deps.committed(this.#log.slice(index - 1, index)[0]!, index);
+      const [entry] = this.#log.slice(index - 1, index);
+      assert(entry !== undefined, 'only entries in the log are committed');
+      this.deps.committed(entry, index);
     }
   }
 

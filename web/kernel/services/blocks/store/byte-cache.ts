@@ -1,4 +1,5 @@
 // An in-memory cache of segments, slices and manifests, bounded by size.
+import { assert } from '../../../lib/assert.ts';
 import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import { chunkHeaderBytes } from '../../../protocol/transport/frame.ts';
 
@@ -48,6 +49,7 @@ export class ByteCache {
     if (entry === undefined) return;
     this.#entries.delete(key);
     this.#bytes -= entry.size;
+    assert(this.#entries.size > 0 || this.#bytes === 0, 'an empty cache counts no bytes');
     this.#unlist(entry);
   }
 

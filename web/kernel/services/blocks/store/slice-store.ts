@@ -1,5 +1,6 @@
 // The local store of slices and manifests. Slices are verified on every read, limited by the quota,
 // and deleted when they expire.
+import { assert } from '../../../lib/assert.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
@@ -78,11 +79,7 @@ export class SliceStore {
       return;
     }
     const { slices, manifests, recodings, stray } = loaded.value;
-    for (const [hash, meta] of slices) {
-      if (this.#slices.has(hash)) continue;
-      this.#slices.set(hash, meta);
-      this.#quota.addUsed(meta.size);
-    }
+    for (const [hash, meta] of slices) if (!this.#slices.has(hash)) this.#setMeta(hash, meta);
     this.#addToCatalog(0, () => {
       for (const { id, bytes, manifest } of manifests) this.#catalog.add(id, bytes, manifest);
       for (const { id, k, signed } of recodings) this.#catalog.addRecoding(id, k, signed);
@@ -286,7 +283,7 @@ export class SliceStore {
       await this.#write(stale.map(({ table, key }) => ({ table, key, delete: true })));
       return this.#storeSlice(hash, bytes, options, named);
     }
-    this.#slices.set(hash, meta);
+    this.#setMeta(hash, meta, held === undefined ? bytes.length : 0);
     if (parsed !== undefined)
       this.#addToCatalog(named![1].length, () =>
         this.#catalog.add(named![0], ownBytes(named![1]), parsed),
@@ -407,6 +404,7 @@ export class SliceStore {
   /** Drops what has expired, and refreshes the quota. */
   async sweep(): Promise<void> {
     this.#cache.dropIdle();
+    this.#assertCharged();
     if (await this.#detectDataLoss()) return;
     await this.#quota.refresh();
     const wall = this.platform.clock.wall();
@@ -439,7 +437,7 @@ export class SliceStore {
       if (meta.orphanUntil === null && meta.expires >= expires) continue;
       const next = { ...meta, orphanUntil: null, expires: Math.max(meta.expires, expires) };
       adopted.set(hash, next);
-      this.#slices.set(hash, next);
+      this.#setMeta(hash, next);
     }
     this.#recomputeSlots([id]);
     return adopted;
@@ -484,7 +482,7 @@ export class SliceStore {
     });
     const written = await this.#write(metas.map(([hash, meta]) => metaWrite(hash, meta)));
     if (!written.ok) return;
-    for (const [hash, meta] of metas) if (this.#slices.has(hash)) this.#slices.set(hash, meta);
+    for (const [hash, meta] of metas) if (this.#slices.has(hash)) this.#setMeta(hash, meta);
     this.#recomputeSlots(new Set(hashes.flatMap((hash) => [...(this.#referrers.get(hash) ?? [])])));
   }
 
@@ -520,6 +518,19 @@ export class SliceStore {
     if (written.ok) this.#quota.onWritten();
     else this.#quota.addUsed(-bytes);
     return written;
+  }
+
+  /** Charges the change in size: the size that was loaded from disk may have been wrong. */
+  #setMeta(hash: string, meta: SliceMeta, prepaidBytes = 0): void {
+    this.#quota.addUsed(meta.size - (this.#slices.get(hash)?.size ?? 0) - prepaidBytes);
+    this.#slices.set(hash, meta);
+  }
+
+  /** The quota also counts reservations and writes in flight, so it may exceed what is stored. */
+  #assertCharged(): void {
+    let stored = this.#catalog.bytes;
+    for (const { size } of this.#slices.values()) stored += size;
+    assert(this.#gone || stored <= this.usage().usedBytes, 'every stored byte is charged');
   }
 
   /** Charges what the catalog really grows by: a concurrent write may have added the same entry. */

@@ -3,6 +3,7 @@
 //
 // A computed event fits in its row, and its signed bytes are re-encoded on demand. Other events,
 // and those with a non-canonical encoding, are stored verbatim. Rows are never removed or changed.
+import { assert } from '../../../lib/assert.ts';
 import { concatBytes, equalBytes, hexInto, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
@@ -96,6 +97,7 @@ export class EventTable {
    * cannot be forwarded.
    */
   add(id: EventId, event: LedgerEvent, signed?: SignedEvent): number {
+    assert(this.rowOf(id) === undefined, 'an event has only one row');
     this.#job ??= event.job;
     const row = this.#size++;
     if (this.#size * rowBytes > this.#bytes.length) this.#grow();
@@ -167,6 +169,7 @@ export class EventTable {
   }
 
   eventAt(row: number): LedgerEvent {
+    assert(row < this.#size, 'only rows that were added are read');
     const verbatim = this.#verbatim.get(row);
     if (verbatim !== undefined) {
       if (this.#decoded?.row !== row)

@@ -1,4 +1,5 @@
 // Folds the events about one batch of a job's input into the outcomes of its items (rule 6).
+import { assert } from '../../../lib/assert.ts';
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import { subtract, union } from '../../../lib/collections/range-list.ts';
 import { RangeMap, RangeSet, type Entry } from '../../../lib/collections/range-map.ts';
@@ -268,6 +269,9 @@ export class BatchFold {
       this.decided.delete(first, end);
       append(changes.reopened, first, end);
     }
+    const { size } = this.decided;
+    assert(this.failed >= 0 && this.failed <= size, 'failed items are among the decided');
+    assert(this.accepted >= 0 && this.accepted <= size, 'accepted items are among the decided');
   }
 
   #count(before: ItemCell | undefined, after: ItemCell | undefined, items: number): void {
@@ -288,13 +292,12 @@ export class BatchFold {
     if (is !== undefined) this.#credit(is, items);
   }
 
-  /**
-   * Credits the identity that wrote the deciding event. That event is in the table, or it could not
-   * decide.
-   */
+  /** Credits the identity that wrote the deciding event. */
   #credit(event: EventId, items: number): void {
     const { table } = this.deps;
-    const computed = table.eventAt(table.rowOf(event)!) as ComputedEvent;
+    const row = table.rowOf(event);
+    assert(row !== undefined, 'a deciding event is in the table');
+    const computed = table.eventAt(row) as ComputedEvent;
     if (computed.body.shard !== undefined) return;
     const { identity } = computed;
     this.itemsOf.set(identity, (this.itemsOf.get(identity) ?? 0) + items);

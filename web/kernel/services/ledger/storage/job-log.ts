@@ -1,4 +1,5 @@
 // One job's log in memory: its events, their vector clock and digest, and the fold.
+import { assert } from '../../../lib/assert.ts';
 import { bytesOfHex, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { EventId, IdentityId, JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
@@ -353,7 +354,12 @@ export class JobLog {
     of.events++;
     of.bytes += bytes;
     of.actors.add(actor);
-    this.clock.add(actor, this.#table.nAt(row));
+    const n = this.#table.nAt(row);
+    const isNew = this.clock.add(actor, n);
+    assert(
+      isNew || this.#table.rowsAt(actor, n).length > 1,
+      'only a fork repeats a number in the vector clock',
+    );
     xorInto(this.#digest, this.#table.idBytesAt(row));
     this.#size++;
     this.#bytes += bytes;

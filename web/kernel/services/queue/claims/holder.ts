@@ -1,5 +1,6 @@
 // The holder's side of the queue: stores the slices and locks of the records that name this store,
 // and makes them durable before it replies.
+import { assert } from '../../../lib/assert.ts';
 import {
   isHex64,
   isPeerId,
@@ -9,7 +10,6 @@ import {
   type RecordId,
 } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
-import { unreachable } from '../../../lib/unreachable.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { partsPerSubmitterMax, leaseMs, recordItemsMax, suspectAfterMs } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
@@ -340,8 +340,8 @@ export class RecordHolder {
     );
     if (decision.kind === 'leased')
       return { granted: false, why: 'leased', retryMs: decision.retryMs, owner: decision.owner };
-    if (decision.kind !== 'granted')
-      throw new Error(`Unexpected decision for a lock request: ${decision.kind}.`);
+    assert(decision.kind === 'granted', 'a lock that is not leased is granted');
+    assert((this.ownerOf(id) ?? by) === by, 'a live lease is never granted to another peer');
     if (before.owner !== by && (this.#leases.get(identityPart(by)) ?? 0) >= leasesPerIdentityMax)
       throw new FaultError('overloaded', 'The identity has too many leases at this holder.');
     // Set in memory first, to exclude concurrent claimants. The fencing number is not revealed
@@ -415,19 +415,10 @@ export class RecordHolder {
       { kind: 'end', by, fence },
       this.platform.clock.now(),
     );
-    switch (decision.kind) {
-      case 'ended':
-        return true;
-      case 'superseded':
-        throw new FaultError('conflict', 'The part has since been leased to another peer.');
-      case 'granted':
-      case 'leased':
-      case 'renewed':
-      case 'released':
-        throw new Error(`Unexpected decision for an end request: ${decision.kind}.`);
-      default:
-        return unreachable(decision);
-    }
+    if (decision.kind === 'superseded')
+      throw new FaultError('conflict', 'The part has since been leased to another peer.');
+    assert(decision.kind === 'ended', 'the current owner may end its part');
+    return true;
   }
 
   /**
@@ -468,11 +459,14 @@ export class RecordHolder {
       if (owner === null || owner === undefined) return;
       const key = identityPart(owner);
       const left = (this.#leases.get(key) ?? 0) + by;
+      assert(left >= 0, 'every lease is counted for its owner');
       if (left > 0) this.#leases.set(key, left);
       else this.#leases.delete(key);
     };
+    const before = this.#locks.get(id) ?? freeLock;
+    assert(lock === undefined || lock.fence >= before.fence, 'a fencing number never falls');
     this.#restored.delete(id);
-    count(this.#locks.get(id)?.owner, -1);
+    count(before.owner, -1);
     count(lock?.owner, 1);
     if (lock === undefined) this.#locks.delete(id);
     else this.#locks.set(id, lock);

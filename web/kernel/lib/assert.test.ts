@@ -1,0 +1,19 @@
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { assert } from './assert.ts';
+
+/** In another process, because a failure would fail this test run. */
+function assertAndCatch(condition: boolean) {
+  const script = `try { (${String(assert)})(${condition}, 'it holds'); } catch { console.log('caught'); }`;
+  return spawnSync(process.execPath, ['--eval', script], { encoding: 'utf8' });
+}
+
+test('an assertion that holds does nothing', () => {
+  expect(assertAndCatch(true)).toMatchObject({ status: 0, stdout: '' });
+});
+
+test('a failed assertion throws, and fails the process even if it is caught', () => {
+  const { status, stdout, stderr } = assertAndCatch(false);
+  expect({ status, stdout }).toEqual({ status: 1, stdout: 'caught\n' });
+  expect(stderr).toContain('Assertion failed: it holds');
+});
