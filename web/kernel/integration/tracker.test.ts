@@ -4,7 +4,7 @@ import { jobId, type GroupId } from '../lib/ids.ts';
 import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { trackerContract, type GroupDemand } from '../protocol/contracts/tracker.ts';
-import { recoveryMs } from '../services/tracker/service.ts';
+import { recoveryMs } from '../services/tracker/group-finder.ts';
 import type { MemoryDirectoryOptions } from '../testing/memory-directory.ts';
 import { testDigest } from '../testing/test-crypto.ts';
 import { TestGroup, type StartOptions } from '../testing/test-group.ts';

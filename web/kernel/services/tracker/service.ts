@@ -2,52 +2,37 @@
 // neighbours when there is no server.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from '../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { GroupId } from '../../lib/ids.ts';
-import { sample } from '../../lib/collections/random-sample.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { groupStatsOf } from '../../protocol/signaling/census.ts';
-import {
-  contactsMax,
-  groupsContract,
-  type GroupsView,
-  type Neighbour,
-} from '../../protocol/contracts/groups.ts';
+import { groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import {
   statusJobsMax,
   trackerContract,
-  type GroupContacts,
   type RunningJob,
 } from '../../protocol/contracts/tracker.ts';
-import type { TrackerFrame, TrackerResult } from '../../protocol/signaling/tracker.ts';
+import type { TrackerFrame } from '../../protocol/signaling/tracker.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { storeNodeKey } from '../../find-store-nodes.ts';
 import { AnnouncedKeys } from './announced-keys.ts';
 import { TrackerClient } from './client.ts';
+import { GroupFinder, successorKey } from './group-finder.ts';
 
 const syncEveryMs = 100;
 const statsEveryMs = 3_000;
 const quotaRetryMs = 60_000;
-/**
- * After an outage other tabs need up to this long to reconnect, so an empty result proves nothing
- * yet.
- */
-export const recoveryMs = 20_000;
-const cachedGroupsMax = 1_024;
-const storeNodesCachedMs = 2_000;
-
-const successorKey = (group: GroupId) => `group ${group}`;
 
 export const trackerService: ServiceFactory<typeof trackerContract> = (context) => {
   const { self, scope } = context;
-  const { clock, random, directory } = context.platform;
+  const { clock, directory } = context.platform;
   const hash = (key: string) =>
     hexOf(sha256(encodeWire([self.trackerSalt ?? self.network, key])), 0, 16);
   const client = new TrackerClient(clock, directory.tracker);
   const keys = new AnnouncedKeys(hash);
-  const cachedContacts = new Map<GroupId, GroupContacts>();
+  const finder = new GroupFinder(context.platform, client, hash, {
+    view: () => view,
+    members: () => members,
+  });
   const timers = {
     sync: new Timer(scope, () => sync()),
     stats: new Timer(scope, () => reportStats()),
@@ -60,9 +45,6 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   let demand: string | null = null;
   let subscribed = false;
   let syncedAt = -Infinity;
-  let hadOutage = false;
-  let recoveredAt = -Infinity;
-  let storeNodes: { readonly until: number; readonly result: Promise<TrackerResult> } | undefined;
   /** What the tracker knows of this tab on the current connection. */
   const newSession = () => ({ elected: false, demand: null as string | null, stats: '' });
   let session = newSession();
@@ -97,10 +79,8 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   const onState = (online: boolean) => {
     for (const timer of Object.values(timers)) timer.cancel();
     session = newSession();
-    storeNodes = undefined;
     keys.reset();
-    hadOutage ||= !online;
-    if (hadOutage) recoveredAt = clock.now() + recoveryMs;
+    finder.setOnline(online);
     client.setOnline(online);
     if (subscribed) client.send({ type: 'subscribe', subscribed });
     syncSoon();
@@ -131,51 +111,6 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
     view = next;
   };
 
-  /**
-   * Every submit and upload asks for the store nodes, which would use up the tracker's request
-   * rate.
-   */
-  const lookUp = (key: string): Promise<TrackerResult> => {
-    const query = () => client.query({ kind: 'lookup', key: hash(key) });
-    if (key !== storeNodeKey) return query();
-    if (clock.now() >= (storeNodes?.until ?? -Infinity))
-      storeNodes = { until: clock.now() + storeNodesCachedMs, result: query() };
-    return storeNodes!.result;
-  };
-
-  const isConclusive = (groups: readonly GroupContacts[]) =>
-    groups.length > 0 || clock.now() >= recoveredAt;
-
-  const cache = (group: GroupId, found: GroupContacts | undefined) => {
-    cachedContacts.delete(group);
-    if (found !== undefined) cachedContacts.set(group, found);
-    evictOldest(cachedContacts, cachedGroupsMax);
-  };
-
-  const samplePeers = (of: readonly Pick<Member, 'peer'>[]) =>
-    sample(of, contactsMax, random).map(({ peer }) => peer);
-
-  /** The far ends of bridges come first: they are reachable without the server. */
-  const contactsOf = (neighbour: Neighbour): GroupContacts => ({
-    group: neighbour.group,
-    contacts: [
-      ...new Set([
-        ...neighbour.bridges.map(({ there }) => there),
-        ...samplePeers(neighbour.members),
-      ]),
-    ].slice(0, contactsMax),
-  });
-  const liveNeighbours = () => view?.neighbours.filter(({ up }) => up) ?? [];
-
-  const offlineContacts = (group: GroupId): GroupContacts => {
-    if (view?.answersFor.includes(group))
-      return { group: view.group, contacts: samplePeers(members) };
-    const neighbour = liveNeighbours().find(({ answersFor }) => answersFor.includes(group));
-    return neighbour === undefined
-      ? (cachedContacts.get(group) ?? { group, contacts: [] })
-      : contactsOf(neighbour);
-  };
-
   return {
     contract: trackerContract,
     handlers: {
@@ -187,26 +122,10 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
         },
       },
       groups: {
-        lookup: async ({ key }) => {
-          const { groups } = await lookUp(key);
-          if (groups === undefined || !isConclusive(groups))
-            return { groups: liveNeighbours().map(contactsOf), online: false };
-          for (const found of groups) cache(found.group, found);
-          return { groups, online: true };
-        },
+        lookup: ({ key }) => finder.groupsWith(key),
       },
       contacts: {
-        get: async ({ group }) => {
-          const { groups } = await client.query({
-            kind: 'contacts',
-            group,
-            successorKey: hash(successorKey(group)),
-          });
-          if (groups === undefined || !isConclusive(groups))
-            return { ...offlineContacts(group), online: false };
-          cache(group, groups[0]);
-          return { ...(groups[0] ?? { group, contacts: [] }), online: true };
-        },
+        get: ({ group }) => finder.contactsIn(group),
       },
       demand: {
         replace: (request) => {
