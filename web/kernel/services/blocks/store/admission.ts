@@ -1,25 +1,15 @@
 // Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry,
 // and each identity's share of the quota.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { isResultType } from '../../../formats/result-metadata.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
-import {
-  expiryGraceMs,
-  bundleObjectsMax,
-  jobLifeMsMax,
-  manifestsMax,
-  segmentBytesMax,
-} from '../../../limits.ts';
+import { expiryGraceMs, jobLifeMsMax, manifestsMax, segmentBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Call, Self } from '../../../service.ts';
-import { isSmall } from '../coding/layout.ts';
 import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { idOfManifest, parseManifest, type EncodedManifest } from '../coding/manifest-codec.ts';
@@ -27,13 +17,9 @@ import type { LocalStore } from '../write/slice-placer.ts';
 import { IdentityShares } from './identity-shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from '../holdings/slot-types.ts';
+import { Blocklist } from './blocklist.ts';
 
 const segmentsCopiedAtOnce = 2;
-/**
- * Members drop bundled results at slightly different times. For at least this long, repair by a
- * slower member cannot restore them.
- */
-const tombstoneMs = 30_000;
 /** Results are stored for a day after their job expires, and clocks differ. */
 const expiryLeewayMs = 3 * expiryGraceMs;
 /**
@@ -47,8 +33,6 @@ const shareOfOneUndonated = 1 / 4;
  * user's own jobs.
  */
 const shareOfAllUndonated = 1 / 2;
-/** How many banned object ids are remembered, so that they are not stored again. */
-const bannedMax = 10_000;
 /** The pseudo-identity charged for everything stored here while the user is not donating. */
 const undonatedPayer = 'unasked';
 
@@ -72,48 +56,12 @@ export function createAdmission(
   own: LocalStore,
   onOverShare: () => void,
 ) {
-  let denied = nothingDenied;
-  /** Objects that must not be stored, oldest first. */
-  const banned = new Set<ObjectId>();
-  /** When each result was dropped in favour of its bundle. */
-  const bundled = new Map<ObjectId, number>();
+  const blocklist = new Blocklist(clock, self, store);
   const sliceShares = new IdentityShares<string>((hash) => store.has(hash), 2 * 1024);
   const manifestShares = new IdentityShares<ObjectId>(
     (id) => store.manifestBytes(id) !== undefined,
     manifestsBytesMax / manifestsMax,
   );
-
-  /** Drops what denied identities have stored. The user's own data stays. */
-  const deny = async (list: Denied, loaded: Promise<void>) => {
-    denied = list;
-    await loaded;
-    const of = (id: ObjectId) => store.facts(id)?.by;
-    const gone = [...store.objects()].filter(
-      (id) => of(id) !== self.identity && denied.whyIdentity(of(id) ?? '') !== undefined,
-    );
-    await store.dropObjects(gone);
-  };
-
-  const ban = async (ids: readonly ObjectId[]) => {
-    for (const id of ids) {
-      banned.add(id);
-      evictOldest(banned, bannedMax);
-    }
-    await store.dropObjects(ids);
-  };
-
-  const dropBundled = async (results: readonly { id: ObjectId; by: IdentityId }[]) => {
-    const ids = results.flatMap(({ id, by }) => {
-      const manifest = store.manifest(id);
-      return manifest === undefined ||
-        (manifest.by === by && isResultType(manifest.type) && isSmall(manifest))
-        ? [id]
-        : [];
-    });
-    for (const id of ids) bundled.set(id, clock.now());
-    evictOldest(bundled, bundleObjectsMax);
-    await store.dropObjects(ids);
-  };
 
   const checkExpiry = (expires: number) => {
     const wall = clock.wall();
@@ -145,6 +93,12 @@ export function createAdmission(
     await write();
   };
 
+  const withinManifestShare = (
+    payer: IdentityId,
+    [id, bytes]: NamedManifest,
+    write: () => Promise<void>,
+  ) => withinShare(manifestShares, payer, id, bytes.length, manifestsBytesMax * shareOfOne, write);
+
   /** Own and already stored manifests are not charged. */
   const withManifest = (
     { identity }: { readonly identity: IdentityId },
@@ -153,33 +107,12 @@ export function createAdmission(
   ) =>
     identity === self.identity || store.facts(id) !== undefined
       ? write()
-      : withinShare(
-          manifestShares,
-          identity,
-          id,
-          bytes.length,
-          manifestsBytesMax * shareOfOne,
-          write,
-        );
-
-  /**
-   * @throws FaultError where the site's operator has denied the author, or the job that the object
-   * belonged to
-   */
-  const checkDenied = (by: IdentityId | undefined, id: ObjectId | undefined) => {
-    const why = by === undefined ? undefined : denied.whyIdentity(by);
-    if (why !== undefined) throw new FaultError('refused', why);
-    if (id !== undefined && banned.has(id))
-      throw new FaultError(
-        'refused',
-        'The object is no longer stored: its job was denied, or its item has progressed.',
-      );
-  };
+      : withinManifestShare(identity, [id, bytes], write);
 
   const admitManifest = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
     checkExpiry(manifest.expires);
     const id = await idOfManifest(digest, bytes);
-    checkDenied(manifest.by, id);
+    blocklist.checkDenied(manifest.by, id);
     await withManifest(call, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),
     );
@@ -209,15 +142,11 @@ export function createAdmission(
     if (parsed !== undefined) checkExpiry(parsed.expires);
     const named: NamedManifest | undefined =
       manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
-    checkDenied(
+    blocklist.checkDenied(
       parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by),
       named?.[0] ?? object,
     );
-    if (isRepair && named !== undefined && bundled.has(named[0]))
-      throw new FaultError(
-        'refused',
-        'The result has just been moved into a bundle, and is not stored separately.',
-      );
+    if (isRepair && named !== undefined) blocklist.checkNotBundled(named[0]);
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
       expires,
@@ -251,13 +180,8 @@ export function createAdmission(
   };
 
   const admitRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
-    withinShare(
-      manifestShares,
-      call.identity,
-      parsed.object,
-      signed.bytes.length,
-      manifestsBytesMax * shareOfOne,
-      async () => unwrap(await store.storeRecoding(signed, parsed)),
+    withinManifestShare(call.identity, [parsed.object, signed.bytes], async () =>
+      unwrap(await store.storeRecoding(signed, parsed)),
     );
 
   /** Stores a complete object, charged to `payer`. It is durable when this resolves. */
@@ -268,7 +192,7 @@ export function createAdmission(
     read: (segment: number) => Promise<Uint8Array>,
   ) => {
     const { by, expires, segments } = manifest;
-    checkDenied(by, id);
+    blocklist.checkDenied(by, id);
     checkExpiry(expires);
     const share = store.usage().allowedBytes * shareOfOne;
     if (manifest.size > share)
@@ -276,13 +200,8 @@ export function createAdmission(
         'storage',
         'The object is larger than the share of this store that one user may fill.',
       );
-    await withinShare(
-      manifestShares,
-      payer,
-      id,
-      bytes.length,
-      manifestsBytesMax * shareOfOne,
-      async () => unwrap(await store.storeManifest(id, bytes, manifest)),
+    await withinManifestShare(payer, [id, bytes], async () =>
+      unwrap(await store.storeManifest(id, bytes, manifest)),
     );
     // Segments stay evictable until all have arrived, so that a failed copy blocks no space.
     const options = { expires, object: id, pinned: segments.length > 1 };
@@ -304,15 +223,15 @@ export function createAdmission(
   const sweep = () => {
     sliceShares.prune();
     manifestShares.prune();
-    for (const [id, at] of bundled) if (clock.now() - at >= tombstoneMs) bundled.delete(id);
+    blocklist.sweep();
   };
 
   return {
-    deny,
-    ban,
-    dropBundled,
+    deny: blocklist.deny.bind(blocklist),
+    ban: blocklist.ban.bind(blocklist),
+    dropBundled: blocklist.dropBundled.bind(blocklist),
     checkExpiry,
-    checkDenied,
+    checkDenied: blocklist.checkDenied.bind(blocklist),
     admitManifest,
     admitSlice,
     admitRecoding,
