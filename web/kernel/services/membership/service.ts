@@ -1,21 +1,19 @@
 // The membership service joins a group through the directory, maintains links to its members, and
-// publishes who is there. It drives the SWIM state machine (swim.ts) and carries out its effects.
+// publishes who is there.
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
-import type { Neighbourhood } from '../../platform.ts';
+import type { Neighbourhood, Platform } from '../../platform.ts';
 import {
   lookingForOthers,
   membershipContract,
   type GroupView,
 } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
-import type { ServiceFactory } from '../../service.ts';
-import { MemberDialler } from './dialler.ts';
-import { JoinBarrier } from './join-barrier.ts';
-import { createProber } from './prober.ts';
-import { Swim, tickEveryMs } from './swim.ts';
-import type { PeerContact, SwimEffect, SwimEvent } from './swim-events.ts';
+import type { Service, ServiceFactory } from '../../service.ts';
+import { tickEveryMs } from './swim.ts';
+import type { PeerContact } from './swim-events.ts';
 import { ViewPublisher } from './view-publisher.ts';
+import { SwimDriver } from './swim-driver.ts';
 
 type Signaling = GroupView['signaling'];
 
@@ -35,8 +33,6 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
    */
   let signaling: Signaling = 'none';
   let signalingReason = '';
-  let openLinks: readonly PeerContact[] = [];
-  const swim = new Swim(contact, () => platform.random.fraction(), clock.now(), 1);
 
   const view = (): GroupView => {
     const waiting = signaling === 'up' && !placed;
@@ -46,62 +42,21 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     return { group, groupName: groupNameOf(group), ...status, members: swim.members() };
   };
 
-  /** While the server is down, linked members introduce this tab to others. */
-  const mayDial = () =>
-    signaling === 'up' || (signaling === 'down' && placed && openLinks.length > 0);
-
   const views = new ViewPublisher(context, view);
-  const barrier = new JoinBarrier(
-    () => swim.members(),
-    () => views.publishNow(),
-  );
-  const dialler = new MemberDialler(
-    context,
-    clock,
-    () => !scope.isClosed && mayDial(),
-    (peer) => {
-      if (barrier.giveUp(peer)) barrier.check(placed);
-    },
-  );
-  const prober = createProber(context, {
+  const driver = new SwimDriver(context, contact, {
     group: () => group,
-    swim,
-    feed: (event) => feed(event),
-    onForeign: (peer) => removePeer({ type: 'foreign', peer }),
+    isPlaced: () => placed,
+    // While the server is down, linked members introduce this tab to others.
+    mayDial: (hasLinks) => signaling === 'up' || (signaling === 'down' && placed && hasLinks),
+    joined: () => views.publishNow(),
+    changed: (urgent) => onViewChanged(urgent),
   });
+  const { swim, barrier, dialler } = driver;
 
   const onViewChanged = (urgent: boolean) => {
     if (scope.isClosed) return;
     if (urgent) views.publishNow();
     else views.publishSoon();
-  };
-
-  const feed = (event: SwimEvent) => {
-    if (scope.isClosed) return;
-    const effects = swim.handle(event, clock.now());
-    for (const effect of effects) if (effect.type !== 'changed') void perform(effect);
-    const changes = effects.filter((effect) => effect.type === 'changed');
-    if (changes.length > 0) onViewChanged(changes.some(({ urgent }) => urgent));
-    barrier.check(placed);
-  };
-
-  const perform = (effect: Exclude<SwimEffect, { type: 'changed' }>): Promise<unknown> => {
-    switch (effect.type) {
-      case 'ping':
-        return prober.ping(effect.target, effect.gossip, effect.all);
-      case 'ping-req':
-        return prober.pingReq(effect.target, effect.helpers);
-      case 'unlink':
-        return context.ask(networkContract, 'links', 'delete', { peer: effect.peer });
-    }
-  };
-
-  const tick = () => {
-    feed({ type: 'tick' });
-    if (mayDial()) {
-      for (const peer of swim.alive()) dialler.planner.onGossip(peer, clock.now());
-      dialler.dialMore();
-    }
   };
 
   const setSignaling = (state: Signaling, reason: string) => {
@@ -113,22 +68,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     dialler.dialMore();
   };
 
-  const sendGoodbye = async (others: readonly PeerId[], moved: boolean) => {
-    const request = moved ? { moved } : {};
-    const send = (peer: PeerId) =>
-      context.ask(membershipContract, 'members', 'delete', request, { peer, timeoutMs: 500 });
-    await Promise.all(others.map(send));
-  };
-
-  const otherMembers = () =>
-    swim
-      .members()
-      .slice(1)
-      .map(({ peer }) => peer);
-
   const leave = async () => {
     if (signaling === 'none') return;
-    const goodbye = sendGoodbye(otherMembers(), false);
+    const goodbye = driver.sendGoodbye(driver.otherMembers(), false);
     platform.directory.stop();
     await goodbye;
   };
@@ -153,10 +95,10 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       const newMembers = new Set(members.map(({ peer }) => peer));
       // Notifies the members left behind, so that they need not detect it. Those that move too
       // remain members throughout.
-      const behind = otherMembers().filter((peer) => !newMembers.has(peer));
+      const behind = driver.otherMembers().filter((peer) => !newMembers.has(peer));
       group = next;
-      void sendGoodbye(behind, true);
-      feed({ type: 'moved', stay: newMembers });
+      void driver.sendGoodbye(behind, true);
+      driver.feed({ type: 'moved', stay: newMembers });
       dialler.reset();
     }
     const first = !placed || next !== self.group();
@@ -169,13 +111,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       if (!replaced.ok) platform.report('warning', 'The group could not be set', replaced.fault);
       const links = await context.ask(networkContract, 'links', 'query', {});
       if (scope.isClosed || group !== next) return;
-      if (links.ok) onLinks(links.value.body.links);
-      void platform.storage
-        .write([{ table: 'meta', key: 'group', value: next }])
-        .then((outcome) => {
-          if (!outcome.ok)
-            platform.report('warning', 'The group could not be saved', outcome.fault);
-        });
+      if (links.ok) driver.onLinks(links.value.body.links);
+      void saveGroup(platform, next);
     }
     dialler.planner.onWelcome(
       members.map(({ peer }) => peer),
@@ -186,58 +123,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     dialler.dialMore();
   };
 
-  const onLinks = (links: readonly PeerContact[]) => {
-    openLinks = links.map(({ peer, identity, store: theirs }) => ({
-      peer,
-      identity,
-      store: theirs,
-    }));
-    feed({ type: 'links', links: openLinks });
-    planLinks();
-  };
-
-  /** Links to members of other groups do not count. */
-  const planLinks = () => {
-    dialler.planner.setLinks(
-      new Set(openLinks.map(({ peer }) => peer).filter((peer) => !swim.isForeign(peer))),
-    );
-    dialler.dialMore();
-  };
-
-  const removePeer = (event: Extract<SwimEvent, { type: 'foreign' | 'goodbye' }>) => {
-    feed(event);
-    dialler.planner.remove(event.peer);
-    planLinks();
-  };
-
   return {
     contract: membershipContract,
-    handlers: {
-      probes: prober.handlers,
-      members: {
-        query: () => view(),
-        lookup: async () => {
-          await barrier.opened;
-          return {};
-        },
-        delete: ({ moved }, call) => {
-          if (call.local) return {};
-          removePeer({ type: 'goodbye', peer: call.from, moved: moved === true });
-          return {};
-        },
-      },
-      unreached: {
-        query: () => ({
-          peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
-        }),
-      },
-      offer: {
-        replace: (offer) => {
-          feed({ type: 'offer', offer });
-          return {};
-        },
-      },
-    },
+    handlers: handlersOf(driver, view),
 
     async start() {
       scope.defer(leave);
@@ -252,16 +140,12 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       signaling = 'down';
       signalingReason = lookingForOthers;
       views.publishNow();
-      const stored = await platform.storage.get('meta', 'group');
+      const storedGroup = await loadGroup(platform);
       if (scope.isClosed) return;
-      const storedGroup =
-        stored.ok && typeof stored.value === 'string' && isHex32(stored.value)
-          ? groupId(stored.value)
-          : null;
-      context.watch(networkContract, 'links', (body) => onLinks(body.links));
-      onLinks(links.value.body.links);
-      scope.every(tickEveryMs, tick);
-      tick();
+      context.watch(networkContract, 'links', (body) => driver.onLinks(body.links));
+      driver.onLinks(links.value.body.links);
+      scope.every(tickEveryMs, () => driver.tick());
+      driver.tick();
       platform.directory.start(
         {
           network: self.network,
@@ -292,7 +176,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
             if (scope.isClosed) return;
             dialler.planner.remove(peer);
             barrier.giveUp(peer);
-            feed({ type: 'left', peer });
+            driver.feed({ type: 'left', peer });
           },
           state: (state, reason) => {
             if (!scope.isClosed) setSignaling(state, reason);
@@ -302,3 +186,48 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     },
   };
 };
+
+function handlersOf(
+  driver: SwimDriver,
+  view: () => GroupView,
+): Service<typeof membershipContract>['handlers'] {
+  const { swim, barrier, dialler, prober } = driver;
+  return {
+    probes: prober.handlers,
+    members: {
+      query: () => view(),
+      lookup: async () => {
+        await barrier.opened;
+        return {};
+      },
+      delete: ({ moved }, call) => {
+        if (call.local) return {};
+        driver.removePeer({ type: 'goodbye', peer: call.from, moved: moved === true });
+        return {};
+      },
+    },
+    unreached: {
+      query: () => ({
+        peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
+      }),
+    },
+    offer: {
+      replace: (offer) => {
+        driver.feed({ type: 'offer', offer });
+        return {};
+      },
+    },
+  };
+}
+
+async function loadGroup({ storage }: Platform): Promise<GroupId | null> {
+  const stored = await storage.get('meta', 'group');
+  return stored.ok && typeof stored.value === 'string' && isHex32(stored.value)
+    ? groupId(stored.value)
+    : null;
+}
+
+async function saveGroup(platform: Platform, group: GroupId): Promise<void> {
+  const written = await platform.storage.write([{ table: 'meta', key: 'group', value: group }]);
+  if (!written.ok) platform.report('warning', 'The group could not be saved', written.fault);
+}
