@@ -1,0 +1,124 @@
+// Tracks this tab's runs, and which of them hold a core or wait for one.
+import { assert } from '../../lib/assert.ts';
+import type { RecordId } from '../../lib/ids.ts';
+import type { Run } from './run.ts';
+import { SharedCores } from './shared-cores.ts';
+import { runsToAdmit, runsToEvict, type RunTicket } from './run-admission.ts';
+import type { Clock } from '../../platform.ts';
+
+interface RunEntry {
+  readonly run: Run;
+  admit: (() => void) | undefined;
+  isPreempted?: true;
+}
+
+export class RunQueue {
+  readonly cores: SharedCores;
+  readonly #entries = new Map<number, RunEntry>();
+  #allowed = 0;
+  /** In order of starting and of arrival, respectively. */
+  #running: readonly RunTicket[] = [];
+  #waiting: readonly RunTicket[] = [];
+
+  constructor(clock: Clock) {
+    this.cores = new SharedCores(clock, {
+      running: () => this.#running.map(({ id }) => this.#entries.get(id)!.run.request.job),
+      isWaiting: () => this.#waiting.length > 0,
+      preempt: () => {
+        const entry = this.#entries.get(this.#running.at(-1)!.id)!;
+        entry.isPreempted = true;
+        entry.run.stop('An app needs the core.');
+      },
+      changed: () => this.admit(),
+    });
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  get allowed(): number {
+    return this.#allowed;
+  }
+
+  get hasFreeWorker(): boolean {
+    return this.#running.length < this.#allowed;
+  }
+
+  all(): Run[] {
+    return [...this.#entries.values()].map(({ run }) => run);
+  }
+
+  find(record: RecordId): Run | undefined {
+    return this.all().find((run) => run.request.record === record);
+  }
+
+  add(run: Run): void {
+    this.#entries.set(run.id, { run, admit: undefined });
+  }
+
+  delete(run: Run): void {
+    this.#entries.delete(run.id);
+  }
+
+  /** Resolves when the run has a core. */
+  enter({ id }: Run, alone: boolean): Promise<void> {
+    return new Promise((resolve) => {
+      this.#entries.get(id)!.admit = resolve;
+      this.#waiting = [...this.#waiting, { id, alone }];
+      this.admit();
+    });
+  }
+
+  admit(): void {
+    this.cores.schedule();
+    for (const ticket of runsToAdmit({
+      allowed: this.cores.forJobs,
+      running: this.#running,
+      waiting: this.#waiting,
+    })) {
+      this.#waiting = this.#waiting.filter(({ id }) => id !== ticket.id);
+      this.#running = [...this.#running, ticket];
+      assert(
+        this.#running.length + this.cores.leased <= this.#allowed,
+        'a run starts only on a free core',
+      );
+      this.#entries.get(ticket.id)?.admit?.();
+    }
+    // An app that let a run go first now has to wait for that run.
+    this.cores.schedule();
+  }
+
+  leave(run: Run): void {
+    const { id } = run;
+    const { computedMs, heldMs } = run.takeTimes();
+    if (this.#running.some((ticket) => ticket.id === id)) this.cores.vacate(computedMs, heldMs);
+    if (this.#entries.get(id)?.isPreempted && !run.hasProgressed)
+      this.cores.backOff(run.request.job);
+    this.#running = this.#running.filter((ticket) => ticket.id !== id);
+    this.#waiting = this.#waiting.filter((ticket) => ticket.id !== id);
+    this.admit();
+  }
+
+  /** Stops the runs that exceed the new limit. Call `admit` to use a higher one. */
+  limit(count: number, shareOfTime: number, why: string): void {
+    this.#allowed = count;
+    this.cores.limit(this.#allowed, shareOfTime);
+    // Apps release their surplus leases themselves.
+    const retained = Math.min(this.#allowed, Math.max(1, this.#allowed - this.cores.leased));
+    for (const ticket of runsToEvict({
+      allowed: retained,
+      running: this.#running,
+      waiting: this.#waiting,
+    }))
+      this.#entries.get(ticket.id)?.run.stop(why);
+    // Runs that are still fetching would only end up waiting.
+    if (this.#allowed === 0) for (const { run } of this.#entries.values()) run.stop(why);
+  }
+
+  /** Runs without a worker have not started, so stopping them loses nothing. */
+  stopWaiting(why: string): void {
+    const begun = new Set(this.#running.map(({ id }) => id));
+    for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(why);
+  }
+}
