@@ -6,40 +6,19 @@
 // up to 2 s. So to stop everything, all frames must be removed.
 //
 //   opening -> up (warm) -> loading -> ready <-> running
-//      any of them -> dead: by kill(), or by the watchdog below, after which no event follows
+//      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
-import type {
-  Cancel,
-  Clock,
-  Sandbox,
-  SandboxHost,
-  SandboxInstance,
-} from '../../kernel/platform.ts';
+import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
 import { engineFiles } from './fetch-engine-files.ts';
-import { loadTimeLimitMs } from './load-time-limit.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable } from './stoppable-code.ts';
 import { serviceWorkers } from '../storage/site-data.ts';
 import {
-  flushEveryMs,
-  isPausedMessage,
   parseFrameMessage,
-  parseWorkerRequest,
-  parseSavedState,
-  type EngineFiles,
-  type ExpectedResults,
-  type FrameToHost,
   type HostToFrame,
-  type WorkerRequest,
-  type SavedStateMessage,
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
-import { isStoppableWith } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type {
-  EngineKind,
-  SandboxEvent,
-  SandboxJob,
-  SavedStateChunk,
-} from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { EngineKind } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { createInstance } from './sandbox-instance.ts';
 
 export interface WorkerSandboxOptions {
   readonly clock: Clock;
@@ -54,30 +33,6 @@ const fetchMsMax = 4_000;
 /** The relay responds immediately. On a very busy machine a frame may be opened twice. */
 const responseMsMax = 1_500;
 const serverDownMs = 30_000;
-const pingEveryMs = 500;
-/** Used once the code should have loaded. */
-const pingLateEveryMs = 250;
-/**
- * Neither the frame nor the browser reports a crashed process, so this many missed pings detect it.
- * A few suffice if the only consequence is a careful rerun. Blaming an item takes twice as many,
- * because the machine may just be busy.
- */
-const pingsMissedMax = 3;
-const pingsMissedBlamingMax = 2 * pingsMissedMax;
-/** How long an item may continue after `task.signal` has signalled its timeout. */
-const itemGraceMs = 250;
-/**
- * An item that does not pause within this time is killed, so that a returning user does not have to
- * wait.
- */
-const pauseMsMax = 500;
-/**
- * Once the item is paused, only our own code runs, to copy its state. That takes longer for a large
- * memory.
- */
-const copyMsMax = 5_000;
-/** Check right after the item's deadline, not up to a second later. */
-const deadlineSlackMs = 20;
 /**
  * Lets the job that took the warm frame start first, yet has the next frame ready soon for a series
  * of small jobs.
@@ -212,7 +167,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       const frame = opened.value;
       return success(
         createInstance(
-          frame,
+          frame.port,
           { job, engine: engine.value, modules: modules.value },
           clock,
           host,
@@ -316,264 +271,4 @@ function isResponsive({ port }: Frame, clock: Clock): Promise<boolean> {
     port.addEventListener('message', listen);
     port.postMessage({ t: 'ping', n: 0 } satisfies HostToFrame);
   });
-}
-
-interface Loading {
-  readonly job: SandboxJob;
-  readonly engine: EngineFiles | undefined;
-  readonly modules: readonly Blob[];
-}
-
-function createInstance(
-  frame: Frame,
-  { job, engine, modules }: Loading,
-  clock: Clock,
-  host: SandboxHost,
-  close: () => void,
-): SandboxInstance {
-  let loadMsMax = loadTimeLimitMs(job, engine !== undefined);
-  /** The percentage of time spent computing. Pauses do not count as stalling. */
-  let shareOfTime = 100;
-  /** The time of the latest results, for which the Worker pauses before its next item. */
-  let lastTookMs = 0;
-  let state: 'loading' | 'ready' | 'running' | 'still' | 'dead' = 'loading';
-  let next = 0;
-  let end = 0;
-  let pinged = 0;
-  let ponged = 0;
-  let careful = false;
-  /** Since when it has been loading, or running its span. */
-  let busySince = 0;
-  let cancelCheck: Cancel | undefined;
-  /** Kills an item that takes too long to pause or to return its state. */
-  let cancelKill: Cancel | undefined;
-  /** Pending `save` calls, in order. */
-  const pendingSaves: ((saved: SavedStateMessage | undefined) => void)[] = [];
-  /** States are read sequentially, because each delta builds on the previous state. */
-  let lastRead: Promise<unknown> = Promise.resolve();
-
-  const send = (message: HostToFrame) => frame.port.postMessage(message);
-  const kill = () => {
-    if (state === 'dead') return;
-    state = 'dead';
-    cancelCheck?.();
-    close();
-    for (const settle of pendingSaves.splice(0)) settle(undefined);
-  };
-  const finish = (event: SandboxEvent) => {
-    kill();
-    host.event(event);
-  };
-  const expected = (): ExpectedResults | undefined =>
-    state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
-  const pauseMs = () => (Math.min(lastTookMs, job.itemMs) + flushEveryMs) * (100 / shareOfTime - 1);
-  const limitMs = () => (state === 'loading' ? loadMsMax : job.itemMs + pauseMs() + itemGraceMs);
-  const busy = () => state === 'loading' || state === 'running';
-
-  const loadsLate = () => state === 'loading' && clock.now() - busySince >= loadMsMax;
-  /**
-   * Whether a crash would be blamed on the code: in a careful run, or while it is loading within
-   * its time limit.
-   */
-  const blames = () => (state === 'loading' ? !loadsLate() : careful);
-  const checkLiveness = () => {
-    if (!busy()) return;
-    if (pinged - ponged >= (blames() ? pingsMissedBlamingMax : pingsMissedMax)) {
-      finish({
-        type: 'dead',
-        cause: 'unresponsive',
-        index: state === 'running' ? next : null,
-        message: 'The sandbox stopped responding; the code may have run out of memory.',
-      });
-      return;
-    }
-    send({ t: 'ping', n: ++pinged });
-    scheduleCheck(loadsLate() ? pingLateEveryMs : pingEveryMs);
-  };
-  const scheduleCheck = (ms: number) => {
-    cancelCheck?.();
-    cancelCheck = clock.after(ms, checkLiveness);
-  };
-  const startWatchdog = () => {
-    pinged = ponged = 0;
-    busySince = clock.now();
-    scheduleCheck(Math.min(pingEveryMs, limitMs() + deadlineSlackMs));
-  };
-
-  const onPong = (n: number, stalledMs: number) => {
-    if (n < ponged || n > pinged || !busy()) return;
-    ponged = n;
-    const leftMs = limitMs() - stalledMs;
-    if (leftMs > 0) {
-      if (leftMs + deadlineSlackMs < pingEveryMs) scheduleCheck(leftMs + deadlineSlackMs);
-      return;
-    }
-    if (state === 'loading') {
-      const message = `The code did not finish loading within ${loadMsMax / 1000} s.`;
-      finish({
-        type: 'failed',
-        error: { index: 0, name: 'LoadError', message, stack: '' },
-        timedOut: true,
-      });
-      return;
-    }
-    finish({
-      type: 'dead',
-      cause: 'item-time',
-      index: next,
-      message: `The item took longer than ${job.itemMs / 1000} s.`,
-    });
-  };
-
-  const kept = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
-    host.event({ type: 'checkpoint', index, state: bytes, follows: false });
-    if (state !== 'dead') send({ t: 'answer', id, message: '' });
-  };
-  const serveRead = async ({ id, range }: Extract<WorkerRequest, { t: 'ask' }>) => {
-    // Code that reads files while it loads may have as much to compile as an engine.
-    if (state === 'loading') loadMsMax = loadTimeLimitMs(job, true);
-    const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
-    if (state === 'dead') return;
-    if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });
-    return send({
-      t: 'answer',
-      id,
-      file: new Blob(read.value as Uint8Array<ArrayBuffer>[]),
-      message: '',
-    });
-  };
-
-  const onFrame = (message: FrameToHost | undefined) => {
-    if (message === undefined) {
-      finish({
-        type: 'dead',
-        cause: 'garbled',
-        index: state === 'running' ? next : null,
-        message: 'The sandbox sent an invalid message.',
-      });
-      return;
-    }
-    if (message.t === 'pong') return onPong(message.n, message.stalledMs);
-    if (message.t === 'up') return undefined;
-    if (message.t === 'probe') return host.probe?.(message.reading);
-    if (message.t === 'ask') return void serveRead(message);
-    if (message.t === 'keep') return kept(message);
-    if (message.t === 'saved') return pendingSaves.shift()!(message);
-    const { event } = message;
-    switch (event.type) {
-      case 'ready':
-        state = 'ready';
-        break;
-      case 'failed':
-      case 'dead':
-        return finish(event);
-      case 'results':
-        next += event.results.ends.length;
-        lastTookMs = event.results.tookMs.reduce((sum, ms) => sum + ms, 0);
-        if (message.lines !== undefined && message.lines.length > 0)
-          host.event({ type: 'log', lines: message.lines });
-        send({ t: 'taken', messages: 1 });
-        break;
-      case 'finished':
-        if (next !== end)
-          return finish({
-            type: 'dead',
-            cause: 'garbled',
-            index: next,
-            message: 'The sandbox reported completion before sending all results.',
-          });
-        state = 'ready';
-        break;
-      case 'progress':
-      case 'log':
-      case 'checkpoint':
-        break;
-    }
-    return host.event(event);
-  };
-
-  frame.port.addEventListener('message', (event) => {
-    if (state === 'dead') return;
-    if (cancelKill !== undefined && isPausedMessage(event.data, job)) {
-      cancelKill();
-      cancelKill = clock.after(copyMsMax, kill);
-      return;
-    }
-    const request =
-      parseWorkerRequest(event.data, job) ??
-      parseSavedState(
-        event.data,
-        state === 'running' ? { end } : undefined,
-        pendingSaves.length > 0,
-      );
-    onFrame(
-      request === 'wrong' ? undefined : (request ?? parseFrameMessage(event.data, expected())),
-    );
-  });
-  frame.port.addEventListener('messageerror', () => {
-    if (state !== 'dead') onFrame(undefined);
-  });
-  send({ t: 'open', job, modules, ...(engine !== undefined && { engine }) });
-  startWatchdog();
-
-  let preloaded: readonly Uint8Array[] = [];
-  const preload = (pieces: readonly Uint8Array[]) => {
-    if (state === 'dead' || pieces.length + preloaded.length === 0) return;
-    let keep = 0;
-    while (keep < pieces.length && pieces[keep] === preloaded[keep]) keep++;
-    send({ t: 'restore', keep, pieces: pieces.slice(keep).map(blobOf) });
-    preloaded = pieces;
-  };
-
-  return {
-    preload,
-    run(span) {
-      if (state === 'dead') return;
-      if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot run a span`);
-      state = 'running';
-      next = span.first;
-      end = span.end;
-      careful = span.careful;
-      lastTookMs = 0;
-      shareOfTime = span.pace?.shareOfTime ?? 100;
-      const { restored, ...rest } = span;
-      preload(restored ?? []);
-      preloaded = [];
-      send({ t: 'run', span: rest });
-      startWatchdog();
-    },
-    save(stay) {
-      if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
-      if (stay) cancelKill = clock.after(pauseMsMax, kill);
-      const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
-        pendingSaves.push(resolve),
-      ).then((saved) => {
-        if (stay) cancelKill?.();
-        if (stay && state === 'running') state = 'still';
-        return saved;
-      });
-      send({ t: 'save', stay });
-      const read = Promise.all([responded, lastRead]).then(
-        ([saved]) => saved && readSavedState(saved),
-      );
-      lastRead = read;
-      return read;
-    },
-    setLayers(layers) {
-      if (state !== 'dead') send({ t: 'layers', layers });
-    },
-    kill,
-  };
-}
-
-const blobOf = (bytes: Uint8Array) => new Blob([bytes as Uint8Array<ArrayBuffer>]);
-
-/** Also undefined if the sandbox crashed before the bytes were read. */
-async function readSavedState({
-  index,
-  follows,
-  state,
-}: SavedStateMessage): Promise<SavedStateChunk | undefined> {
-  const bytes = await state?.arrayBuffer().catch(() => undefined);
-  return bytes && { index, follows, state: new Uint8Array(bytes) };
 }

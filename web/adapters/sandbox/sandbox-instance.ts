@@ -1,0 +1,228 @@
+// The host's side of the protocol with one sandbox frame, from loading a job until it is killed.
+import { failure } from '../../kernel/lib/outcome.ts';
+import type { Cancel, Clock, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
+import { loadTimeLimitMs } from './load-time-limit.ts';
+import {
+  isPausedMessage,
+  parseFrameMessage,
+  parseWorkerRequest,
+  parseSavedState,
+  type EngineFiles,
+  type ExpectedResults,
+  type FrameToHost,
+  type HostToFrame,
+  type WorkerRequest,
+  type SavedStateMessage,
+} from '../../kernel/protocol/sandbox/frame-messages.ts';
+import { isStoppableWith } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type {
+  SandboxEvent,
+  SandboxJob,
+  SavedStateChunk,
+} from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { Watchdog, type SandboxState } from './watchdog.ts';
+
+/**
+ * An item that does not pause within this time is killed, so that a returning user does not have to
+ * wait.
+ */
+const pauseMsMax = 500;
+/**
+ * Once the item is paused, only our own code runs, to copy its state. That takes longer for a large
+ * memory.
+ */
+const copyMsMax = 5_000;
+
+interface Loading {
+  readonly job: SandboxJob;
+  readonly engine: EngineFiles | undefined;
+  readonly modules: readonly Blob[];
+}
+
+export function createInstance(
+  port: MessagePort,
+  { job, engine, modules }: Loading,
+  clock: Clock,
+  host: SandboxHost,
+  close: () => void,
+): SandboxInstance {
+  let state: SandboxState = 'loading';
+  let next = 0;
+  let end = 0;
+  /** Kills an item that takes too long to pause or to return its state. */
+  let cancelKill: Cancel | undefined;
+  /** Pending `save` calls, in order. */
+  const pendingSaves: ((saved: SavedStateMessage | undefined) => void)[] = [];
+  /** States are read sequentially, because each delta builds on the previous state. */
+  let lastRead: Promise<unknown> = Promise.resolve();
+
+  const send = (message: HostToFrame) => port.postMessage(message);
+  const kill = () => {
+    if (state === 'dead') return;
+    state = 'dead';
+    watchdog.stop();
+    close();
+    for (const settle of pendingSaves.splice(0)) settle(undefined);
+  };
+  const finish = (event: SandboxEvent) => {
+    kill();
+    host.event(event);
+  };
+  const expected = (): ExpectedResults | undefined =>
+    state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
+  const watchdog = new Watchdog(clock, job.itemMs, loadTimeLimitMs(job, engine !== undefined), {
+    state: () => state,
+    nextItem: () => next,
+    ping: (n) => send({ t: 'ping', n }),
+    fail: finish,
+  });
+
+  const kept = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
+    host.event({ type: 'checkpoint', index, state: bytes, follows: false });
+    if (state !== 'dead') send({ t: 'answer', id, message: '' });
+  };
+  const serveRead = async ({ id, range }: Extract<WorkerRequest, { t: 'ask' }>) => {
+    // Code that reads files while it loads may have as much to compile as an engine.
+    if (state === 'loading') watchdog.loadMsMax = loadTimeLimitMs(job, true);
+    const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
+    if (state === 'dead') return;
+    if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });
+    return send({
+      t: 'answer',
+      id,
+      file: new Blob(read.value as Uint8Array<ArrayBuffer>[]),
+      message: '',
+    });
+  };
+
+  const onFrame = (message: FrameToHost | undefined) => {
+    if (message === undefined) {
+      finish({
+        type: 'dead',
+        cause: 'garbled',
+        index: state === 'running' ? next : null,
+        message: 'The sandbox sent an invalid message.',
+      });
+      return;
+    }
+    if (message.t === 'pong') return watchdog.onPong(message.n, message.stalledMs);
+    if (message.t === 'up') return undefined;
+    if (message.t === 'probe') return host.probe?.(message.reading);
+    if (message.t === 'ask') return void serveRead(message);
+    if (message.t === 'keep') return kept(message);
+    if (message.t === 'saved') return pendingSaves.shift()!(message);
+    const { event } = message;
+    switch (event.type) {
+      case 'ready':
+        state = 'ready';
+        break;
+      case 'failed':
+      case 'dead':
+        return finish(event);
+      case 'results':
+        next += event.results.ends.length;
+        watchdog.lastTookMs = event.results.tookMs.reduce((sum, ms) => sum + ms, 0);
+        if (message.lines !== undefined && message.lines.length > 0)
+          host.event({ type: 'log', lines: message.lines });
+        send({ t: 'taken', messages: 1 });
+        break;
+      case 'finished':
+        if (next !== end)
+          return finish({
+            type: 'dead',
+            cause: 'garbled',
+            index: next,
+            message: 'The sandbox reported completion before sending all results.',
+          });
+        state = 'ready';
+        break;
+      case 'progress':
+      case 'log':
+      case 'checkpoint':
+        break;
+    }
+    return host.event(event);
+  };
+
+  port.addEventListener('message', (event) => {
+    if (state === 'dead') return;
+    if (cancelKill !== undefined && isPausedMessage(event.data, job)) {
+      cancelKill();
+      cancelKill = clock.after(copyMsMax, kill);
+      return;
+    }
+    const request =
+      parseWorkerRequest(event.data, job) ??
+      parseSavedState(
+        event.data,
+        state === 'running' ? { end } : undefined,
+        pendingSaves.length > 0,
+      );
+    onFrame(
+      request === 'wrong' ? undefined : (request ?? parseFrameMessage(event.data, expected())),
+    );
+  });
+  port.addEventListener('messageerror', () => {
+    if (state !== 'dead') onFrame(undefined);
+  });
+  send({ t: 'open', job, modules, ...(engine !== undefined && { engine }) });
+  watchdog.start();
+
+  let preloaded: readonly Uint8Array[] = [];
+  const preload = (pieces: readonly Uint8Array[]) => {
+    if (state === 'dead' || pieces.length + preloaded.length === 0) return;
+    let keep = 0;
+    while (keep < pieces.length && pieces[keep] === preloaded[keep]) keep++;
+    send({ t: 'restore', keep, pieces: pieces.slice(keep).map(blobOf) });
+    preloaded = pieces;
+  };
+
+  return {
+    preload,
+    run(span) {
+      if (state === 'dead') return;
+      if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot run a span`);
+      state = 'running';
+      next = span.first;
+      end = span.end;
+      const { restored, ...rest } = span;
+      preload(restored ?? []);
+      preloaded = [];
+      send({ t: 'run', span: rest });
+      watchdog.start(span.careful, span.pace?.shareOfTime);
+    },
+    save(stay) {
+      if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
+      if (stay) cancelKill = clock.after(pauseMsMax, kill);
+      const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
+        pendingSaves.push(resolve),
+      ).then((saved) => {
+        if (stay) cancelKill?.();
+        if (stay && state === 'running') state = 'still';
+        return saved;
+      });
+      send({ t: 'save', stay });
+      const read = Promise.all([responded, lastRead]).then(
+        ([saved]) => saved && readSavedState(saved),
+      );
+      lastRead = read;
+      return read;
+    },
+    setLayers(layers) {
+      if (state !== 'dead') send({ t: 'layers', layers });
+    },
+    kill,
+  };
+}
+
+const blobOf = (bytes: Uint8Array) => new Blob([bytes as Uint8Array<ArrayBuffer>]);
+
+/** Also undefined if the sandbox crashed before the bytes were read. */
+async function readSavedState({
+  index,
+  follows,
+  state,
+}: SavedStateMessage): Promise<SavedStateChunk | undefined> {
+  const bytes = await state?.arrayBuffer().catch(() => undefined);
+  return bytes && { index, follows, state: new Uint8Array(bytes) };
+}
