@@ -1,24 +1,13 @@
-// The New job page: lays out the form, prefills it from the URL, and submits it.
-import { useEffect, useRef, useState, type FormEvent } from 'react';
+// The New job page: lays out the form, validates it, and submits it.
+import { useRef, useState, type FormEvent } from 'react';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
-import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
-import type { Sample } from '../../samples/sample.ts';
 import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
-import { userMessageOf, useDeps } from '../shell/deps.ts';
+import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { bytes } from '../formatting/format.ts';
 import { CodeCard } from './form/code-card.tsx';
-import { CodeField } from './editor/code-field.tsx';
-import {
-  validateDraft,
-  codeOf,
-  forTrial,
-  type Draft,
-  type DraftField,
-  type DraftProblem,
-} from './draft/draft.ts';
-import { draftFromFragment } from './draft/draft-serialization.ts';
+import { validateDraft, codeOf, forTrial, type DraftField } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { FileAccessLogField } from './form/file-access-log-field.tsx';
@@ -26,24 +15,14 @@ import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
 import { CheckingField, type Trial } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
-import { waitForJobSummary } from './draft/wait-for-job-summary.ts';
-import { reduceEditorOf } from './form/runtime-forms.ts';
-import { draftOfJob, draftOfSample } from './draft/prefill.ts';
 import { PurposeField } from './form/purpose-field.tsx';
-import { sampleById, SamplePicker } from './form/sample-picker.tsx';
+import { SamplePicker } from './form/sample-picker.tsx';
 import { submissions, useSubmissionOf, type SubmissionStep } from './submit/submission-store.ts';
-import { importFiles, type PickedFile } from './files/import-files.ts';
 import { TrialBar } from './trial/trial-bar.tsx';
+import { useDraftEditing, type FormMessage } from './draft/use-draft-editing.ts';
+import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
 
 const newJobPath = '/jobs/new';
-const argsHint = 'JSON that every call sees as task.args.';
-const reduceHint = (runtime: Runtime) =>
-  `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
-
-interface FormMessage {
-  readonly tone: 'coral' | 'dusk' | 'tide';
-  readonly sentence: string;
-}
 
 export function NewJobPage() {
   const deps = useDeps();
@@ -52,78 +31,12 @@ export function NewJobPage() {
   const held = useDraft();
   const { draft } = held;
   const guided = useGuided();
-  const [problems, setProblems] = useState<readonly DraftProblem[]>([]);
-  const [message, setMessage] = useState<FormMessage | null>(null);
+  const { problems, setProblems, message, setMessage, change, fill, fillSample, addFiles } =
+    useDraftEditing();
   // A submission continues after the user leaves the page, and is picked up again on return.
   const submission = useSubmissionOf(draft);
   const isSubmitting = submission !== undefined && submission.step.kind !== 'failed';
   const form = useRef<HTMLFormElement>(null);
-
-  const change = (part: Partial<Draft>) => {
-    draftStore.change(part);
-    setProblems([]);
-  };
-  const fill = async (load: () => Promise<{ draft: Draft; from: string; sentence?: string }>) => {
-    setMessage(null);
-    setProblems([]);
-    try {
-      const filled = await draftStore.fill(load);
-      if (filled?.sentence) setMessage({ tone: 'dusk', sentence: filled.sentence });
-    } catch (error) {
-      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
-    }
-  };
-  const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
-    setMessage(null);
-    try {
-      const { change: taken, said: sentence } = await importFiles(
-        draftStore.current().draft,
-        await chosen,
-      );
-      change(taken);
-      if (sentence !== '') setMessage({ tone: 'tide', sentence });
-    } catch (error) {
-      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
-    }
-  };
-  const fillSample = (sample: Sample) =>
-    fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
-  const fillFromAddress = ({ searchParams: params, hash }: URL) => {
-    const sample = sampleById(params.get('sample'));
-    const job = params.get('from');
-    const fragment = /^#job=([\w-]+)$/.exec(hash)?.[1];
-    if (sample !== undefined) void fillSample(sample);
-    else if (job !== null)
-      void fill(async () => {
-        await lull.ready;
-        const old = await lull.find(job);
-        const summary = await waitForJobSummary(snapshots, job);
-        const { draft: cloned, sentence } = await draftOfJob(old, summary);
-        return { draft: cloned, from: `Cloned from ${old.name}: change what you like.`, sentence };
-      });
-    else if (fragment !== undefined)
-      void fill(async () => ({
-        draft: await draftFromFragment(fragment),
-        from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
-      }));
-    // Clear the URL, so that a reload keeps later edits.
-    if (location.search !== '' || location.hash !== '')
-      history.replaceState(null, '', location.pathname);
-  };
-  // Remembered, because in development the effect runs again after it has cleared the URL.
-  const [openedAt] = useState(() => new URL(location.href));
-  useEffect(() => {
-    fillFromAddress(openedAt);
-    // Opening a job link while on this page changes only the hash.
-    const onHashChange = () => fillFromAddress(new URL(location.href));
-    globalThis.addEventListener('hashchange', onHashChange);
-    return () => {
-      globalThis.removeEventListener('hashchange', onHashChange);
-      // The form must not change after the user has left the page.
-      draftStore.cancelFill();
-    };
-    // oxlint-disable-next-line react/exhaustive-deps -- its dependencies never change
-  }, []);
 
   const check = (checkedDraft = draft) => {
     const checked = validateDraft(checkedDraft);
@@ -201,34 +114,7 @@ export function NewJobPage() {
           onChange={change}
           onFiles={(files) => void addFiles(files)}
         >
-          <details
-            className="field"
-            open={
-              draft.reduce !== '' ||
-              draft.args !== '' ||
-              problems.some(({ field }) => field === 'Reduce' || field === 'Arguments')
-            }
-          >
-            <summary>Arguments and reduce step (optional)</summary>
-            <CodeField
-              label="Arguments"
-              rows={2}
-              value={draft.args}
-              problem={wrong('Arguments')}
-              language="json"
-              hint={argsHint}
-              onChange={(args) => change({ args })}
-            />
-            <CodeField
-              label="Reduce step"
-              rows={5}
-              value={draft.reduce}
-              problem={wrong('Reduce')}
-              language={reduceEditorOf(draft.runtime).language}
-              hint={reduceHint(draft.runtime)}
-              onChange={(reduce) => change({ reduce })}
-            />
-          </details>
+          <ArgumentsAndReduceFields draft={draft} wrong={wrong} onChange={change} />
         </CodeCard>
         <div className="new-job-side">
           <div className="card stack">

@@ -1,0 +1,90 @@
+// Changes the draft from edits, files, samples and the URL, and holds the form's messages.
+import { useEffect, useState } from 'react';
+import type { Sample } from '../../../samples/sample.ts';
+import { userMessageOf, useDeps } from '../../shell/deps.ts';
+import type { Draft, DraftProblem } from './draft.ts';
+import { draftFromFragment } from './draft-serialization.ts';
+import { draftStore } from './draft-store.ts';
+import { waitForJobSummary } from './wait-for-job-summary.ts';
+import { draftOfJob, draftOfSample } from './prefill.ts';
+import { sampleById } from '../form/sample-picker.tsx';
+import { importFiles, type PickedFile } from '../files/import-files.ts';
+
+export interface FormMessage {
+  readonly tone: 'coral' | 'dusk' | 'tide';
+  readonly sentence: string;
+}
+
+export function useDraftEditing() {
+  const { lull, snapshots } = useDeps();
+  const [problems, setProblems] = useState<readonly DraftProblem[]>([]);
+  const [message, setMessage] = useState<FormMessage | null>(null);
+
+  const change = (part: Partial<Draft>) => {
+    draftStore.change(part);
+    setProblems([]);
+  };
+  const fill = async (load: () => Promise<{ draft: Draft; from: string; sentence?: string }>) => {
+    setMessage(null);
+    setProblems([]);
+    try {
+      const filled = await draftStore.fill(load);
+      if (filled?.sentence) setMessage({ tone: 'dusk', sentence: filled.sentence });
+    } catch (error) {
+      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
+    }
+  };
+  const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
+    setMessage(null);
+    try {
+      const { change: taken, said: sentence } = await importFiles(
+        draftStore.current().draft,
+        await chosen,
+      );
+      change(taken);
+      if (sentence !== '') setMessage({ tone: 'tide', sentence });
+    } catch (error) {
+      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
+    }
+  };
+  const fillSample = (sample: Sample) =>
+    fill(async () => ({ draft: await draftOfSample(sample), from: `Filled in: ${sample.name}.` }));
+  const fillFromAddress = ({ searchParams: params, hash }: URL) => {
+    const sample = sampleById(params.get('sample'));
+    const job = params.get('from');
+    const fragment = /^#job=([\w-]+)$/.exec(hash)?.[1];
+    if (sample !== undefined) void fillSample(sample);
+    else if (job !== null)
+      void fill(async () => {
+        await lull.ready;
+        const old = await lull.find(job);
+        const summary = await waitForJobSummary(snapshots, job);
+        const { draft: cloned, sentence } = await draftOfJob(old, summary);
+        return { draft: cloned, from: `Cloned from ${old.name}: change what you like.`, sentence };
+      });
+    else if (fragment !== undefined)
+      void fill(async () => ({
+        draft: await draftFromFragment(fragment),
+        from: 'This job came from a link. Read its code before you run it: nothing has run yet.',
+      }));
+    // Clear the URL, so that a reload keeps later edits.
+    if (location.search !== '' || location.hash !== '')
+      history.replaceState(null, '', location.pathname);
+  };
+  // Remembered, because in development the effect runs again after it has cleared the URL.
+  const [openedAt] = useState(() => new URL(location.href));
+  useEffect(() => {
+    fillFromAddress(openedAt);
+    // Opening a job link while on this page changes only the hash.
+    const onHashChange = () => fillFromAddress(new URL(location.href));
+    globalThis.addEventListener('hashchange', onHashChange);
+    return () => {
+      globalThis.removeEventListener('hashchange', onHashChange);
+      // The form must not change after the user has left the page.
+      draftStore.cancelFill();
+    };
+    // oxlint-disable-next-line react/exhaustive-deps -- its dependencies never change
+  }, []);
+
+  return { problems, setProblems, message, setMessage, change, fill, fillSample, addFiles };
+}

@@ -1,0 +1,50 @@
+import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
+import { CodeField } from '../editor/code-field.tsx';
+import type { Draft, DraftField } from '../draft/draft.ts';
+import { reduceEditorOf } from './runtime-forms.ts';
+
+const argsHint = 'JSON that every call sees as task.args.';
+const reduceHint = (runtime: Runtime) =>
+  `${reduceEditorOf(runtime).hint} Runs in your tab over all results, once the job is done.`;
+
+export function ArgumentsAndReduceFields({
+  draft,
+  wrong,
+  onChange,
+}: {
+  draft: Draft;
+  wrong: (field: DraftField) => string | undefined;
+  onChange: (change: Partial<Draft>) => void;
+}) {
+  return (
+    <details
+      className="field"
+      open={
+        draft.reduce !== '' ||
+        draft.args !== '' ||
+        wrong('Reduce') !== undefined ||
+        wrong('Arguments') !== undefined
+      }
+    >
+      <summary>Arguments and reduce step (optional)</summary>
+      <CodeField
+        label="Arguments"
+        rows={2}
+        value={draft.args}
+        problem={wrong('Arguments')}
+        language="json"
+        hint={argsHint}
+        onChange={(args) => onChange({ args })}
+      />
+      <CodeField
+        label="Reduce step"
+        rows={5}
+        value={draft.reduce}
+        problem={wrong('Reduce')}
+        language={reduceEditorOf(draft.runtime).language}
+        hint={reduceHint(draft.runtime)}
+        onChange={(reduce) => onChange({ reduce })}
+      />
+    </details>
+  );
+}
