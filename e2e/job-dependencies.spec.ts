@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from '@playwright/test';
-import type { LockFile } from '../web/kernel/lib/python/pyodide-lock-file.ts';
+import type { LockFile } from '../web/values/python/pyodide-lock-file.ts';
 import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
 import { lull, test } from './harness/shell.ts';
 

@@ -2,7 +2,7 @@
 // donors leave midway.
 import { readFile } from 'node:fs/promises';
 import type { Page } from '@playwright/test';
-import type { Layer } from '../web/kernel/lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../web/kernel/lib/jobs/syscall-layer-types.ts';
 import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
 import { collectJobResults, expect, test } from './harness/cluster.ts';
 import { startFirefox } from './harness/firefox.ts';

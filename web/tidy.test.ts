@@ -113,6 +113,7 @@ const layers: readonly {
     files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
+  { layer: 'values', files: /^web\/values\//, uses: ['lib'] },
   { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
     layer: 'adapters',
@@ -124,6 +125,7 @@ const layers: readonly {
     files: /^web\/sim\//,
     uses: [
       'lib',
+      'values',
       'protocol',
       'formats',
       'platform',
@@ -135,16 +137,22 @@ const layers: readonly {
     ],
   },
   { layer: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
-  { layer: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
-  { layer: 'text', files: /^web\/text\//, uses: ['lib'] },
+  {
+    layer: 'api',
+    files: /^web\/api\//,
+    uses: ['lib', 'values', 'protocol', 'text'],
+    types: ['sdk'],
+  },
+  { layer: 'text', files: /^web\/text\//, uses: ['lib', 'values'] },
   { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
   { layer: 'python', files: /^web\/python\//, uses: [] },
-  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
+  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib', 'values'] },
   {
     layer: 'sdk',
     files: /^web\/sdk\//,
     uses: [
       'lib',
+      'values',
       'runtime',
       'protocol',
       'formats',
@@ -189,6 +197,7 @@ const layers: readonly {
     files: /^web\/terminal\//,
     uses: [
       'lib',
+      'values',
       'api',
       'sdk',
       'node',
@@ -205,7 +214,7 @@ const layers: readonly {
   {
     layer: 'dashboard',
     files: /^web\/dashboard\//,
-    uses: ['lib', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
+    uses: ['lib', 'values', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
     types: ['sdk'],
   },
   {
@@ -224,8 +233,12 @@ const layers: readonly {
       'starter',
     ],
   },
-  { layer: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
-  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
+  {
+    layer: 'worker',
+    files: /^worker\//,
+    uses: ['lib', 'values', 'protocol', 'text', 'python', 'seeding'],
+  },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol'] },
 ];
 const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
@@ -307,6 +320,13 @@ test('the architecture page draws the dependencies of the services, without thos
       .match(/(?<=^ {2})\w+ --> \w+$/gm)
       ?.toSorted(),
   ).toEqual(edges.toSorted());
+});
+
+test('the kernel knows nothing of pandas or NumPy', () => {
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+    .filter((file) => /pandas|numpy/i.test(withoutComments(read(file))));
+  expect(wrong).toEqual([]);
 });
 
 test('the kernel imports only packages without side effects', () => {

@@ -4,7 +4,8 @@ import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
 import { engineFiles } from '../../web/adapters/sandbox/fetch-engine-files.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
 import { success } from '../../web/kernel/lib/outcome.ts';
-import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
 import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
 import type { SandboxEvent } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 

@@ -5,7 +5,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LockedPackage } from '../../web/kernel/lib/python/pyodide-lock-file.ts';
+import type { LockedPackage } from '../../web/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
 
 export interface MirrorOptions {

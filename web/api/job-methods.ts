@@ -1,7 +1,7 @@
 // The methods of a job that every front end forwards. /sdk.js includes this table, so it holds only
 // plain data.
 import type { LayerSpec } from './layer-spec.ts';
-import type { TableCell } from '../kernel/lib/encoding/table-cell.ts';
+import type { TableCell } from '../values/table-cell.ts';
 import type { Overview, Result, Standing } from '../sdk/types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
 import type { Inputs } from './data.ts';

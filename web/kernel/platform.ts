@@ -7,7 +7,7 @@ import type { LinkRoute, Obstacle } from './protocol/contracts/network.ts';
 import type { MachineSignals } from './protocol/contracts/resources.ts';
 import type { SignedDenyList, SignedReport } from './protocol/operator/deny-list.ts';
 import type { ListKind } from './protocol/operator/signed-lists.ts';
-import type { Layer } from './lib/wasi/syscall-layer-types.ts';
+import type { Layer } from './lib/jobs/syscall-layer-types.ts';
 import type {
   EngineKind,
   FileRange,

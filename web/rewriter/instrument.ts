@@ -4,7 +4,7 @@ import {
   hiddenPages,
   machineModule,
   type StoppableMetadata,
-} from '../kernel/lib/wasi/stoppable-format.ts';
+} from '../values/wasi/stoppable-format.ts';
 import { WasmReader, signedLeb, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
 import { InstructionReader, NotStoppable, op } from './instruction-reader.ts';
 import {

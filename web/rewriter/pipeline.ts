@@ -1,7 +1,7 @@
-// Makes a compiled program stoppable (web/kernel/lib/wasi/stoppable-format.ts says what that is).
+// Makes a compiled program stoppable (web/values/wasi/stoppable-format.ts says what that is).
 // Binaryen's asyncify lets a program unwind its stack and rewind it later; the stages before and
 // after it are ours.
-import { stoppableVersion, appendStoppableMetadata } from '../kernel/lib/wasi/stoppable-format.ts';
+import { stoppableVersion, appendStoppableMetadata } from '../values/wasi/stoppable-format.ts';
 import { instrumentProgram } from './instrument.ts';
 import { withFastAndSlowBodies } from './fast-and-slow-bodies.ts';
 

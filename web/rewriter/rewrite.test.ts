@@ -5,7 +5,7 @@ import {
   readStoppableMetadata,
   hiddenPages,
   stoppableSection,
-} from '../kernel/lib/wasi/stoppable-format.ts';
+} from '../values/wasi/stoppable-format.ts';
 import { NotStoppable } from './instruction-reader.ts';
 import { rewrite } from './rewrite.ts';
 import { runWithStops } from './testing/run-with-stops.ts';

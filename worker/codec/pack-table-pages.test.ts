@@ -3,13 +3,9 @@
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
+import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
 import { unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
-import {
-  cellsOf,
-  decodeItem,
-  type TableRow,
-} from '../../web/kernel/lib/encoding/table-row-codec.ts';
+import { cellsOf, decodeItem, type TableRow } from '../../web/values/table-row-codec.ts';
 import { resultsTable } from '../../web/text/csv/results-table.ts';
 import { commandInputOf } from '../engines/command-input.ts';
 import { inputOf } from '../item/item-value-codec.ts';

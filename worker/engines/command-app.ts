@@ -2,8 +2,8 @@
 // standard input, and the reply is everything printed until it waits for input again. The machine
 // is paused between calls, so its state depends only on the calls.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { CommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
-import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { CommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
 import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app-schemas.ts';
 import { itemRandom } from '../item/random.ts';
 import {

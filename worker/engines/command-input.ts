@@ -2,16 +2,16 @@
 // directory.
 import { bytesIn } from '../../web/kernel/lib/bytes/buffer-views.ts';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { missingColumnMessage } from '../../web/kernel/lib/wasi/command-line-check.ts';
+import { missingColumnMessage } from '../../web/values/wasi/command-line-check.ts';
 import {
   expandWord,
   wordsIn,
   type CommandLine,
   type ShellWord,
-} from '../../web/kernel/lib/wasi/command-line-parser.ts';
+} from '../../web/values/wasi/command-line-parser.ts';
 import { isFile } from '../../web/kernel/lib/encoding/file-values.ts';
-import type { TableCell } from '../../web/kernel/lib/encoding/table-cell.ts';
-import { cellsOf } from '../../web/kernel/lib/encoding/table-row-codec.ts';
+import type { TableCell } from '../../web/values/table-cell.ts';
+import { cellsOf } from '../../web/values/table-row-codec.ts';
 
 export interface CommandInput {
   readonly commands: readonly {

@@ -1,7 +1,7 @@
 // The interface between the task runtime and the engines, one for each runtime. The JavaScript
 // engine is part of the sandbox page. The others are separate scripts, which a page fetches when a
 // job needs them.
-import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { Meter } from '../item/usage-meter.ts';
 

@@ -1,7 +1,7 @@
 // A user's own layers, around a whole program.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';

@@ -4,12 +4,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { pack, unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
 import { parseJsonForPython } from '../../web/text/json/python-json.ts';
 import { roundValues } from '../../web/kernel/lib/verification/rounded-values.ts';
-import { encodeRow } from '../../web/kernel/lib/encoding/table-row-codec.ts';
-import {
-  decodeForPython,
-  decodeValue,
-  encodeValue,
-} from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeRow } from '../../web/values/table-row-codec.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeForPython, decodeValue } from '../../web/values/decode-value.ts';
 import { pythonAssets } from './python-assets.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 

@@ -2,7 +2,7 @@
 // reason.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { stoppableVersion } from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { stoppableVersion } from '../../web/values/wasi/stoppable-format.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';

@@ -2,23 +2,17 @@
 // processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an
 // item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { commandProblem } from '../../web/kernel/lib/wasi/command-line-check.ts';
-import {
-  parseCommandLine,
-  type CommandLine,
-} from '../../web/kernel/lib/wasi/command-line-parser.ts';
+import { commandProblem } from '../../web/values/wasi/command-line-check.ts';
+import { parseCommandLine, type CommandLine } from '../../web/values/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
   stoppableSection,
   stoppableVersion,
-} from '../../web/kernel/lib/wasi/stoppable-format.ts';
-import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
-import { decodeItem } from '../../web/kernel/lib/encoding/table-row-codec.ts';
-import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import {
-  isThreaded,
-  threadsNeedStoppableMessage,
-} from '../../web/kernel/lib/wasi/program-check.ts';
+} from '../../web/values/wasi/stoppable-format.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { decodeItem } from '../../web/values/table-row-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
+import { isThreaded, threadsNeedStoppableMessage } from '../../web/values/wasi/program-check.ts';
 import { LoadError } from '../item/describe-error.ts';
 import { absolutePath } from '../machine/file-system.ts';
 import { formatFileUsage } from '../machine/syscall-layers.ts';

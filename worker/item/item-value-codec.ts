@@ -1,5 +1,6 @@
 // Decodes an item's input and encodes its result.
-import { encodeValue, decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
 import type { SandboxSpan } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { describeThrown, ResultError } from './describe-error.ts';
 

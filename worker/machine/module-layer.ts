@@ -1,8 +1,9 @@
 // Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
 // encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
 // again, leaves no trace.
-import type { Layer, LayerOptions } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
-import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { Layer, LayerOptions } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
 import {
   errors,
   Exit,

@@ -2,11 +2,8 @@
 // never been stopped.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { parseCommandLine } from '../../web/kernel/lib/wasi/command-line-parser.ts';
-import {
-  readStoppableMetadata,
-  stoppableSection,
-} from '../../web/kernel/lib/wasi/stoppable-format.ts';
+import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import { readStoppableMetadata, stoppableSection } from '../../web/values/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { commandInputOf } from '../engines/command-input.ts';
 import { machineFor } from '../engines/build-command-machine.ts';

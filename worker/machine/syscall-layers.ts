@@ -1,7 +1,8 @@
 // System call layers. Each sees a call before those below it, and may change or refuse it. Their
 // state is part of the machine's.
-import { decodeValue, encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import type { Layer } from '../../web/kernel/lib/wasi/syscall-layer-types.ts';
+import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import {
   errors,
   isErrnoOrBlocked,

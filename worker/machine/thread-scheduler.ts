@@ -10,8 +10,8 @@ import {
   hiddenPages,
   machineModule,
   type StoppableMetadata,
-} from '../../web/kernel/lib/wasi/stoppable-format.ts';
-import { wasiModule } from '../../web/kernel/lib/wasi/program-check.ts';
+} from '../../web/values/wasi/stoppable-format.ts';
+import { wasiModule } from '../../web/values/wasi/program-check.ts';
 import {
   Exit,
   isErrnoOrBlocked,

@@ -3,9 +3,9 @@
 // shares this realm and may break whatever it reaches here. That only breaks its own results,
 // because the relay (frame-relay.ts) refuses invalid messages.
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
-import { pinLocaleAndTimeZone } from '../../web/kernel/lib/jobs/pin-locale.ts';
+import { pinLocaleAndTimeZone } from '../../web/values/pin-locale.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
-import { decodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../web/values/decode-value.ts';
 import { stateBytesMax, wasmMiBDefault } from '../../web/kernel/limits.ts';
 import {
   flushBytes,

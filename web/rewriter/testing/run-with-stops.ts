@@ -5,8 +5,8 @@ import {
   hiddenPages,
   machineModule,
   stoppableSection,
-} from '../../kernel/lib/wasi/stoppable-format.ts';
-import { wasiModule } from '../../kernel/lib/wasi/program-check.ts';
+} from '../../values/wasi/stoppable-format.ts';
+import { wasiModule } from '../../values/wasi/program-check.ts';
 
 export interface RunWithStopsResult {
   readonly output: string;

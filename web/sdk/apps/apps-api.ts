@@ -7,7 +7,8 @@ import {
   type IdentityId,
   type PeerId,
 } from '../../kernel/lib/ids.ts';
-import { decodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../values/decode-value.ts';
 import { callTimeoutMsMax } from '../../kernel/limits.ts';
 import type { Signer } from '../../kernel/platform.ts';
 import {

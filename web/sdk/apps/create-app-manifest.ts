@@ -2,7 +2,7 @@
 import { appSettings, restartOptions } from '../../api/app-spec.ts';
 import { optionsProblem } from '../../api/option.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import { parseCommandLine } from '../../kernel/lib/wasi/command-line-parser.ts';
+import { parseCommandLine } from '../../values/wasi/command-line-parser.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { appArgsBytesMax, type AppManifest } from '../../kernel/protocol/app-schemas.ts';
 import { appSourceOf } from './serialize-app-code.ts';

@@ -1,7 +1,7 @@
 // Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the
 // same way as the executor.
 import { unpack, type Packed } from '../../kernel/lib/bytes/packed-list.ts';
-import { decodeItem } from '../../kernel/lib/encoding/table-row-codec.ts';
+import { decodeItem } from '../../values/table-row-codec.ts';
 import { segmentBytes } from '../../kernel/limits.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';

@@ -6,10 +6,10 @@ import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { countItems, union } from '../../kernel/lib/collections/range-list.ts';
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
-import { cellsOf } from '../../kernel/lib/encoding/table-row-codec.ts';
-import { decodeItemForPython } from '../../kernel/lib/python/decode-item.ts';
-import { decodeForPython, decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import type { TableCell } from '../../values/table-cell.ts';
+import { cellsOf } from '../../values/table-row-codec.ts';
+import { decodeItemForPython } from '../../values/python/decode-item.ts';
+import { decodeForPython, decodeValue } from '../../values/decode-value.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import {
   ledgerContract,

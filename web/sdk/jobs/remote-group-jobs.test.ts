@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { decodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../values/decode-value.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 

@@ -2,7 +2,7 @@
 // block its thread.
 import { itemRandom } from '../../../worker/item/random.ts';
 import { seedGlobals } from '../../../worker/item/seeded-globals.ts';
-import { pinLocaleAndTimeZone } from '../../kernel/lib/jobs/pin-locale.ts';
+import { pinLocaleAndTimeZone } from '../../values/pin-locale.ts';
 import { badInput, LullError } from '../errors.ts';
 import type { Job } from '../types.ts';
 

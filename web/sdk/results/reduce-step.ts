@@ -1,6 +1,7 @@
 // Runs a job's reduce step over its values, in a sandbox of the tab that has the results.
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
-import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../values/decode-value.ts';
 import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput, valueOf } from '../errors.ts';

@@ -1,8 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  stoppableVersion,
-  appendStoppableMetadata,
-} from '../../kernel/lib/wasi/stoppable-format.ts';
+import { stoppableVersion, appendStoppableMetadata } from '../../values/wasi/stoppable-format.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import { withStoppablePrograms, type ProgramRewriter } from './make-programs-stoppable.ts';
 import type { JobSpec } from '../types.ts';

@@ -1,11 +1,11 @@
 // Decides whether a job's compiled programs need the stoppable form
-// (kernel/lib/wasi/stoppable-format.ts), and rewrites them. An interrupted item then resumes on
+// (values/wasi/stoppable-format.ts), and rewrites them. An interrupted item then resumes on
 // another donor instead of restarting.
 import {
   isStoppable,
   isThreaded,
   threadsNeedStoppableMessage,
-} from '../../kernel/lib/wasi/program-check.ts';
+} from '../../values/wasi/program-check.ts';
 import { itemMsDefault } from '../../kernel/limits.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from '../inputs/list-shared-files.ts';

@@ -1,7 +1,7 @@
 // Validates a command line and its programs before anything is uploaded. The New job page and the
-// CLI share the checks, which are in `kernel/lib/wasi/command-line-check.ts` and do not depend on
+// CLI share the checks, which are in `values/wasi/command-line-check.ts` and do not depend on
 // the SDK.
-import { commandProblem } from '../../kernel/lib/wasi/command-line-check.ts';
+import { commandProblem } from '../../values/wasi/command-line-check.ts';
 import { badInput } from '../errors.ts';
 import type { JobSpec } from '../types.ts';
 

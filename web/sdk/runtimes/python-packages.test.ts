@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, expect, test } from 'vitest';
-import type { LockFile } from '../../kernel/lib/python/pyodide-lock-file.ts';
+import type { LockFile } from '../../values/python/pyodide-lock-file.ts';
 import { importsOf } from './scan-python-imports.ts';
 import { pythonPackages, type PackageSources } from './python-packages.ts';
 import { SitePackages } from './site-packages.ts';

@@ -1,9 +1,6 @@
 // Resolves the packages that a Python script needs, from the submitter's wheels and the site's.
 // Missing ones are reported before anything runs, with the file to add.
-import {
-  officialPackagesUrl,
-  type LockedPackage,
-} from '../../kernel/lib/python/pyodide-lock-file.ts';
+import { officialPackagesUrl, type LockedPackage } from '../../values/python/pyodide-lock-file.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';

@@ -1,6 +1,6 @@
 // Reads a Python wheel: its target platform, its modules and its requirements.
 import { unzipSync } from 'fflate';
-import type { PythonBuild } from '../../kernel/lib/python/pyodide-lock-file.ts';
+import type { PythonBuild } from '../../values/python/pyodide-lock-file.ts';
 
 export interface Wheel {
   readonly fileName: string;

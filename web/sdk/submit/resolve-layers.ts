@@ -3,7 +3,7 @@
 // set, so any release can run one that has no module.
 import * as v from 'valibot';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from '../../api/layer-spec.ts';
-import { modulePathsOf, type Layer } from '../../kernel/lib/wasi/syscall-layer-types.ts';
+import { modulePathsOf, type Layer } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import { sharedFilesOf, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { refusalOfLayers } from '../../kernel/protocol/jobs/validate-layer-modules.ts';
 import { layersMax, moduleBytesMax } from '../../kernel/protocol/jobs/layers.ts';

@@ -2,7 +2,8 @@
 // partitions, donor stops, moves, upgrades, and crashes that lose unflushed writes. Afterwards the
 // app must respond again, and the call history must be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../values/decode-value.ts';
 import { certifiedNoncePrefix } from '../../kernel/protocol/app-schemas.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
-import { isStoppable, programProblem } from '../../kernel/lib/wasi/program-check.ts';
+import { isStoppable, programProblem } from '../../values/wasi/program-check.ts';
 import { NotStoppable } from '../../rewriter/instruction-reader.ts';
 import { rewriteWith, type BinaryenPasses } from '../../rewriter/pipeline.ts';
 import { UsageError } from '../commands/definition.ts';

@@ -11,12 +11,12 @@ import {
   type Runtime,
   type SourceRuntime,
 } from '../../api/runtimes.ts';
-import { commandProblem } from '../../kernel/lib/wasi/command-line-check.ts';
+import { commandProblem } from '../../values/wasi/command-line-check.ts';
 import {
   CommandLineError,
   parseCommandLine,
   withProgramNames,
-} from '../../kernel/lib/wasi/command-line-parser.ts';
+} from '../../values/wasi/command-line-parser.ts';
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';

@@ -1,6 +1,6 @@
 // Writes a job's results as a CSV table: the input columns, then the computed ones.
-import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
-import { cellsOf, rowOf } from '../../kernel/lib/encoding/table-row-codec.ts';
+import type { TableCell } from '../../values/table-cell.ts';
+import { cellsOf, rowOf } from '../../values/table-row-codec.ts';
 import { csvColumnsOf, csvLine, type CsvOptions } from './write-csv.ts';
 
 type Row = Readonly<Record<string, unknown>>;

@@ -1,6 +1,6 @@
 import { parse } from 'csv-parse/sync';
 import { expect, it } from 'vitest';
-import { toJavaScript } from '../../kernel/lib/python/to-javascript.ts';
+import { toJavaScript } from '../../values/python/to-javascript.ts';
 import { csvLine } from './write-csv.ts';
 
 it.each([

@@ -1,7 +1,7 @@
 // Writes CSV (RFC 4180) for spreadsheets, and guards against text being evaluated as a formula.
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { isFile } from '../../kernel/lib/encoding/file-values.ts';
-import { dateText } from '../../kernel/lib/python/exact-date.ts';
+import { dateText } from '../../values/python/exact-date.ts';
 import { plainJsonReplacer } from '../json/plain-json.ts';
 
 /** With more keys than this, an object is written to one cell as JSON. */

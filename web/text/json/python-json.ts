@@ -2,8 +2,12 @@
 // JSON.parse returns.
 import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
-import { decodeValue, encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { encodedPythonValue, pythonBytesOf } from '../../kernel/lib/python/encoded-value.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../values/decode-value.ts';
+import {
+  encodedPythonValue,
+  pythonBytesOf,
+} from '../../kernel/lib/encoding/encoded-python-value.ts';
 
 /**
  * What JavaScript may change: 2.0 and 1e3 become integers, large integers floats, and integer keys

@@ -1,6 +1,6 @@
 // Reads a table and reports the detected options, so that the user can correct them. Each ambiguity
 // becomes a question.
-import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
+import type { TableCell } from '../../values/table-cell.ts';
 import { isMissingValue, type DecimalSign } from './parse-number.ts';
 import { detectDecimalSign } from './detect/decimal-sign.ts';
 import { nameColumns, hasRowNames, detectHeader, withoutCommentSign } from './detect/header.ts';

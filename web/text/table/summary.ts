@@ -1,7 +1,7 @@
 // Summarises a table for the New job form. The summary is small whatever the table's size, so a
 // Worker can do the reading.
 import { firstMiddleLast } from '../../kernel/lib/collections/first-middle-last.ts';
-import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
+import type { TableCell } from '../../values/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { TableOptions } from './options.ts';
 import { TableError } from './parse-grid.ts';

@@ -1,4 +1,4 @@
-import { rowOf } from '../../kernel/lib/encoding/table-row-codec.ts';
+import { rowOf } from '../../values/table-row-codec.ts';
 import type { TableOptions } from '../table/options.ts';
 import { openText } from '../table/open-table.ts';
 import { readTable, type Table } from '../table/read-table.ts';

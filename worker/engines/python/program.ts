@@ -1,8 +1,8 @@
 // Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
 import type { PyProxy } from 'pyodide/ffi';
-import { encodedPythonValue } from '../../../web/kernel/lib/python/encoded-value.ts';
-import { decodeItemForPython } from '../../../web/kernel/lib/python/decode-item.ts';
+import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
+import { decodeItemForPython } from '../../../web/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';

@@ -3,7 +3,8 @@
 // starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
-import { decodeValue, encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../../web/values/decode-value.ts';
 import type { SharedFile } from '../../../web/kernel/protocol/jobs/job-manifest.ts';
 import type { Semantics } from '../../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { bundleEngineScript } from '../../../web/build/engines-plugin.ts';

@@ -2,11 +2,8 @@
 // The Python engine for the tests in web/python: one request and one response per line, in typed
 // JSON.
 import { createInterface } from 'node:readline';
-import {
-  decodeForPython,
-  decodeValue,
-  encodeValue,
-} from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { decodeForPython, decodeValue } from '../../../web/values/decode-value.ts';
 import { plainJsonReplacer } from '../../../web/text/json/plain-json.ts';
 import { parseTypedJson, typedJsonReplacer } from '../../../web/text/json/typed-json.ts';
 import { pythonAssets } from '../python-assets.ts';

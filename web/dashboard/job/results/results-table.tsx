@@ -8,7 +8,7 @@ import {
   type CSSProperties,
 } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { cellsOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
+import { cellsOf } from '../../../values/table-row-codec.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';

@@ -14,7 +14,7 @@ import {
   seedCharsMax,
 } from '../../../kernel/limits.ts';
 import { isPurpose } from '../../../kernel/lib/jobs/validate-purpose.ts';
-import { commandProblem } from '../../../kernel/lib/wasi/command-line-check.ts';
+import { commandProblem } from '../../../values/wasi/command-line-check.ts';
 import {
   checkingOptions,
   comparisonProblem,

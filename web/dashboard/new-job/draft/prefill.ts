@@ -1,5 +1,5 @@
 // Builds a draft from a sample, or from an earlier job.
-import { cellsOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
+import { cellsOf } from '../../../values/table-row-codec.ts';
 import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
 import type {

@@ -2,7 +2,7 @@
 import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
 import type { Inputs } from '../../../sdk/types.ts';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
-import { rowOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
+import { rowOf } from '../../../values/table-row-codec.ts';
 import { linesOf } from '../../../text/split-lines.ts';
 import type { TableOptions } from '../../../text/table/options.ts';
 import { jsonMembers } from '../../../text/json/json-members.ts';

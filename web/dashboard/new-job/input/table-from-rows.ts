@@ -1,6 +1,6 @@
 // The rows of an earlier job as a pasted table. As JSON they would lose their spelling, floats and
 // column order.
-import type { TableCell } from '../../../kernel/lib/encoding/table-cell.ts';
+import type { TableCell } from '../../../values/table-cell.ts';
 import { parseCellNumber } from '../../../text/table/parse-number.ts';
 import type { ColumnType } from '../../../text/table/options.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';

@@ -1,12 +1,9 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { cellsOf, encodeRow } from '../../../kernel/lib/encoding/table-row-codec.ts';
-import {
-  decodeValue,
-  encodeValue,
-  encodeWithFiles,
-} from '../../../kernel/lib/encoding/value-codec.ts';
+import { cellsOf, encodeRow } from '../../../values/table-row-codec.ts';
+import { encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../../values/decode-value.ts';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { Decoder, ExtensionCodec } from '@msgpack/msgpack';
-import { decodeValue, encodeValue, encodeWithFiles } from './value-codec.ts';
+import { encodeValue, encodeWithFiles } from './value-codec.ts';
+import { decodeValue } from '../../../values/decode-value.ts';
 
 const sent = (value: unknown) => decodeValue(encodeValue(value));
 

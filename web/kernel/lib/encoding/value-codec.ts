@@ -21,12 +21,14 @@ import {
   type Picture,
 } from './file-values.ts';
 import { fromFloat16 } from '../bytes/float16.ts';
-import { encodedPythonValue, pythonBytesOf, pythonExtension } from '../python/encoded-value.ts';
-import { toJavaScript } from '../python/to-javascript.ts';
+import { encodedPythonValue, pythonBytesOf, pythonExtension } from './encoded-python-value.ts';
 import { unsendableKindOf, unsendable } from './unsendable-values.ts';
 
 const bigintDigitsMax = 10_000;
-const codec = new ExtensionCodec<undefined>();
+
+type Decode = (bytes: Uint8Array) => unknown;
+/** Its context decodes the contents of an extension. */
+const codec = new ExtensionCodec<Decode>();
 
 const typedArrays = [
   Int8Array,
@@ -55,7 +57,7 @@ codec.register({
 codec.register({
   type: 1,
   encode: (value) => (value instanceof Map ? encodeNested([...value].flat(1)) : null),
-  decode: (data) => {
+  decode: (data, _type, decodeNested) => {
     const flat = list(decodeNested(data));
     const map = new Map<unknown, unknown>();
     for (let i = 0; i + 1 < flat.length; i += 2) map.set(flat[i], flat[i + 1]);
@@ -65,12 +67,12 @@ codec.register({
 codec.register({
   type: 2,
   encode: (value) => (value instanceof Set ? encodeNested([...value]) : null),
-  decode: (data) => new Set(list(decodeNested(data))),
+  decode: (data, _type, decodeNested) => new Set(list(decodeNested(data))),
 });
 codec.register({
   type: 3,
   encode: (value) => (typeof value === 'bigint' ? encodeNested(value.toString()) : null),
-  decode: (data) => {
+  decode: (data, _type, decodeNested) => {
     // The time to parse a bigint grows with the square of its digits.
     if (data.length > bigintDigitsMax)
       throw new RangeError('a bigint of over 10 000 digits; send it as a string');
@@ -126,7 +128,7 @@ codec.register({
     const { data, width, height, colorSpace, pixelFormat } = value;
     return encodeNested(['picture', data, width, height, { colorSpace, pixelFormat }]);
   },
-  decode: (bytes) => {
+  decode: (bytes, _type, decodeNested) => {
     const [kind, data, ...more] = list(decodeNested(bytes));
     if (kind === 'float16')
       return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
@@ -145,7 +147,8 @@ codec.register({
 codec.register({
   type: pythonExtension,
   encode: (value) => pythonBytesOf(value) ?? null,
-  decode: (data) => toJavaScript(decodeNested(data), data.length, decodeNested),
+  // A copy, since structured clone would copy the whole buffer behind a view.
+  decode: (data) => encodedPythonValue(data.slice()),
 });
 
 // Node and older browsers lack Float16Array. They get the same numbers in a Float32Array.
@@ -223,21 +226,9 @@ const limits = {
   maxMapLength: 1_048_576,
   maxExtLength: 64 * 1024 * 1024,
 };
-const decoder = new ExactDecoder({ ...limits, extensionCodec: codec });
-const decoderForPython = new ExactDecoder({
-  ...limits,
-  extensionCodec: {
-    // A copy, since structured clone would copy the whole buffer behind a view.
-    decode: (data: Uint8Array, type: number) =>
-      type === pythonExtension
-        ? encodedPythonValue(data.slice())
-        : codec.decode(data, type, undefined),
-  },
-});
 
 // The shared encoder is in use during a nested encode, so that needs its own.
 const encodeNested = (value: unknown) => new ExactEncoder(options).encode(value);
-const decodeNested = (data: Uint8Array) => new ExactDecoder({ extensionCodec: codec }).decode(data);
 const list = (value: unknown): unknown[] => {
   if (!Array.isArray(value)) throw new TypeError('not a list');
   return value;
@@ -286,19 +277,34 @@ function encoded(value: unknown): Uint8Array<ArrayBuffer> {
 }
 const undefinedBytes = new Uint8Array([0xc7, 0x00, 0x05]);
 
-/** @throws Error when the bytes are not an encoded value */
-export function decodeValue(bytes: Uint8Array): unknown {
-  return decoder.decode(bytes);
+interface DecoderOptions {
+  /** Decodes the contents of maps, sets and other extensions. */
+  readonly decodeNested: Decode;
+  /** Without it, Python values stay encoded. */
+  readonly convertPython?: Decode;
+  /** Whether the length of lists, maps and arrays is limited. */
+  readonly isBounded: boolean;
+}
+
+export function createValueDecoder({
+  decodeNested,
+  convertPython,
+  isBounded,
+}: DecoderOptions): Decode {
+  const decode = (data: Uint8Array, type: number) =>
+    type === pythonExtension && convertPython !== undefined
+      ? convertPython(data)
+      : codec.decode(data, type, decodeNested);
+  const decoder = new ExactDecoder({ ...(isBounded && limits), extensionCodec: { decode } });
+  return (bytes) => decoder.decode(bytes);
 }
 
 /**
- * Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code
- * has produced.
+ * Leaves Python values encoded. To convert them, use `decodeValue` (web/values/decode-value.ts).
+ * @throws Error when the bytes are not an encoded value
  */
-export const decodeUnbounded = decodeNested;
-
-/** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
-export const decodeForPython = (bytes: Uint8Array): unknown => decoderForPython.decode(bytes);
+export const decodeUnconverted: Decode = (bytes) =>
+  createValueDecoder({ decodeNested: decodeUnconverted, isBounded: true })(bytes);
 
 /**
  * Whether `encodeValue` could have written these bytes. A reader may still refuse them, for a limit

@@ -5,7 +5,7 @@
 // Two close numbers still round differently if a boundary lies between them. That is rarer the
 // smaller their difference is relative to `close`, and costs only one more computation.
 import { slicePacked, type Packed } from '../bytes/packed-list.ts';
-import { pythonExtension } from '../python/encoded-value.ts';
+import { pythonExtension } from '../encoding/encoded-python-value.ts';
 
 export const closeMin = 1e-15;
 export const closeMax = 0.1;

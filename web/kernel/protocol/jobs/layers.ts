@@ -1,6 +1,6 @@
 // Schemas for a job's system call layers, outermost first. They can be changed while the job runs.
 import * as v from 'valibot';
-import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import { text } from '../schemas.ts';
 
 /** Absolute, or relative to the working folder, which is the root. */

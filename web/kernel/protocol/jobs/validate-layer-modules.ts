@@ -1,7 +1,7 @@
 // Validates a job's layer modules: the shared files that its manifest lists as layers. Settings may
 // rearrange them, but not add any: a tab too old to run modules refuses such a manifest, whereas
 // after refusing a setting it would continue without the layer.
-import { modulePathsOf, type Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import { modulePathsOf, type Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import { sharedFilesOf, type JobManifest } from './job-manifest.ts';
 import { moduleBytesMax } from './layers.ts';
 

@@ -1,7 +1,7 @@
 // The code policy: which code the operator has approved, and the minimum version at which an app
 // may accept calls.
 import * as v from 'valibot';
-import { modulePathsOf, type Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import { modulePathsOf, type Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import { denyEntriesMax } from '../../limits.ts';
 import type { SharedFile } from '../jobs/job-manifest.ts';
 import { amount, hashSchema, listOf, positive, text } from '../schemas.ts';

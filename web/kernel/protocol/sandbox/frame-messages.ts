@@ -5,7 +5,7 @@
 import { isFile, type FileLike } from '../../lib/encoding/file-values.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
 import { stateBytesMax } from '../../limits.ts';
-import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type {
   EngineKind,
   FileRange,

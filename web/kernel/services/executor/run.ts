@@ -16,7 +16,7 @@ import {
 } from '../../protocol/jobs/job-manifest.ts';
 import { semanticsOf } from '../../protocol/jobs/clock-and-seed-semantics.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
-import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';

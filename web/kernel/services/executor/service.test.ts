@@ -4,7 +4,8 @@ import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../l
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { pack } from '../../lib/bytes/packed-list.ts';
 import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
-import { decodeValue, encodeValue } from '../../lib/encoding/value-codec.ts';
+import { encodeValue } from '../../lib/encoding/value-codec.ts';
+import { decodeValue } from '../../../values/decode-value.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';
 import { memoryStorage } from '../../memory-storage.ts';

@@ -6,7 +6,7 @@ import { FaultError } from '../../lib/outcome.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
-import type { Layer } from '../../lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { Pace } from '../../protocol/sandbox/sandbox-types.ts';
 import { WithBuffers, type ServiceFactory } from '../../service.ts';
 import { MigrationPrefetch } from './migration-prefetch.ts';

@@ -6,7 +6,7 @@ import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import { decodeValue, encodeValue } from '../../../lib/encoding/value-codec.ts';
+import { decodeUnconverted, encodeValue } from '../../../lib/encoding/value-codec.ts';
 import type { Platform } from '../../../platform.ts';
 import {
   appStateBytesMax,
@@ -158,7 +158,7 @@ export class AppInstance {
   async variables(): Promise<Variables> {
     const parsed = parse(
       variablesSchema,
-      decodeValue(await this.#sandbox.runOne({ kind: 'variables' })),
+      decodeUnconverted(await this.#sandbox.runOne({ kind: 'variables' })),
     );
     return parsed.success ? parsed.output : { kind: 'custom' };
   }

@@ -3,7 +3,7 @@
 import type { EventId, GroupId } from '../../../lib/ids.ts';
 import type { AuditState, EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import type { Layer } from '../../../lib/wasi/syscall-layer-types.ts';
+import type { Layer } from '../../../lib/jobs/syscall-layer-types.ts';
 
 export type SettingBody = Extract<EventBody, { kind: 'setting' }>;
 

@@ -1,7 +1,7 @@
 // Converts an encoded Python value (docs/protocol.md) to the closest JavaScript value, for pages,
 // CSV and the SDK.
-import { bytesIn } from '../bytes/buffer-views.ts';
-import { makeFile } from '../encoding/file-values.ts';
+import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import { makeFile } from '../../kernel/lib/encoding/file-values.ts';
 import {
   dictionary,
   first,

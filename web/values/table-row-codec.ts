@@ -6,7 +6,8 @@
 // object, and a table needs no newer manifest.
 import * as v from 'valibot';
 import type { TableCell } from './table-cell.ts';
-import { decodeValue, encodeValue } from './value-codec.ts';
+import { encodeValue } from '../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from './decode-value.ts';
 
 export type TableRow = Readonly<Record<string, TableCell['value']>>;
 

@@ -1,7 +1,7 @@
 // Decodes an item for Python: Python values stay encoded, and table rows keep their column order
 // and floats.
-import { cellsOf, decodeItem } from '../encoding/table-row-codec.ts';
-import { decodeForPython } from '../encoding/value-codec.ts';
+import { cellsOf, decodeItem } from '../table-row-codec.ts';
+import { decodeForPython } from '../decode-value.ts';
 
 export interface PythonRow {
   readonly 'lull:row': readonly (readonly [column: string, value: unknown, float: boolean])[];
