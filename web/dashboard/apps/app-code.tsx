@@ -6,7 +6,7 @@ import { Problem } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../formatting/format.ts';
+import { bytes } from '../../text/format.ts';
 import { ProgramFields, type AppProgram } from './program-fields.tsx';
 
 const shownCharsMax = 100_000;

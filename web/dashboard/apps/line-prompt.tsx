@@ -1,6 +1,6 @@
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import { parseAppCall } from '../../text/parse-app-call.ts';
-import { formatMultiline } from '../formatting/format.ts';
+import { formatMultiline } from '../../text/format.ts';
 import { CallsCard } from './calls-card.tsx';
 
 export const PlainResponse = ({ answer }: { answer: unknown }) =>

@@ -12,7 +12,7 @@ import {
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../formatting/format.ts';
+import { plural } from '../../text/format.ts';
 import { AppCode } from './app-code.tsx';
 import { CollapsibleCard } from './collapsible-card.tsx';
 import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';

@@ -5,7 +5,7 @@ import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Problem } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../formatting/format.ts';
+import { plural } from '../../text/format.ts';
 import {
   coordinatesMax,
   emptyBoard,

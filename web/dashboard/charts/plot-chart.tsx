@@ -2,7 +2,7 @@
 import { useEffect, useRef } from 'react';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { formatSignificant } from '../formatting/format.ts';
+import { formatSignificant } from '../../text/format.ts';
 
 export interface PlotSeries {
   readonly name: string;

@@ -1,4 +1,4 @@
-import { count } from '../formatting/format.ts';
+import { count } from '../../text/format.ts';
 
 /** Paging buttons; renders nothing for a single page. `page` is zero-based. */
 export function Pager({

@@ -1,6 +1,6 @@
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { percent } from '../formatting/format.ts';
+import { percent } from '../../text/format.ts';
 import { downloads, useDownload, type DownloadTarget } from './download-store.ts';
 
 /** A download button that turns into a progress bar. */

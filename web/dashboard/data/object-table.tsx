@@ -1,7 +1,7 @@
 import { useId, useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../formatting/format.ts';
+import { bytes } from '../../text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';

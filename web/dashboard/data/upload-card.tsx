@@ -4,7 +4,7 @@ import { useEffect, useId, useRef, useState, type FormEvent } from 'react';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
-import { bytes, percent } from '../formatting/format.ts';
+import { bytes, percent } from '../../text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from './object-names.ts';
 import { uploads, useUploads, type Upload } from './upload-queue.ts';

@@ -5,7 +5,7 @@ import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
-import { bytes, plural, rate } from '../formatting/format.ts';
+import { bytes, plural, rate } from '../../text/format.ts';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from './idle-detection.ts';

@@ -4,7 +4,7 @@ import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
 import type { Result } from '../../sdk/types.ts';
 import { plainJsonReplacer } from '../../text/json/plain-json.ts';
-import { programOutput } from '../formatting/program-output.ts';
+import { programOutput } from '../../text/program-output.ts';
 import type { ZipEntry } from './zip.ts';
 import { csvLine } from '../../text/csv/write-csv.ts';
 

@@ -6,7 +6,7 @@ import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
-import { count, duration, rate, formatTimeLeft } from '../formatting/format.ts';
+import { count, duration, rate, formatTimeLeft } from '../../text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { useSnapshot } from '../shell/deps.ts';

@@ -9,7 +9,7 @@ import { TableHead } from '../components/table-head.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { bytes, plural, rate } from '../formatting/format.ts';
+import { bytes, plural, rate } from '../../text/format.ts';
 import { GroupMap, MapLegend } from './group-map.tsx';
 import { ReplicatedJobs } from './replicated-jobs.tsx';
 import { formatPeerLink, RemotePeerCard, PeerCard } from './peer-card.tsx';

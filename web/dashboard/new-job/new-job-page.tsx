@@ -5,7 +5,7 @@ import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { bytes } from '../formatting/format.ts';
+import { bytes } from '../../text/format.ts';
 import { CodeCard } from './form/code-card.tsx';
 import { validateDraft, codeOf, forTrial, type DraftField } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';

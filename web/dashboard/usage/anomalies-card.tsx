@@ -1,7 +1,7 @@
 import { useCallback } from 'react';
 import type { Job } from '../../sdk/types.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { count } from '../formatting/format.ts';
+import { count } from '../../text/format.ts';
 
 const shownMax = 5;
 

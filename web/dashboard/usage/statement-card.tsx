@@ -6,7 +6,7 @@ import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { usageRowTitles } from './statement-format.ts';
+import { usageRowTitles } from '../../text/statement-format.ts';
 import { useTeam } from './team-source.ts';
 import { UsageTable } from './usage-table.tsx';
 

@@ -4,7 +4,7 @@ import type { Amounts, Usage } from '../../sdk/usage-types.ts';
 import { PeerName } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { bytes, count } from '../formatting/format.ts';
+import { bytes, count } from '../../text/format.ts';
 import { save } from '../downloads/save-blob.ts';
 import {
   formatUsageCell,
@@ -13,7 +13,7 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from './statement-format.ts';
+} from '../../text/statement-format.ts';
 
 const rowsAtFirst = 12;
 const rowsMore = 100;

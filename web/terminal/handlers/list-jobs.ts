@@ -1,5 +1,5 @@
 // Implements `lull jobs`.
-import { count } from '../../dashboard/formatting/format.ts';
+import { count } from '../../text/format.ts';
 import type { Job } from '../../sdk/types.ts';
 import type { ListCommand } from '../commands/jobs.ts';
 import { statusLine } from '../output/job-status.ts';

@@ -7,8 +7,8 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from '../../dashboard/usage/statement-format.ts';
-import { bytes, count } from '../../dashboard/formatting/format.ts';
+} from '../../text/statement-format.ts';
+import { bytes, count } from '../../text/format.ts';
 import type { Usage } from '../../sdk/usage-types.ts';
 import type { UsageCommand } from '../commands/usage.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';

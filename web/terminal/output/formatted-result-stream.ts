@@ -1,6 +1,6 @@
 // Formats a job's results for the command line and the gateway, with bounded read-ahead.
-import { finishedResults } from '../../dashboard/job/results/finished-results.ts';
-import { programOutput } from '../../dashboard/formatting/program-output.ts';
+import { finishedResults } from '../../api/finished-results.ts';
+import { programOutput } from '../../text/program-output.ts';
 import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../sdk/errors.ts';

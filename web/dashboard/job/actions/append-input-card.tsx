@@ -6,7 +6,7 @@ import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
 import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, plural } from '../../formatting/format.ts';
+import { bytes, plural } from '../../../text/format.ts';
 
 /** Lets the submitter of an open job append input and close the job. */
 export function AppendInputCard({ job }: { job: Job }) {

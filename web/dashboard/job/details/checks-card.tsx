@@ -3,7 +3,7 @@ import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts'
 import type { Job, Overview } from '../../../sdk/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { Link } from '../../shell/router.tsx';
-import { count, plural } from '../../formatting/format.ts';
+import { count, plural } from '../../../text/format.ts';
 
 const faultsShownMax = 5;
 

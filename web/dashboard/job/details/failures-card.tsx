@@ -2,8 +2,8 @@ import { useEffect, useReducer, useState } from 'react';
 import type { Job, Overview } from '../../../sdk/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { count, plural, formatInline } from '../../formatting/format.ts';
-import { failedRanges, itemsInRanges } from '../results/decided-ranges.ts';
+import { count, plural, formatInline } from '../../../text/format.ts';
+import { failedRanges, itemsInRanges } from '../../../api/decided-ranges.ts';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
 
 /** The maximum number of failed items that are fetched for grouping. */

@@ -5,8 +5,8 @@ import { FilterField } from '../../components/filter-field.tsx';
 import { EmptyState } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { count } from '../../formatting/format.ts';
-import { decidedRanges } from '../results/decided-ranges.ts';
+import { count } from '../../../text/format.ts';
+import { decidedRanges } from '../../../api/decided-ranges.ts';
 import { downloadLogs } from '../results/download-results.ts';
 
 interface Line {

@@ -5,7 +5,7 @@ import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { SliceHealth } from '../../data/object-health-status.ts';
-import { count, plural } from '../../formatting/format.ts';
+import { count, plural } from '../../../text/format.ts';
 
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;

@@ -11,7 +11,7 @@ import { Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { Link } from '../../shell/router.tsx';
-import { bytes, formatMultiline } from '../../formatting/format.ts';
+import { bytes, formatMultiline } from '../../../text/format.ts';
 
 type Source =
   | { readonly code: string; readonly reduce: string | null }

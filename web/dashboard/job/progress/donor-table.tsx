@@ -5,7 +5,7 @@ import { TableHead } from '../../components/table-head.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { colourOf } from '../../charts/figures.tsx';
-import { count, duration, plural } from '../../formatting/format.ts';
+import { count, duration, plural } from '../../../text/format.ts';
 import { namedDonorsMax } from './throughput-chart.tsx';
 
 const rowsMax = 24;

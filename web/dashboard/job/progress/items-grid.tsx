@@ -10,7 +10,7 @@ import {
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Span } from '../../../sdk/types.ts';
 import { gridCellsOf, tallyCells, type GridCell, type CellState } from './grid-cells.ts';
-import { count, formatItemRange as itemsText, plural } from '../../formatting/format.ts';
+import { count, formatItemRange as itemsText, plural } from '../../../text/format.ts';
 
 const stateLabels: Record<CellState, string> = {
   waiting: 'waiting',

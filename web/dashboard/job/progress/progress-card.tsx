@@ -3,7 +3,7 @@ import { isStallReason } from '../../../kernel/protocol/donors/job-exclusions.ts
 import type { Job, Overview } from '../../../sdk/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { count, percent, plural } from '../../formatting/format.ts';
+import { count, percent, plural } from '../../../text/format.ts';
 import { formatEta, timeLeftOf } from './eta.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Overview } from '../../../sdk/types.ts';
-import { plural } from '../../formatting/format.ts';
+import { plural } from '../../../text/format.ts';
 
 const namedMax = 3;
 

@@ -4,7 +4,7 @@ import { createStore } from 'zustand/vanilla';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Overview } from '../../../sdk/types.ts';
 import { colourOf, Plot } from '../../charts/figures.tsx';
-import { rate, formatWholeSeconds } from '../../formatting/format.ts';
+import { rate, formatWholeSeconds } from '../../../text/format.ts';
 import { rateLines, stacked, withSample, type ThroughputHistory } from './throughput-history.ts';
 
 /** Histories of the jobs viewed in this tab, so that a chart survives navigating away and back. */

@@ -10,8 +10,8 @@ import {
 } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { save } from '../../downloads/save-blob.ts';
-import { plural } from '../../formatting/format.ts';
-import { finishedResults } from './finished-results.ts';
+import { plural } from '../../../text/format.ts';
+import { finishedResults } from '../../../api/finished-results.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
 

@@ -12,9 +12,9 @@ import {
   LineFigure,
   TableFigure,
 } from '../../charts/figures.tsx';
-import { count, plural, formatMultiline } from '../../formatting/format.ts';
+import { count, plural, formatMultiline } from '../../../text/format.ts';
 import { pictureSize, reducedSummaryOf, tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges } from './decided-ranges.ts';
+import { decidedRanges } from '../../../api/decided-ranges.ts';
 
 type ReduceState =
   | { readonly kind: 'working'; readonly read: number; readonly of: number }

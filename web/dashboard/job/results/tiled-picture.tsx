@@ -1,9 +1,9 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
 import type { Job, Overview } from '../../../sdk/types.ts';
-import { count } from '../../formatting/format.ts';
+import { count } from '../../../text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges, itemsInRanges, unseenRanges } from './decided-ranges.ts';
+import { decidedRanges, itemsInRanges, unseenRanges } from '../../../api/decided-ranges.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { mergeRanges } from './use-columns.ts';
 

@@ -1,7 +1,7 @@
 // Formats a job's status in the group: member activity, the queue and long items. Pure.
 import type { Journey, MemberStanding, Standing } from '../../../sdk/types.ts';
 import type { Tone } from '../../components/widgets.tsx';
-import { count, duration, percent, plural, formatWholeSeconds } from '../../formatting/format.ts';
+import { count, duration, percent, plural, formatWholeSeconds } from '../../../text/format.ts';
 
 export interface MemberActivity {
   readonly tone: Tone;

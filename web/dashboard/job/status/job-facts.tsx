@@ -2,7 +2,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { PeerName } from '../../components/widgets.tsx';
-import { duration, plural } from '../../formatting/format.ts';
+import { duration, plural } from '../../../text/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */

@@ -1,7 +1,7 @@
 import type { Job, Journey, Standing } from '../../../sdk/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { plural } from '../../formatting/format.ts';
+import { plural } from '../../../text/format.ts';
 import { formatItemHistory, formatCurrentRun } from './group-status-format.ts';
 
 const shownMax = 8;

@@ -1,5 +1,5 @@
 import { useRef, type ReactNode } from 'react';
-import { bytes } from '../../formatting/format.ts';
+import { bytes } from '../../../text/format.ts';
 import type { DraftFile } from './draft-files.ts';
 import { chosenFiles } from './dropped-files.ts';
 import type { PickedFile } from './import-files.ts';

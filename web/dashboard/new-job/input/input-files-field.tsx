@@ -1,7 +1,7 @@
 import { useRef } from 'react';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, plural } from '../../formatting/format.ts';
+import { bytes, plural } from '../../../text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { oversizedFiles } from './input-draft.ts';
 import type { PickedFile } from '../files/import-files.ts';

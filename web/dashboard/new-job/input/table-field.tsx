@@ -3,7 +3,7 @@ import { separatorNames, separators, type Separator } from '../../../text/table/
 import type { TableOptions } from '../../../text/table/options.ts';
 import type { TableSummary, UnreadableTable } from '../../../text/table/summary.ts';
 import type { ReportedQuestion } from '../../../text/table/read-table.ts';
-import { bytes, plural } from '../../formatting/format.ts';
+import { bytes, plural } from '../../../text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import type { ControlProps } from './input-files-field.tsx';
 import { isBlank, type InputDraft } from './input-draft.ts';

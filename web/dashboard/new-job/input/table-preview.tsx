@@ -1,7 +1,7 @@
 import { skippedRows } from '../../../text/table/skipped-rows.ts';
 import type { ColumnType, TableOptions } from '../../../text/table/options.ts';
 import type { TableSummary } from '../../../text/table/summary.ts';
-import { count } from '../../formatting/format.ts';
+import { count } from '../../../text/format.ts';
 
 const columnsMax = 40;
 

@@ -12,8 +12,8 @@ import {
   plural,
   formatMultiline,
   formatInline,
-} from '../../formatting/format.ts';
-import { errorText, resultFilesOf, programOutput } from '../../formatting/program-output.ts';
+} from '../../../text/format.ts';
+import { errorText, resultFilesOf, programOutput } from '../../../text/program-output.ts';
 import type { Trial } from '../checking/checking-field.tsx';
 import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';

@@ -1,4 +1,4 @@
-import type { Job, Result } from '../../../sdk/types.ts';
+import type { Job, Result } from '../sdk/types.ts';
 import { decidedRanges, itemsInRanges } from './decided-ranges.ts';
 
 /** The maximum number of results that the SDK returns per call. */

@@ -1,8 +1,8 @@
 // Formats numbers, durations, sizes and values for display. A space precedes each unit.
-import { bytesIn, isNumericArray } from '../../kernel/lib/bytes/buffer-views.ts';
-import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
-import { cellsOf } from '../../values/table-row-codec.ts';
-import type { TableCell } from '../../values/table-cell.ts';
+import { bytesIn, isNumericArray } from '../kernel/lib/bytes/buffer-views.ts';
+import { isFile, isPicture } from '../kernel/lib/encoding/file-values.ts';
+import { cellsOf } from '../values/table-row-codec.ts';
+import type { TableCell } from '../values/table-cell.ts';
 
 export interface NumberFormats {
   count(n: number): string;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { rowOf } from '../../values/table-row-codec.ts';
+import { rowOf } from '../values/table-row-codec.ts';
 import {
   formatEstimate,
   bytes,
