@@ -268,6 +268,22 @@ test('imports point one way', () => {
   expect(wrong).toEqual([]);
 });
 
+test('imports form no cycle, not even those of types', () => {
+  // Types still refer to each other here. The linter rejects cycles of values everywhere.
+  const exempt =
+    /^web\/(sim\/|sdk\/(app-)?types\.ts|kernel\/services\/apps\/snapshots\/app-object-store\.ts)/;
+  const unvisited = new Set(code);
+  const cycles: string[][] = [];
+  const visit = (file: string, importers: readonly string[]) => {
+    if (importers.includes(file)) cycles.push(importers.slice(importers.indexOf(file)));
+    if (!unvisited.delete(file)) return;
+    for (const { to, typeOnly } of importsOf(file))
+      if (!(typeOnly && exempt.test(file))) visit(to, [...importers, file]);
+  };
+  for (const file of code) visit(file, []);
+  expect(cycles).toEqual([]);
+});
+
 test("no service imports another service's folder", () => {
   const folderOf = (file: string) => /^web\/kernel\/services\/([^/]+)\//.exec(file)?.[1];
   const wrong = code

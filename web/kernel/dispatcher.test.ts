@@ -4,16 +4,15 @@ import {
   Dispatcher,
   pendingPerServiceMax,
   subscriptionsPerPeerMax,
-  type Caller,
   type RemoteSender,
 } from './dispatcher.ts';
+import { type Caller, SecurityManager } from './security-manager.ts';
 import { groupId, makePeerId, type PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { contract, operation } from './protocol/contract.ts';
 import type { Message } from './protocol/transport/message.ts';
 import { bufferIndex, empty, natural } from './protocol/schemas.ts';
 import { makeUri } from './protocol/transport/uri.ts';
-import { SecurityManager } from './security-manager.ts';
 import { WithBuffers, type Service } from './service.ts';
 import { MemoryNetwork } from './testing/memory-transport.ts';
 import { seededRandom } from './testing/seeded-random.ts';

@@ -3,7 +3,7 @@
 // handler all yield a typed fault.
 import * as v from 'valibot';
 import { hexOf } from './lib/bytes/bytes.ts';
-import type { IdentityId, PeerId } from './lib/ids.ts';
+import type { PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { parse } from './lib/encoding/fast-validate.ts';
 import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs } from './limits.ts';
@@ -12,7 +12,7 @@ import type { Contract, Operation } from './protocol/contract.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
 import { makeUri, parseUri } from './protocol/transport/uri.ts';
 import { Scope } from './runtime/scope.ts';
-import type { SecurityManager } from './security-manager.ts';
+import type { SecurityManager, Caller } from './security-manager.ts';
 import {
   WithBuffers,
   type AskOptions,
@@ -23,23 +23,6 @@ import {
   type ServiceContext,
 } from './service.ts';
 import { UriManager, type Registration } from './uri-manager.ts';
-
-export interface Caller {
-  readonly peer: PeerId;
-  readonly identity: IdentityId;
-  readonly local: boolean;
-  /**
-   * Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it.
-   */
-  readonly kernel?: true;
-}
-
-/** Receives the messages of one port. Never rejects. */
-export type PortListener = (
-  message: Message,
-  from: Caller,
-  path: readonly string[],
-) => Promise<Reply>;
 
 /** The network manager as the dispatcher sees it. */
 export interface RemoteSender {

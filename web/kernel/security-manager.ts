@@ -1,8 +1,17 @@
 // Tracks the capabilities of identities, and authorises registrations and inbound messages.
 import { failure, success, type Outcome } from './lib/outcome.ts';
-import type { IdentityId } from './lib/ids.ts';
-import type { Caller } from './dispatcher.ts';
+import type { IdentityId, PeerId } from './lib/ids.ts';
 import type { Access } from './protocol/contract.ts';
+
+export interface Caller {
+  readonly peer: PeerId;
+  readonly identity: IdentityId;
+  readonly local: boolean;
+  /**
+   * Marks the kernel itself, which alone may register reserved names. Only the dispatcher sets it.
+   */
+  readonly kernel?: true;
+}
 
 export const capabilities = ['join', 'store', 'compute', 'submit', 'administer'] as const;
 export type Capability = (typeof capabilities)[number];

@@ -1,7 +1,14 @@
 // The registry of service names: it maps each name to a port, and each port to its listener.
 import { failure, success, type Outcome } from './lib/outcome.ts';
-import type { Caller, PortListener } from './dispatcher.ts';
-import type { SecurityManager } from './security-manager.ts';
+import type { Caller, SecurityManager } from './security-manager.ts';
+import type { Message, Reply } from './protocol/transport/message.ts';
+
+/** Receives the messages of one port. Never rejects. */
+export type PortListener = (
+  message: Message,
+  from: Caller,
+  path: readonly string[],
+) => Promise<Reply>;
 
 export const servicesMax = 256;
 

@@ -1,6 +1,6 @@
 // Wires the user's display name to the Settings page, and to the kernel, which announces it.
 import { createNameStore, onNameChange } from '../adapters/profile/name-store.ts';
-import type { NameSource } from '../dashboard/settings/display-name-field.tsx';
+import type { NameSource } from '../dashboard/shell/deps.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { namesContract } from '../kernel/protocol/contracts/names.ts';
 import type { Bus } from '../kernel/service.ts';

@@ -4,7 +4,7 @@ import type { NodeConnectOptions, NodeNet } from '../node/connect.ts';
 import type { Environment } from '../node/folders.ts';
 import { readOrCreateIdentity } from '../node/identity-file.ts';
 import type { SiteFlagValues } from './commands/site-flags.ts';
-import { sanitizeForTerminal } from './output/item-report.ts';
+import { sanitizeForTerminal } from './output/sanitize.ts';
 import type { StdoutWriter } from './output/stdout-writer.ts';
 
 export const exitCodes = {

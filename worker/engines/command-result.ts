@@ -2,7 +2,7 @@
 import { resultItemBytesMax } from '../../web/kernel/limits.ts';
 import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/file-system.ts';
-import { encodeRecording } from '../machine/syscall-layers.ts';
+import { encodeRecording } from '../machine/layer-state.ts';
 import { filesBelow, type Machine, type Process } from '../machine/machine-state.ts';
 import { resolveIn } from '../machine/path-resolution.ts';
 import type { StderrBuffer } from './stderr-buffer.ts';

@@ -4,7 +4,7 @@ import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical-state-bytes.ts';
 import type { Machine, Process } from '../machine/machine-state.ts';
-import type { Interceptors } from '../machine/module-layer.ts';
+import type { Interceptors } from '../machine/interceptor-types.ts';
 import { Scheduler, type MachineProgram, type RunEnd } from '../machine/thread-scheduler.ts';
 import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
 import { ProgramError } from './command-result.ts';

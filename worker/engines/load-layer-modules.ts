@@ -1,7 +1,8 @@
 // Preloads a job's layer modules. They are untrusted, and load into the scrubbed realm like the
 // code of a JavaScript job.
 import { LoadError } from '../item/describe-error.ts';
-import { messageOf, type Interceptor, type Interceptors } from '../machine/module-layer.ts';
+import { messageOf } from '../machine/module-layer.ts';
+import type { Interceptor, Interceptors } from '../machine/interceptor-types.ts';
 
 /** @throws LoadError that names the module */
 export async function loadInterceptors(

@@ -17,7 +17,7 @@ import { LoadError } from '../item/describe-error.ts';
 import { absolutePath } from '../machine/file-system.ts';
 import { formatFileUsage } from '../machine/syscall-layers.ts';
 import { filesBelow } from '../machine/machine-state.ts';
-import type { Interceptors } from '../machine/module-layer.ts';
+import type { Interceptors } from '../machine/interceptor-types.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';
 import { commandInputOf } from './command-input.ts';

@@ -1,7 +1,7 @@
 // Runs a user's module as a layer. Each call is a transaction on the layer's state, which is kept
 // encoded in the machine: so checkpoints include it, and a call that blocks, and is therefore made
 // again, leaves no trace.
-import type { Layer, LayerOptions } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import {
@@ -14,19 +14,7 @@ import {
   type Operation,
 } from './syscall-types.ts';
 import type { Machine, Process } from './machine-state.ts';
-
-type Next = (call: Syscall) => SyscallResult<Operation>;
-
-export interface LayerContext {
-  readonly options: LayerOptions;
-  /** The file that the call is about, by name or by descriptor. */
-  readonly path: string | undefined;
-  /** Starts as `{}` with each item. */
-  readonly state: Record<string, unknown>;
-  readonly errors: typeof errors;
-}
-export type Interceptor = (call: Syscall, next: Next, layer: LayerContext) => unknown;
-export type Interceptors = ReadonlyMap<string, Interceptor>;
+import type { Next, LayerContext, Interceptors } from './interceptor-types.ts';
 
 /** It is decoded and encoded in every call that uses it. */
 const stateBytesMax = 64 * 1024;

@@ -1,7 +1,5 @@
 // System call layers. Each sees a call before those below it, and may change or refuse it. Their
 // state is part of the machine's.
-import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import {
   errors,
@@ -15,38 +13,9 @@ import {
 } from './syscall-types.ts';
 import { absolutePath, isBelow } from './file-system.ts';
 import type { Machine, Process } from './machine-state.ts';
-import { moduleLayer, type Interceptors } from './module-layer.ts';
-
-export interface FileUsage {
-  opened: number;
-  read: number;
-  written: number;
-}
-/**
- * The clock readings and random bytes of each program, in order, by its position in the command
- * line.
- */
-export type Recording = (bigint | Uint8Array)[][];
-
-/** The state of all of a machine's layers. */
-export interface LayerState {
-  readonly used: Map<string, FileUsage>;
-  readonly recording: Recording;
-  /** The recording being replayed, and each program's position in it. */
-  readonly replays: { readonly recording: Recording; readonly at: number[] } | undefined;
-  /**
-   * The encoded state of each layer module. Absent until one has any, so that other jobs' snapshots
-   * stay as they were.
-   */
-  moduleStates?: Map<string, Uint8Array>;
-}
-export const emptyLayerState = (replayed?: Uint8Array): LayerState => ({
-  used: new Map(),
-  recording: [],
-  replays: replayed && { recording: decodeValue(replayed) as Recording, at: [] },
-});
-export const encodeRecording = (recording: Recording): Uint8Array<ArrayBuffer> =>
-  encodeValue(recording);
+import { moduleLayer } from './module-layer.ts';
+import type { Interceptors } from './interceptor-types.ts';
+import type { FileUsage } from './layer-state.ts';
 
 type AnyHost = (call: Syscall) => SyscallResult<Operation>;
 type Wrap<L> = (

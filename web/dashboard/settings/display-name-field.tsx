@@ -6,13 +6,6 @@ import {
 } from '../../kernel/lib/identity/sanitize-display-name.ts';
 import { useCommand, useDeps } from '../shell/deps.ts';
 
-/** The user's display name; '' if they use the generated two-word name. */
-export interface NameSource {
-  own(): string;
-  /** Throws a message for the user. */
-  choose(text: string): void;
-}
-
 export function DisplayNameField({ identity }: { identity: string }) {
   const { name: source } = useDeps();
   const id = useId();

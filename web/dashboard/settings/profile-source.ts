@@ -1,7 +1,5 @@
 // The dashboard's interface to the browser profile: its networks and identities.
-import { useSyncExternalStore } from 'react';
 import type { InviteOptions, SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
-import { useDeps } from '../shell/deps.ts';
 
 /** An invite link that the user has opened but not yet accepted or declined. */
 export type PendingInvite =
@@ -58,9 +56,4 @@ export interface ProfileSource {
   bringIn(seed: Uint8Array): Promise<void>;
   become(other: string): Promise<void>;
   remove(other: string): Promise<void>;
-}
-
-export function useInvite(): PendingInvite | null {
-  const { invite } = useDeps().profile;
-  return useSyncExternalStore(invite.subscribe, invite.state);
 }

@@ -8,7 +8,7 @@ import {
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { useInvite } from './profile-source.ts';
+import { useInvite } from './use-invite.ts';
 import { useComputeRequest, ComputeRequestNotice } from './compute-request.tsx';
 import { networkSwitchMessages, networkDisplayName } from './messages.ts';
 

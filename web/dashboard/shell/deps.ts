@@ -4,18 +4,31 @@ import { useStore } from 'zustand';
 import type { pythonPackages } from '../../sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../sdk/types.ts';
 import type { summarizeTable } from '../../text/table/summary.ts';
-import type { StoragePersistence } from '../data/use-persistence-state.ts';
 import type { ObjectSource } from '../data/object-source.ts';
 import type { DonorSource } from '../donate/donor-source.ts';
 import type { ResultHealthSource } from '../job/details/result-health.ts';
 import type { NetworkSource } from '../network/network-source.ts';
 import type { TrialSource } from '../new-job/trial/trial-source.ts';
 import type { OpenOperator } from '../operator/operator-session.ts';
-import type { NameSource } from '../settings/display-name-field.tsx';
 import type { ProfileSource } from '../settings/profile-source.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import type { TimelineSource } from '../timeline/source.ts';
 import type { TeamSource } from '../usage/team-source.ts';
+import type { PersistenceState } from '../data/storage-messages.ts';
+
+/** The user's display name; '' if they use the generated two-word name. */
+export interface NameSource {
+  own(): string;
+  /** Throws a message for the user. */
+  choose(text: string): void;
+}
+
+/** The browser's persistent storage permission. Request it during a user gesture. */
+export interface StoragePersistence {
+  state(): PersistenceState;
+  subscribe(listener: () => void): () => void;
+  ask(again?: boolean): Promise<void>;
+}
 
 export interface DashboardDeps {
   readonly lull: Lull;

@@ -7,7 +7,7 @@ import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { usageRowTitles } from '../../text/statement-format.ts';
-import { useTeam } from './team-source.ts';
+import { useTeam } from './use-team.ts';
 import { UsageTable } from './usage-table.tsx';
 
 const pollEveryMs = 5_000;

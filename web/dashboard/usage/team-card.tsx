@@ -9,7 +9,7 @@ import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { count, plural } from '../../text/format.ts';
-import { useTeam } from './team-source.ts';
+import { useTeam } from './use-team.ts';
 import { teamTotalOf } from './team-totals.ts';
 import { teamDisplayName } from './team-messages.ts';
 

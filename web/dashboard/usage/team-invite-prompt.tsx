@@ -4,7 +4,7 @@ import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-lin
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { useTeam } from './team-source.ts';
+import { useTeam } from './use-team.ts';
 import { teamJoinMessages } from './team-messages.ts';
 
 /** Handles a pending team invite, on whichever page its link opened. */

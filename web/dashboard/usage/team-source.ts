@@ -1,8 +1,6 @@
 // The dashboard's interface to this browser's team and its members' contributions.
-import { useSyncExternalStore } from 'react';
 import type { Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
-import { useDeps } from '../shell/deps.ts';
 
 /** A team link that the user has opened but not yet accepted or declined. */
 export type TeamInvite =
@@ -34,9 +32,4 @@ export interface TeamSource {
   refuse(): void;
   /** The members' signed contributions in the team's name, for the jobs known here. */
   gifts(team: Team): Promise<readonly TeamContribution[]>;
-}
-
-export function useTeam(): TeamState {
-  const { team } = useDeps();
-  return useSyncExternalStore(team.subscribe, team.state);
 }

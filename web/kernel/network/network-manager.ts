@@ -1,6 +1,7 @@
 // Sends messages to other peers and receives theirs. It owns the authenticated links, dials on
 // demand, and relays through a common neighbour when there is no direct link.
-import type { Caller, RemoteSender } from '../dispatcher.ts';
+import type { RemoteSender } from '../dispatcher.ts';
+import type { Caller, SecurityManager } from '../security-manager.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
@@ -18,7 +19,6 @@ import type { Link, Platform } from '../platform.ts';
 import type { ReplyOf } from '../protocol/contract.ts';
 import type { LinkInfo, networkContract } from '../protocol/contracts/network.ts';
 import type { Message, Reply } from '../protocol/transport/message.ts';
-import type { SecurityManager } from '../security-manager.ts';
 import type { Self } from '../service.ts';
 import type { Binding } from './binding.ts';
 import { RpcCalls, totalLengthOf, type FrameCarrier } from './rpc-calls.ts';

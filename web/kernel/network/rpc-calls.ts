@@ -1,6 +1,6 @@
 // Tracks requests to and from other peers and their responses, over a direct link or one relay hop.
 // Both sides enforce deadlines, calls in flight are bounded, and late responses are dropped.
-import type { Caller } from '../dispatcher.ts';
+import type { Caller } from '../security-manager.ts';
 import type { IdentityId, PeerId } from '../lib/ids.ts';
 import { failure, success, type Fault } from '../lib/outcome.ts';
 import { callTimeoutMsMax, relayedRequestsPerPeerMax, requestsPerLinkMax } from '../limits.ts';

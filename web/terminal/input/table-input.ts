@@ -3,11 +3,8 @@
 import { separatorNames, type Separator } from '../../text/table/separators.ts';
 import type { ColumnType, TableOptions } from '../../text/table/options.ts';
 import { TableError } from '../../text/table/parse-grid.ts';
-import {
-  readUnambiguousTable,
-  type TableQuestion,
-  type Table,
-} from '../../text/table/read-table.ts';
+import { readUnambiguousTable, type Table } from '../../text/table/read-table.ts';
+import type { TableQuestion } from '../../text/table/table-question.ts';
 import { UsageError } from '../commands/definition.ts';
 
 /** @throws UsageError */

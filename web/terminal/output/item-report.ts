@@ -3,6 +3,7 @@
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
 import type { JobProgram } from '../submission/load-program.ts';
+import { sanitizeForTerminal } from './sanitize.ts';
 
 const failuresMax = 20;
 const renamesMax = 20;
@@ -12,10 +13,6 @@ const logLinesMax = 50;
 const logLinesPerItemMax = 10;
 const logLineCharsMax = 500;
 const gapsMax = 10;
-
-/** Donors are untrusted, and a terminal executes escape sequences. */
-export const sanitizeForTerminal = (text: string): string =>
-  text.replaceAll(/[^\P{Cc}\t\n\r]/gu, '\uFFFD');
 
 /** Split so that every line gets its item's prefix, and none can pass for a message of Lull's. */
 export const logLinesOf = ({ logs }: ItemLogs): string[] =>

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { InputFiles } from '../input/input-files.ts';
-import { sanitizeForTerminal } from '../output/item-report.ts';
+import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import type { CommandContext } from '../command-context.ts';

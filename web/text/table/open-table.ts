@@ -1,20 +1,9 @@
 // Opens a file or a string as a grid of cells, detecting its format, encoding and separator.
 import type { Separator } from './separators.ts';
 import type { TableOptions } from './options.ts';
-import { parseGrid, TableError, tableText, type Grid } from './parse-grid.ts';
+import { parseGrid, TableError, tableText, type OpenedTable } from './parse-grid.ts';
 import { detectSeparator } from './detect/separator.ts';
-import type { TableQuestion } from './read-table.ts';
-
-export interface OpenedTable {
-  readonly grid: Grid;
-  readonly format: {
-    readonly encoding: string;
-    readonly separator: Separator;
-    readonly sheet?: string;
-  };
-  readonly questions: readonly (TableQuestion | undefined)[];
-  readonly notes: readonly string[];
-}
+import type { TableQuestion } from './table-question.ts';
 
 /** A larger table would exhaust a page's memory and take minutes. */
 const bytesMax = 64 * 1024 * 1024;

@@ -3,7 +3,18 @@ import Papa from 'papaparse';
 import { guessEncodings, type EncodingGuess } from './detect/encoding.ts';
 import { encodingOf, linesOf, NotTextError, textIn } from '../split-lines.ts';
 import type { Separator } from './separators.ts';
-import type { TableQuestion } from './read-table.ts';
+import type { TableQuestion } from './table-question.ts';
+
+export interface OpenedTable {
+  readonly grid: Grid;
+  readonly format: {
+    readonly encoding: string;
+    readonly separator: Separator;
+    readonly sheet?: string;
+  };
+  readonly questions: readonly (TableQuestion | undefined)[];
+  readonly notes: readonly string[];
+}
 
 /** A table that cannot be read. The message names the location and the cause. */
 export class TableError extends Error {

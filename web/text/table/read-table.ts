@@ -8,8 +8,15 @@ import { excerpt, limitNotes, rowExcerpt, rowList } from './note-format.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { ColumnType, TableOptions } from './options.ts';
 import { markupRows, repeatedHeaders, suspectRows } from './detect/data-rows.ts';
-import { composed, filledCount, TableError, type Cells, type Grid } from './parse-grid.ts';
-import { openTable, type OpenedTable } from './open-table.ts';
+import {
+  composed,
+  filledCount,
+  TableError,
+  type Cells,
+  type Grid,
+  type OpenedTable,
+} from './parse-grid.ts';
+import { openTable } from './open-table.ts';
 import {
   parseBoolean,
   parseDeclaredNumber,
@@ -17,16 +24,7 @@ import {
   type TableBody,
   type Column,
 } from './detect/column-types.ts';
-
-/** An ambiguity in the table. `choices[0]` applies until the user answers. */
-export interface TableQuestion {
-  readonly option: Exclude<keyof TableOptions, 'types'>;
-  readonly sentence: string;
-  readonly choices: readonly {
-    readonly value: string | number | readonly number[];
-    readonly words: string;
-  }[];
-}
+import type { TableQuestion } from './table-question.ts';
 
 /** Every option, as it was given or detected. */
 export type ResolvedTableOptions = OpenedTable['format'] & {

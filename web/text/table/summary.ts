@@ -6,7 +6,8 @@ import { skippedRows } from './skipped-rows.ts';
 import type { TableOptions } from './options.ts';
 import { TableError } from './parse-grid.ts';
 import { openTable, openText } from './open-table.ts';
-import { readTable, type TableQuestion, type Table } from './read-table.ts';
+import { readTable, type Table } from './read-table.ts';
+import type { TableQuestion } from './table-question.ts';
 
 export interface TableSummary extends Pick<Table, 'columns' | 'taken' | 'questions' | 'notes'> {
   /** How many rows are data, and how many the file has. */

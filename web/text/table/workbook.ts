@@ -2,9 +2,8 @@
 import { unzipSync } from 'fflate';
 import { cellRef, readXlsx, type CellValue, type Sheet, type Workbook } from 'hucre/xlsx';
 import { excerpt, rowList } from './note-format.ts';
-import { normalized, TableError } from './parse-grid.ts';
-import type { OpenedTable } from './open-table.ts';
-import type { TableQuestion } from './read-table.ts';
+import { normalized, TableError, type OpenedTable } from './parse-grid.ts';
+import type { TableQuestion } from './table-question.ts';
 
 const unpackedMiBMax = 64;
 const dayMs = 86_400_000;

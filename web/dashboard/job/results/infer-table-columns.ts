@@ -1,6 +1,6 @@
 // Infers the columns of the results table from its first rows. Pure.
 import { isRow } from '../../../text/csv/results-table.ts';
-import type { ResultRow } from './row-cache.ts';
+import type { ResultRow } from './result-row.ts';
 
 /** More would be too narrow to read. */
 const columnsMax = 8;

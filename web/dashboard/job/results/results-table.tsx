@@ -19,7 +19,8 @@ import { errorText, resultFilesOf, resultSummaryOf } from '../../../text/program
 import { tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from '../../../api/decided-ranges.ts';
 import { ImageValue } from './image-value.tsx';
-import { RowCache, type ResultRow } from './row-cache.ts';
+import { RowCache } from './row-cache.ts';
+import type { ResultRow } from './result-row.ts';
 import { plainShape, type TableShape } from './infer-table-columns.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 

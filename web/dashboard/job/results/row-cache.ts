@@ -3,11 +3,7 @@
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Job, Result } from '../../../sdk/types.ts';
 import { plainShape, tableShape, type TableShape } from './infer-table-columns.ts';
-
-export interface ResultRow {
-  readonly result: Result;
-  readonly input: unknown;
-}
+import type { ResultRow } from './result-row.ts';
 
 const fetchMax = 64;
 /**

@@ -6,7 +6,6 @@ import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { JobSpec } from '../../../sdk/types.ts';
 import { moduleProblem } from '../draft/code-validation.ts';
-import type { Draft } from '../draft/draft.ts';
 
 export const checkingSchema = v.strictObject({
   method: v.picklist(['adaptive', 'intervals', 'audited', '2', '3', '4', '5']),
@@ -16,6 +15,13 @@ export const checkingSchema = v.strictObject({
   wrongMax: v.optional(v.string()),
 });
 export type CheckingDraft = v.InferOutput<typeof checkingSchema>;
+
+/** The fields of the form that decide how a job is checked. */
+interface CheckingFields {
+  readonly runtime: Runtime;
+  readonly checked: boolean;
+  readonly checking: CheckingDraft;
+}
 
 export const defaultChecking: CheckingDraft = {
   method: 'adaptive',
@@ -31,7 +37,10 @@ export const offersIntervals = (runtime: Runtime): boolean =>
   descriptorOf(runtime).checkpoints === 'transparent';
 
 /** Falls back to 'adaptive' if intervals were chosen under another runtime. */
-export function redundancyOf({ checking: { method }, runtime }: Draft): JobManifest['redundancy'] {
+export function redundancyOf({
+  checking: { method },
+  runtime,
+}: CheckingFields): JobManifest['redundancy'] {
   if (method === 'intervals') return offersIntervals(runtime) ? method : 'adaptive';
   return method === 'adaptive' || method === 'audited' ? method : Number(method);
 }
@@ -44,7 +53,7 @@ export const wrongMaxOf = ({ wrongMax }: CheckingDraft): number =>
   Number(wrongMax ?? wrongMaxDefault);
 
 export function checkingOptions(
-  draft: Draft,
+  draft: CheckingFields,
 ): Pick<JobSpec, 'redundancy' | 'wrongMax' | 'compare'> {
   if (!draft.checked) return {};
   const redundancy = redundancyOf(draft);
@@ -63,7 +72,7 @@ export function checkingOptions(
   return { ...method, compare: ways[compare] };
 }
 
-export function comparisonProblem(draft: Draft): string | null {
+export function comparisonProblem(draft: CheckingFields): string | null {
   const { close, module } = checkingOptions(draft).compare ?? {};
   if (close !== undefined && !(close >= closeMin && close <= closeMax))
     return `The tolerance must be a number from ${closeMin} to ${closeMax}, such as 1e-9.`;

@@ -8,7 +8,8 @@ import { draftStore } from './draft-store.ts';
 import { waitForJobSummary } from './wait-for-job-summary.ts';
 import { draftOfJob, draftOfSample } from './prefill.ts';
 import { sampleById } from '../form/sample-picker.tsx';
-import { importFiles, type PickedFile } from '../files/import-files.ts';
+import { importFiles } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 export interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';

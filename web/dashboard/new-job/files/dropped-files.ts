@@ -1,6 +1,6 @@
 // Collects dropped or chosen files with their relative paths.
 import { sharedFilesMax } from '../../../kernel/limits.ts';
-import type { PickedFile } from './import-files.ts';
+import type { PickedFile } from './picked-file.ts';
 
 export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
   [...files].map((file) => ({ path: file.webkitRelativePath || file.name, file }));

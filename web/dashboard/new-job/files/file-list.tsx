@@ -2,7 +2,7 @@ import { useRef, type ReactNode } from 'react';
 import { bytes } from '../../../text/format.ts';
 import type { DraftFile } from './draft-files.ts';
 import { chosenFiles } from './dropped-files.ts';
-import type { PickedFile } from './import-files.ts';
+import type { PickedFile } from './picked-file.ts';
 
 export function FileList({
   files,

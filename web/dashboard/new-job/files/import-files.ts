@@ -7,17 +7,12 @@ import { draftFileOf, withFiles, type DraftFile } from './draft-files.ts';
 import { isUntouched } from '../input/input-draft.ts';
 import { codeOfNotebook } from './notebook-to-python.ts';
 import { hasDefaultExport, pythonProblem } from '../draft/code-validation.ts';
+import type { PickedFile } from './picked-file.ts';
 
 export interface ImportedFiles {
   readonly change: Partial<Draft>;
   /** A message on how the files were used. */
   readonly said: string;
-}
-
-/** The path includes any folders. */
-export interface PickedFile {
-  readonly path: string;
-  readonly file: File;
 }
 
 const isModule = ({ path }: PickedFile) => runtimeOfFile(path) === 'js';

@@ -10,7 +10,7 @@ import { useMissingPackages } from '../submit/resolve-files.ts';
 import { ProgramField } from './program-field.tsx';
 import { editors } from './runtime-forms.ts';
 import { SharedFilesField } from '../files/shared-files-field.tsx';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 import { RuntimeField } from './runtime-field.tsx';
 
 /** The card with the job's name, runtime, code and files. Accepts dropped files. */

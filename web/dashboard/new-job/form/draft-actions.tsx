@@ -11,7 +11,7 @@ import {
 } from '../draft/draft-serialization.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { usesLocalFile } from '../input/input-draft.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 /** Buttons that open files into the form, and export the form as a file or a link. */
 export function DraftActions({

@@ -4,13 +4,12 @@ import type { Inputs } from '../../../sdk/types.ts';
 import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../values/table-row-codec.ts';
 import { linesOf } from '../../../text/split-lines.ts';
-import type { TableOptions } from '../../../text/table/options.ts';
 import { jsonMembers } from '../../../text/json/json-members.ts';
 import { parseJsonForPython } from '../../../text/json/python-json.ts';
 import { findObjectId } from '../../data/object-names.ts';
 import { generatorProblem } from './generator-code.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';
-import { parsedTableOf } from './parse-table.ts';
+import { parsedTableOf, type TableDraft } from './parse-table.ts';
 
 export const inputKinds = [
   'lines',
@@ -27,15 +26,11 @@ export type TextKind = Exclude<InputKind, 'file' | 'files'>;
 /** How a file or an object is split into items. */
 export type InputSplit = 'lines' | 'chunks';
 
-export interface InputDraft {
+export interface InputDraft extends TableDraft {
   readonly kind: InputKind;
   /** One text per input type, so that switching loses nothing. File inputs have none. */
   readonly text: Readonly<Record<TextKind, string>>;
   readonly file: File | null;
-  /** null if the table is pasted text. */
-  readonly tableFile: { readonly name: string; readonly bytes: Uint8Array<ArrayBuffer> } | null;
-  /** The user's choices for parsing the table. */
-  readonly tableOptions: TableOptions;
   /** One item per file. */
   readonly itemFiles: readonly File[];
   readonly split: InputSplit;

@@ -7,7 +7,7 @@ import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-
 import { inputFromFiles, filesMax } from './input-from-files.ts';
 import { TableField } from './table-field.tsx';
 import { useLastParsedTable } from './parse-table.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
   lines: {

@@ -4,7 +4,7 @@ import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../../text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { oversizedFiles } from './input-draft.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 /** Attributes that tie a control to its label and hint. */
 export interface ControlProps {

@@ -1,7 +1,7 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
 import { readFileBytes } from '../files/draft-files.ts';
 import type { InputDraft } from './input-draft.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 /** Larger inputs should be one file, split into lines or chunks. */
 export const filesMax = 20_000;

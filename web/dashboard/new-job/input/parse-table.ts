@@ -11,7 +11,14 @@ import {
   type UnreadableTable,
 } from '../../../text/table/summary.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
-import type { InputDraft } from './input-draft.ts';
+
+export interface TableDraft {
+  readonly text: { readonly table: string };
+  /** null if the table is pasted text. */
+  readonly tableFile: { readonly name: string; readonly bytes: Uint8Array<ArrayBuffer> } | null;
+  /** The user's choices for parsing the table. */
+  readonly tableOptions: TableOptions;
+}
 
 interface ParsedTable {
   readonly source: Uint8Array | string;
@@ -27,10 +34,10 @@ export const stillParsing: UnreadableTable = { sentence: 'The table is still bei
 let small: ParsedTable | undefined;
 const large = createStore<ParsedTable | undefined>(() => undefined);
 
-const sourceOf = ({ tableFile, text }: InputDraft) => tableFile?.bytes ?? text.table;
+const sourceOf = ({ tableFile, text }: TableDraft) => tableFile?.bytes ?? text.table;
 
 /** Returns `stillParsing` until `useTable` has parsed a large table. */
-export function parsedTableOf(draft: InputDraft): TableSummary | UnreadableTable {
+export function parsedTableOf(draft: TableDraft): TableSummary | UnreadableTable {
   const [source, options] = [sourceOf(draft), draft.tableOptions];
   const cached = [small, large.getState()].find(
     (parsed) => parsed?.source === source && parsed.options === options,
@@ -48,7 +55,7 @@ export const useLastParsedTable = (): ParsedTable | undefined => useStore(large)
  * The table to show. During a re-parse with other options the previous result stays, which
  * preserves the focus.
  */
-export function useTable(draft: InputDraft): TableSummary | UnreadableTable {
+export function useTable(draft: TableDraft): TableSummary | UnreadableTable {
   const { summarizeTable: summarizeInWorker } = useDeps();
   const last = useLastParsedTable();
   const [source, options, table] = [sourceOf(draft), draft.tableOptions, parsedTableOf(draft)];

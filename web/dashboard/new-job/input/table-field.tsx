@@ -9,7 +9,7 @@ import type { ControlProps } from './input-files-field.tsx';
 import { isBlank, type InputDraft } from './input-draft.ts';
 import { TablePreview } from './table-preview.tsx';
 import { stillParsing, useTable } from './parse-table.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
 

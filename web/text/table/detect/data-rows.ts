@@ -5,7 +5,7 @@ import type { Separator } from '../separators.ts';
 import type { ColumnPosition } from './header.ts';
 import { rowExcerpt, rowList } from '../note-format.ts';
 import { filledCount, rowsSampled, medianFilledCount, type Cells } from '../parse-grid.ts';
-import type { TableQuestion } from '../read-table.ts';
+import type { TableQuestion } from '../table-question.ts';
 
 const isRule = (row: readonly string[]) =>
   row.every((cell) => /^(?:[-–—=_:+]{3,})?$/.test(cell)) && filledCount(row) > 0;

@@ -6,7 +6,7 @@ import type { ColumnPosition } from './header.ts';
 import { areAddresses, areLists, mayBePairs, provesSign } from './number-lookalikes.ts';
 import { excerpt } from '../note-format.ts';
 import type { TableBody } from './column-types.ts';
-import type { TableQuestion } from '../read-table.ts';
+import type { TableQuestion } from '../table-question.ts';
 
 /** A cell whose value depends on the sign, and what its column says about the sign. */
 interface Evidence {

@@ -9,7 +9,7 @@ import {
   type Cells,
   type Grid,
 } from '../parse-grid.ts';
-import type { TableQuestion } from '../read-table.ts';
+import type { TableQuestion } from '../table-question.ts';
 
 export interface ColumnPosition {
   readonly name: string;

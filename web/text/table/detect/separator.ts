@@ -4,7 +4,7 @@ import { separatorNames, type Separator } from '../separators.ts';
 import { hasRowNames, looksLikeHeader } from './header.ts';
 import { excerpt } from '../note-format.ts';
 import { sampleRows } from '../parse-grid.ts';
-import type { TableQuestion } from '../read-table.ts';
+import type { TableQuestion } from '../table-question.ts';
 
 interface Detection {
   readonly separator: Separator;

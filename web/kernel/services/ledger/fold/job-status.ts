@@ -5,12 +5,28 @@ import { intersect } from '../../../lib/collections/range-list.ts';
 import type { DecidedSpan, JobSummary, LongItem } from '../../../protocol/contracts/ledger.ts';
 import { isAudited, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedRun } from './batch-fold.ts';
-import type { JobFold } from './job-fold.ts';
 import { formatLongItem } from './interruption-counter.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
+import type { SettingsFold } from './settings-fold.ts';
+import type { WorkMeter } from './work-meter.ts';
+import type { Votes } from '../voting/vote-fold.ts';
 
 export type JobState = JobSummary['state'];
 export type JobStatus = Pick<JobSummary, 'state' | 'reason'>;
+
+/** The subset of `JobFold` that the status depends on. */
+interface FoldState {
+  readonly settings: SettingsFold;
+  readonly work: WorkMeter;
+  readonly votes: Votes | undefined;
+  readonly items: number;
+  readonly committed: number;
+  readonly failed: number;
+  readonly unaccepted: number;
+  readonly open: boolean;
+  readonly loadError: string;
+  closingChecks(): readonly unknown[];
+}
 
 interface StatusFacts {
   readonly isUnloadable: boolean;
@@ -22,7 +38,7 @@ interface StatusFacts {
 const nondeterministicCause =
   'The function is nondeterministic: take random numbers from task.random() and the time from task.now().';
 
-export function jobStatusOf(fold: JobFold, manifest: JobManifest, facts: StatusFacts): JobStatus {
+export function jobStatusOf(fold: FoldState, manifest: JobManifest, facts: StatusFacts): JobStatus {
   const { settings, items, open } = fold;
   if (settings.cancelled) return { state: 'cancelled', reason: '' };
   const failure = failureOf(fold, manifest, facts);
@@ -49,7 +65,7 @@ export function jobStatusOf(fold: JobFold, manifest: JobManifest, facts: StatusF
 }
 
 function failureOf(
-  fold: JobFold,
+  fold: FoldState,
   { failuresMax }: JobManifest,
   { isUnloadable, unsteadyPrefix }: StatusFacts,
 ): string | undefined {

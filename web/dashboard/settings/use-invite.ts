@@ -1,0 +1,8 @@
+import { useSyncExternalStore } from 'react';
+import { useDeps } from '../shell/deps.ts';
+import type { PendingInvite } from './profile-source.ts';
+
+export function useInvite(): PendingInvite | null {
+  const { invite } = useDeps().profile;
+  return useSyncExternalStore(invite.subscribe, invite.state);
+}
