@@ -4,19 +4,43 @@ import { expect, test } from 'vitest';
 import * as limits from './limits.ts';
 import { exportedSpansMax } from './protocol/contracts/ledger-shards.ts';
 import { smallestShard } from './services/shards/planner.ts';
+import { slicesMax } from './services/blocks/store/slice-store.ts';
 
-test.each([
-  ['items', limits.jobItemsMax],
-  ['events in one ledger', limits.eventsPerJobMax],
-  ['page loads that write to one ledger', limits.actorsPerJobMax],
-  ['events before a job is sharded in any case', limits.directEventsMax],
-  ['objects in one browser or store', limits.manifestsMax],
-])('the manual states the limit of %s', (name, value) => {
-  const rows = readFileSync(
-    new URL('../../docs/large-jobs.md', import.meta.url),
-    'utf8',
-  ).replaceAll(/ +/g, ' ');
-  expect(rows).toContain(`| ${name} | ${value.toLocaleString('en').replaceAll(',', ' ')} |`);
+const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
+
+/** A limit that is private to the SDK, and written as a product such as `64 * 1024`. */
+function uploadLimit(name: string): number {
+  const [, factors] = new RegExp(`const ${name} = (.+);`).exec(
+    read('../sdk/submit/upload-job.ts'),
+  )!;
+  return factors!.split('*').reduce((product, factor) => product * Number(factor), 1);
+}
+
+test("the manual's table of limits agrees with the code", () => {
+  const rows = read('../../docs/limits.md').matchAll(/^\| (.+?) +\| +(\d[\d ]*)(\w*) \|/gm);
+  const documented = [...rows].map(([, subject, digits, unit]) => [
+    subject,
+    Number(digits!.replaceAll(' ', '')) * 1024 ** ['', 'KiB', 'MiB', 'GiB'].indexOf(unit!),
+  ]);
+  expect(Object.fromEntries(documented)).toEqual({
+    'items of a job': limits.jobItemsMax,
+    'an item': limits.segmentBytesMax,
+    "an item's result": limits.resultItemBytesMax,
+    code: uploadLimit('codeBytesMax'),
+    '`args`': uploadLimit('argsBytesMax'),
+    'shared files': limits.sharedFilesMax,
+    'appends to one job': limits.appendsPerJobMax,
+    'an object': limits.objectSegmentsMax * limits.segmentBytes,
+    'unfinished jobs of one identity': limits.jobsInFlightPerIdentityMax,
+    'jobs of one identity': limits.jobsPerIdentityMax,
+    'events in one ledger': limits.eventsPerJobMax,
+    'page loads that write to one ledger': limits.actorsPerJobMax,
+    'events before a job is sharded in any case': limits.directEventsMax,
+    'objects in one browser or store': limits.manifestsMax,
+    'slices in one browser or store': slicesMax,
+    'jobs in one browser or store': limits.jobsMax,
+    'ledgers in one browser or store': limits.ledgerBytesMax,
+  });
 });
 
 test('the largest job fits its ledgers even if every shard is as small as allowed', () => {
