@@ -1,4 +1,5 @@
 // A clock that the test advances. All microtasks run between two timers, so a run is deterministic.
+import { rethrowFailedAssertion } from '../lib/assert.ts';
 import { popTimer, pushTimer, type Timer } from '../lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../platform.ts';
 
@@ -41,6 +42,7 @@ export class VirtualClock implements Clock {
     return new Promise((resolve, reject) => {
       const step = () => {
         try {
+          rethrowFailedAssertion();
           const run = this.#takeDue(until);
           if (run === undefined) {
             this.#now = until;
