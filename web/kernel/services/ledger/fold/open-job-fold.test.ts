@@ -297,7 +297,7 @@ describe('the fold of an open job', () => {
         ];
         const before = foldOf([...list, accepting]);
         const seen = before.decidedSpans(0, 1_000).filter(({ accepted }) => accepted);
-        const late = before.batches.map(({ batch: batch, first, input }, i): Named => [
+        const late = before.batches.map(({ batch, first, input }, i): Named => [
           someEvent(60 + i),
           eventOf(appendOf(batch, first + input.items, 2, version), submitter, 60 + i),
         ]);
