@@ -118,6 +118,7 @@ const layers: readonly {
     files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
+  { layer: 'values', files: /^web\/values\//, uses: ['lib'] },
   { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
   {
     layer: 'adapters',
@@ -129,6 +130,7 @@ const layers: readonly {
     files: /^web\/sim\//,
     uses: [
       'lib',
+      'values',
       'protocol',
       'formats',
       'platform',
@@ -140,16 +142,22 @@ const layers: readonly {
     ],
   },
   { layer: 'build', files: /^web\/build\//, uses: ['lib', 'worker'] },
-  { layer: 'api', files: /^web\/api\//, uses: ['lib', 'protocol', 'text'], types: ['sdk'] },
-  { layer: 'text', files: /^web\/text\//, uses: ['lib'] },
+  {
+    layer: 'api',
+    files: /^web\/api\//,
+    uses: ['lib', 'values', 'protocol', 'text'],
+    types: ['sdk'],
+  },
+  { layer: 'text', files: /^web\/text\//, uses: ['lib', 'values'], types: ['sdk'] },
   { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
   { layer: 'python', files: /^web\/python\//, uses: [] },
-  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib'] },
+  { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib', 'values'] },
   {
     layer: 'sdk',
     files: /^web\/sdk\//,
     uses: [
       'lib',
+      'values',
       'runtime',
       'protocol',
       'formats',
@@ -194,10 +202,10 @@ const layers: readonly {
     files: /^web\/terminal\//,
     uses: [
       'lib',
+      'values',
       'api',
       'sdk',
       'node',
-      'dashboard',
       'text',
       'worker',
       'rewriter',
@@ -210,7 +218,7 @@ const layers: readonly {
   {
     layer: 'dashboard',
     files: /^web\/dashboard\//,
-    uses: ['lib', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
+    uses: ['lib', 'values', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
     types: ['sdk'],
   },
   {
@@ -229,8 +237,12 @@ const layers: readonly {
       'starter',
     ],
   },
-  { layer: 'worker', files: /^worker\//, uses: ['lib', 'protocol', 'text', 'python', 'seeding'] },
-  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'protocol'] },
+  {
+    layer: 'worker',
+    files: /^worker\//,
+    uses: ['lib', 'values', 'protocol', 'text', 'python', 'seeding'],
+  },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol'] },
 ];
 const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
 
@@ -259,6 +271,22 @@ test('imports point one way', () => {
       );
     });
   expect(wrong).toEqual([]);
+});
+
+test('imports form no cycle, not even those of types', () => {
+  // Types still refer to each other here. The linter rejects cycles of values everywhere.
+  const exempt =
+    /^web\/(sim\/|sdk\/(app-)?types\.ts|kernel\/services\/apps\/snapshots\/app-object-store\.ts)/;
+  const unvisited = new Set(code);
+  const cycles: string[][] = [];
+  const visit = (file: string, importers: readonly string[]) => {
+    if (importers.includes(file)) cycles.push(importers.slice(importers.indexOf(file)));
+    if (!unvisited.delete(file)) return;
+    for (const { to, typeOnly } of importsOf(file))
+      if (!(typeOnly && exempt.test(file))) visit(to, [...importers, file]);
+  };
+  for (const file of code) visit(file, []);
+  expect(cycles).toEqual([]);
 });
 
 test("no service imports another service's folder", () => {
@@ -312,6 +340,13 @@ test('the architecture page draws the dependencies of the services, without thos
       .match(/(?<=^ {2})\w+ --> \w+$/gm)
       ?.toSorted(),
   ).toEqual(edges.toSorted());
+});
+
+test('the kernel knows nothing of pandas or NumPy', () => {
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+    .filter((file) => /pandas|numpy/i.test(withoutComments(read(file))));
+  expect(wrong).toEqual([]);
 });
 
 test('the kernel imports only packages without side effects', () => {

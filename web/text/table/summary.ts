@@ -1,12 +1,13 @@
 // Summarises a table for the New job form. The summary is small whatever the table's size, so a
 // Worker can do the reading.
 import { firstMiddleLast } from '../../kernel/lib/collections/first-middle-last.ts';
-import type { TableCell } from '../../kernel/lib/encoding/table-cell.ts';
+import type { TableCell } from '../../values/table-cell.ts';
 import { skippedRows } from './skipped-rows.ts';
 import type { TableOptions } from './options.ts';
 import { TableError } from './parse-grid.ts';
 import { openTable, openText } from './open-table.ts';
-import { readTable, type TableQuestion, type Table } from './read-table.ts';
+import { readTable, type Table } from './read-table.ts';
+import type { TableQuestion } from './table-question.ts';
 
 export interface TableSummary extends Pick<Table, 'columns' | 'taken' | 'questions' | 'notes'> {
   /** How many rows are data, and how many the file has. */

@@ -8,18 +8,19 @@ import {
   type CSSProperties,
 } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { cellsOf } from '../../../kernel/lib/encoding/table-row-codec.ts';
+import { cellsOf } from '../../../values/table-row-codec.ts';
 import type { Job } from '../../../sdk/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { isRow } from '../../../text/csv/results-table.ts';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
-import { count, duration, formatMultiline, formatInline } from '../../formatting/format.ts';
-import { errorText, resultFilesOf, resultSummaryOf } from '../../formatting/program-output.ts';
+import { count, duration, formatMultiline, formatInline } from '../../../text/format.ts';
+import { errorText, resultFilesOf, resultSummaryOf } from '../../../text/program-output.ts';
 import { tookKey } from './numeric-columns.ts';
-import type { DecidedRows } from './decided-ranges.ts';
+import type { DecidedRows } from '../../../api/decided-ranges.ts';
 import { ImageValue } from './image-value.tsx';
-import { RowCache, type ResultRow } from './row-cache.ts';
+import { RowCache } from './row-cache.ts';
+import type { ResultRow } from './result-row.ts';
 import { plainShape, type TableShape } from './infer-table-columns.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 

@@ -1,13 +1,13 @@
 import { useId, useState, type DragEvent } from 'react';
 import { userMessageOf } from '../../shell/deps.ts';
-import { bytes, plural } from '../../formatting/format.ts';
+import { bytes, plural } from '../../../text/format.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { InputFilesField } from './input-files-field.tsx';
 import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-draft.ts';
 import { inputFromFiles, filesMax } from './input-from-files.ts';
 import { TableField } from './table-field.tsx';
 import { useLastParsedTable } from './parse-table.ts';
-import type { PickedFile } from '../files/import-files.ts';
+import type { PickedFile } from '../files/picked-file.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
   lines: {
