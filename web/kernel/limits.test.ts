@@ -8,14 +8,6 @@ import { slicesMax } from './services/blocks/store/slice-store.ts';
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
 
-/** A limit that is private to the SDK, and written as a product such as `64 * 1024`. */
-function uploadLimit(name: string): number {
-  const [, factors] = new RegExp(`const ${name} = (.+);`).exec(
-    read('../sdk/submit/upload-job.ts'),
-  )!;
-  return factors!.split('*').reduce((product, factor) => product * Number(factor), 1);
-}
-
 test("the manual's table of limits agrees with the code", () => {
   const rows = read('../../docs/limits.md').matchAll(/^\| (.+?) +\| +(\d[\d ]*)(\w*) \|/gm);
   const documented = [...rows].map(([, subject, digits, unit]) => [
@@ -26,8 +18,8 @@ test("the manual's table of limits agrees with the code", () => {
     'items of a job': limits.jobItemsMax,
     'an item': limits.segmentBytesMax,
     "an item's result": limits.resultItemBytesMax,
-    code: uploadLimit('codeBytesMax'),
-    '`args`': uploadLimit('argsBytesMax'),
+    code: limits.codeBytesMax,
+    '`args`': limits.argsBytesMax,
     'shared files': limits.sharedFilesMax,
     'appends to one job': limits.appendsPerJobMax,
     'an object': limits.objectSegmentsMax * limits.segmentBytes,

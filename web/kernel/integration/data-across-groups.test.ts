@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { GroupId } from '../lib/ids.ts';
 import { FaultError, unwrap } from '../lib/outcome.ts';
 import { resultType } from '../formats/result-metadata.ts';
-import { blocksContract } from '../protocol/contracts/blocks.ts';
+import type { blocksContract } from '../protocol/contracts/blocks.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
 import { durabilityContract } from '../protocol/contracts/durability.ts';
 import { resourcesContract } from '../protocol/contracts/resources.ts';

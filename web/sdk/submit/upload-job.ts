@@ -1,6 +1,7 @@
 // Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { argsBytesMax, codeBytesMax } from '../../kernel/limits.ts';
 import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
 import { checkingFields } from './checking-manifest-fields.ts';
@@ -19,9 +20,6 @@ import { preparationOf } from '../runtimes/preparation.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { toManifest } from './to-manifest.ts';
 import type { ObjectRef } from '../types.ts';
-
-const codeBytesMax = 4 * 1024 * 1024;
-const argsBytesMax = 64 * 1024;
 
 export interface JobUploadDeps {
   readonly host: KernelHost;

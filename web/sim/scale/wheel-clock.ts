@@ -1,6 +1,7 @@
 // A virtual clock on a timing wheel with millisecond slots, so a timer's cost does not depend on
 // their number. It advances only on request, and drains microtasks between timers. Each process has
 // its own clock on top, whose timers end with it.
+import { rethrowFailedAssertion } from '../../kernel/lib/assert.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 
 /** The length of one rotation. */
@@ -92,6 +93,7 @@ export class WheelClock implements Clock {
         await drainMicrotasks();
       }
       slot.length = 0;
+      rethrowFailedAssertion();
       if (this.#now >= until) return;
       this.#now++;
       if (this.#now % rotationMs === 0) this.#rotate();
