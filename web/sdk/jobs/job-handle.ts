@@ -92,7 +92,6 @@ export interface JobHost {
 export class JobHandle implements Job {
   notes: readonly string[] = [];
   #summary: JobSummary | undefined;
-  #submittedHere = false;
   #isSubmitted = false;
   #submissionError = '';
   #statusMessage = '';
@@ -200,7 +199,6 @@ export class JobHandle implements Job {
   /** Call once the manifest is signed, which gives the job its id. */
   assignId(id: JobId): void {
     this.id = id;
-    this.#submittedHere = true;
     this.#notify();
   }
 
@@ -577,7 +575,7 @@ export class JobHandle implements Job {
     const before = this.#awaitsHolders;
     this.#awaitsHolders = unreadable.length > 0;
     if (this.#awaitsHolders !== before) this.#notify();
-    return this.#lost.recompute(this.#summary!, unreadable, this.#submittedHere);
+    return this.#lost.recompute(this.#summary!, unreadable);
   }
 
   async #writeSetting(

@@ -1,5 +1,8 @@
 // A small job whose donors leave with its results: full kernels on a virtual clock.
 import { expect, test, vi } from 'vitest';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
@@ -47,4 +50,32 @@ test('results are not discarded while there are no donors, since their holders m
   for (const name of donors) await net.join(name, false);
   expect(await net.settle(values)).toEqual(tripled(20));
   expect(net.runs).toBe(runs);
+});
+
+test('lost results are recomputed for a submitter who has reopened the page', async () => {
+  const { net, job } = await abandonedJob(false);
+  await net.kill(net.tabs);
+  await net.join('newcomer', true);
+  const { lull } = await net.join('submitter', false);
+  const values = lull.find(job.id).then((found) => found.values());
+  expect(await net.settle(values, 120_000)).toEqual(tripled(20));
+});
+
+test('another identity gets an error for lost results', async () => {
+  const { net, job } = await abandonedJob(false);
+  const { lull } = await net.join('newcomer', true);
+  await net.join('another', true);
+  const values = lull.find(job.id).then((found) => found.values());
+  await expect(net.settle(values, 150_000)).rejects.toThrow("Only the job's submitter");
+});
+
+test('results that are lost with the code are an error, and are kept for their holders to return', async () => {
+  const { net, job } = await abandonedJob(false);
+  const { bus } = net.tabs[0]!.kernel;
+  const { jobs } = unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+  await net.settle(bus.ask(blocksContract, 'objects', 'drop', { ids: [jobs[0]!.manifest.code] }));
+  await net.join('newcomer', true);
+  await expect(net.settle(job.values(), 150_000)).rejects.toThrow('code or input is offline');
+  for (const name of donors) await net.join(name, false);
+  expect(await net.settle(job.values())).toEqual(tripled(20));
 });

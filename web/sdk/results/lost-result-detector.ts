@@ -1,10 +1,13 @@
-// Decides when a job's results count as lost, so that its submitter has them computed again (rule
-// 13).
+// Decides when a job's results count as lost. Their submitter then has them computed again (rule
+// 13), and a reader for whom that is impossible gets an error.
 import type { DecidedSpan, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { union } from '../../kernel/lib/collections/range-list.ts';
+import type { ObjectId } from '../../kernel/lib/ids.ts';
+import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { hasDonors, openRound } from './new-round.ts';
+import { LullError } from '../errors.ts';
+import { hasDonors, hasInputs, openRound } from './new-round.ts';
 
 /** Long enough for holders to reload, or for a server to restart. */
 const lostAfterMs = 45_000;
@@ -13,10 +16,15 @@ const lostAfterMs = 45_000;
  * this long.
  */
 const recoveredAfterMs = 10_000;
+/** Time for the submitter's tab to notice the loss too, or for the input's holders to return. */
+const giveUpAfterMs = 75_000;
+const lostResultsMax = 10_000;
 
 export class LostResults {
   /** When reads from the same holders first failed, and when they last did. */
   readonly #failing = new Map<string, { readonly since: number; readonly at: number }>();
+  /** Since when each result has been lost without a remedy. */
+  readonly #lostSince = new Map<ObjectId, number>();
 
   constructor(
     private readonly bus: () => Bus,
@@ -24,20 +32,11 @@ export class LostResults {
   ) {}
 
   /**
-   * Opens a new round for the `unreadable` spans that have been so for long. A small job's
-   * input may be gone with its results, unless it was `submittedHere`.
+   * Opens a new round for the `unreadable` spans that have been so for long.
+   * @throws LullError 'not-found' if that stays impossible
    */
-  async recompute(
-    job: JobSummary,
-    unreadable: readonly DecidedSpan[],
-    submittedHere: boolean,
-  ): Promise<void> {
+  async recompute(job: JobSummary, unreadable: readonly DecidedSpan[]): Promise<void> {
     const bus = this.bus();
-    if (
-      (job.sharding === undefined && !submittedHere) ||
-      job.manifest.submitter !== bus.self.identity
-    )
-      return;
     // Forget short outages. Remember long ones, because the reader will meet more results from the
     // same holders.
     if (unreadable.length === 0)
@@ -52,12 +51,33 @@ export class LostResults {
       unreadable.length > 0 && !wasStopped(job) && (await hasDonors(bus, job.caught))
         ? unreadable.filter((span) => this.#isOverdue(span))
         : [];
+    const lost = [...invalid, ...overdue];
+    if (lost.length === 0) return;
     const ranges = union(
-      [...invalid, ...overdue].map(({ range, shard }) =>
-        shard?.problem === undefined ? range : shard.range,
-      ),
+      lost.map(({ range, shard }) => (shard?.problem === undefined ? range : shard.range)),
     );
-    if (ranges.length > 0) await openRound(bus, job.id, ranges);
+    if (job.manifest.submitter !== bus.self.identity)
+      this.#giveUpEventually(lost[0]!, "Only the job's submitter can have it computed again.");
+    // A new round discards the results, although their holders may yet return with the input.
+    else if (!(await hasInputs(bus, job, ranges)))
+      this.#giveUpEventually(
+        lost[0]!,
+        "It cannot be computed again, because the job's code or input is offline too.",
+      );
+    else if (!(await openRound(bus, job.id, ranges)))
+      this.#giveUpEventually(lost[0]!, 'The ledger did not accept a request to compute it again.');
+  }
+
+  #giveUpEventually({ result, range }: DecidedSpan, obstacle: string): void {
+    const since = this.#lostSince.get(result) ?? this.now();
+    evictOldest(this.#lostSince.set(result, since), lostResultsMax);
+    if (this.now() - since < giveUpAfterMs) return;
+    // The next reader gets the remaining results first.
+    this.#lostSince.clear();
+    throw new LullError(
+      'not-found',
+      `No browser that is online has the result of item ${range[0]}. ${obstacle}`,
+    );
   }
 
   #isOverdue({ shard }: DecidedSpan): boolean {

@@ -1,8 +1,12 @@
 // Lets a submitter have items computed again (rule 6).
-import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
+import { hull } from '../../kernel/lib/collections/range-list.ts';
+import type { IdentityId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
+import { slowTransferMsMax } from '../../kernel/limits.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { sharedFilesOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { failedRangesMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../kernel/service.ts';
 
@@ -36,4 +40,28 @@ export async function hasDonors(bus: Bus, excluded: readonly IdentityId[] = []):
         (offer?.sandbox.workersAllowed ?? 0) > 0,
     ) || around.value.body.neighbours.some(({ up, states }) => up && states.includes('idle'))
   );
+}
+
+/** Whether the code, the shared files and the input of these items are within reach. */
+export async function hasInputs(
+  bus: Bus,
+  { id: job, manifest }: JobSummary,
+  ranges: readonly [number, number][],
+): Promise<boolean> {
+  const [from, end] = hull(ranges);
+  const reply = await bus.ask(ledgerContract, 'batches', 'query', { job, from, end });
+  if (!reply.ok) return false;
+  const inputs = reply.value.body.batches.map(({ input }) => input);
+  for (const source of [{ object: manifest.code }, ...sharedFilesOf(manifest), ...inputs])
+    if ('object' in source && !(await isReadable(bus, source.object))) return false;
+  return true;
+}
+
+/** All segments of an object have the same holders, so the first stands for the others. */
+async function isReadable(bus: Bus, object: ObjectId): Promise<boolean> {
+  const options = { timeoutMs: slowTransferMsMax };
+  const found = await bus.ask(blocksContract, 'objects', 'get', { id: object }, options);
+  if (!found.ok || found.value.body.manifest.size === 0) return found.ok;
+  const request = { object, segment: 0, pin: true, lent: true };
+  return (await bus.ask(blocksContract, 'segments', 'get', request, options)).ok;
 }
