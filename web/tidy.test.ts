@@ -496,7 +496,7 @@ const recorded = {
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
-    signed: '61b98ed3b989a70a',
+    signed: '12874f2586d55f9a',
     usage: '2528f37761e10ee7',
   },
 };

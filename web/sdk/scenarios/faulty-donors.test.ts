@@ -39,6 +39,43 @@ test('donors that fail at once cost no item if they arrive one after the other',
   expect(await net.settle(job.values())).toEqual(tripled(5));
 });
 
+test.each([
+  ['before its first result', 24, 8_000, 900_000],
+  ['after its first result', 24, 15_000, 900_000],
+  ['in another group', 2, 30_000, 200_000],
+])('no item fails while the only healthy donor is paused %s', async (_, size, atMs, pauseMs) => {
+  const net = await TestNetwork.open('paused', { groups: 0, size, script: tripleIn(10_000) });
+  await net.join('submitter', false);
+  const healthy = await net.join('healthy', true);
+  await addDonors(net, 1, { script: () => failing });
+  const values = (await net.map(8)).values();
+  await net.clock.advance(atMs);
+  await net.setLimits([healthy], { uploadMiBPerDay: 0 });
+  await net.clock.advance(pauseMs);
+  expect(healthy.started.length).toBeLessThan(8);
+  await net.setLimits([healthy], { uploadMiBPerDay: 100 });
+  expect(await net.settle(values)).toEqual(tripled(8));
+});
+
+test.each([
+  [2, 500, 600],
+  [4, 10_000, 60],
+])(
+  'a donor that answers at once gets about its share beside groups of %i',
+  async (size, itemMs, items) => {
+    const net = await TestNetwork.open('alone and fast', {
+      groups: 4 / size,
+      size,
+      script: tripleIn(itemMs),
+    });
+    await addDonors(net, 1, { script: () => ({ ms: 0.1, value: -1 }) });
+    const values = await net.settle((await net.map(items)).values());
+    const share = values.filter((value) => value === -1).length / items;
+    expect(share).toBeGreaterThan(0);
+    expect(share).toBeLessThan(0.4);
+  },
+);
+
 test('a donor whose failures others compute backs off from the job', async () => {
   const net = await groupOf('backs off', 3, tripleIn(1_000));
   let failures = 0;

@@ -58,3 +58,14 @@ test('an item without checkpoints is stopped only once, so that both jobs end', 
   expect(await net.settle(second.values())).toEqual(tripled(3));
   expect(longStarts).toEqual([0, 0]);
 });
+
+test('an item that its donor has interrupted still yields to another submitter', async () => {
+  const { net, patient, hurried } = await networkOf(1);
+  await net.map(1, { limits }, patient);
+  for (const donates of [false, true]) {
+    await net.clock.advance(20_000);
+    await net.settle(net.tabs[2]!.lull.donate(donates));
+  }
+  await net.clock.advance(100_000);
+  expect(await net.settle((await net.map(2, {}, hurried)).values(), 90_000)).toEqual(tripled(2));
+});

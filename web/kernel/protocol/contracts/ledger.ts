@@ -325,8 +325,8 @@ export const ledgerContract = contract({
           ),
           /** Of the items from `from` to `end`, in ascending order. */
           long: listOf(longItemSchema, longItemsPerReplyMax),
-          /** With scope 'runnable': the items that were interrupted at all. */
-          interrupted: v.optional(v.array(natural)),
+          /** With scope 'runnable': the items that have yielded to another job. */
+          preempted: v.optional(v.array(natural)),
           /** With scope 'runnable': the donors' records, and how many items they have to compute. */
           tallies: v.optional(v.array(donorTallySchema)),
           items: v.optional(natural),

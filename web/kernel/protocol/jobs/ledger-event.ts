@@ -186,8 +186,14 @@ export const eventBodySchema = v.variant('kind', [
    * identity counts for at most one less than that.
    */
   v.strictObject({ kind: v.literal('unloadable'), message: text(2_000) }),
-  /** This item had run for `ranMs` when the donor's user returned, or another job needed the core. */
-  v.strictObject({ kind: v.literal('interrupted'), item: natural, round: natural, ranMs: amount }),
+  /** This item had run for `ranMs` when the donor's user returned, or another job `preempted` it. */
+  v.strictObject({
+    kind: v.literal('interrupted'),
+    item: natural,
+    round: natural,
+    ranMs: amount,
+    preempted: v.optional(v.literal(true)),
+  }),
   /**
    * The submitter has accepted these results, so they never change again. `unsteady`: as failures,
    * whatever the event says.

@@ -1,6 +1,7 @@
 // The coordinator is the one member of a job's home that writes its leases, revocations and
 // deliveries to the root ledger.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
+import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import {
@@ -8,6 +9,7 @@ import {
   hull,
   intersect,
   subtract,
+  takeFirst,
   type RangeList,
 } from '../../lib/collections/range-list.ts';
 import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
@@ -17,7 +19,12 @@ import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { reportsMax, type Grant, type Heartbeat } from '../../protocol/contracts/shards.ts';
 import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
-import { hasCheckpoints, quorumOf, type JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import {
+  hasCheckpoints,
+  isVoted,
+  quorumOf,
+  type JobManifest,
+} from '../../protocol/jobs/job-manifest.ts';
 import {
   previousGroupsMax,
   shardRangesMax,
@@ -28,6 +35,7 @@ import { takeCensus, type WorkerCensus } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
 import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planner.ts';
+import { isComputing, itemsAllowed } from './speed-limit.ts';
 
 /** Caps the worker count that a group may report. */
 const workersMax = 64 * groupPeersMax;
@@ -35,6 +43,7 @@ const censusEveryMs = 2_000;
 
 export class ShardCoordinator {
   readonly #monitor: LeaseMonitor;
+  readonly #startedAt: number;
   /** Changes are serialised, so that concurrent requests get different items. */
   #lock: Promise<unknown> = Promise.resolve();
   #census: { readonly at: number; readonly taking: Promise<WorkerCensus> } | undefined;
@@ -48,6 +57,7 @@ export class ShardCoordinator {
     private readonly manifest: JobManifest,
   ) {
     this.#monitor = new LeaseMonitor(host.context.platform.clock, manifest);
+    this.#startedAt = host.context.scope.now();
   }
 
   /** Revokes expired leases. @throws FaultError */
@@ -72,6 +82,7 @@ export class ShardCoordinator {
   async heartbeat(heartbeat: Heartbeat, mayLease: boolean): Promise<Grant> {
     const { groups, wantsMore, identities } = heartbeat;
     const workers = Math.min(heartbeat.workers, workersMax);
+    this.#monitor.onCapacity(groups[0]!, { workers, identities });
     const isEligible =
       mayLease && wantsMore && workers > 0 && identities >= quorumOf(this.manifest);
     const census = isEligible ? await this.#homeCensus() : undefined;
@@ -142,7 +153,7 @@ export class ShardCoordinator {
           ...(unsteady && { unsteady: intersect(unsteady, [range]) }),
         },
       });
-      this.#monitor.onDelivery(delivery, failed);
+      this.#monitor.onDelivery(delivery, failed, tookMs);
     });
   }
 
@@ -173,17 +184,20 @@ export class ShardCoordinator {
     const status = await this.#status();
     const loads = [...this.#monitor.loads(status.leases)];
     const leases = loads.flatMap(([group, load]) => (groups.includes(group) ? load.leases : []));
-    const others = loads.flatMap(([group, load]) => (groups.includes(group) ? [] : [load]));
-    const load = this.#loadOf(status, others, census);
+    const others = new Map(loads.filter(([group]) => !groups.includes(group)));
+    const load = this.#loadOf(status, [...others.values()], census);
     const requester = {
       workers,
       leases,
       deliveredItems,
-      failed: this.#monitor.failedIn(to, others.length > 0),
+      failed: this.#monitor.failedIn(to, others.size > 0),
     };
     const plan = leases.length < shardsPerGroupMax ? planShard(load, requester) : undefined;
     if (plan === undefined) return;
-    const { batch, round, ranges, stolenFrom } = plan;
+    const allowed = this.#itemsAllowed(to, others, census);
+    if (allowed <= 0) return;
+    const { batch, round, stolenFrom } = plan;
+    const ranges = takeFirst(plan.ranges, allowed);
     const previous = (await this.#checkpointHolders(ranges))
       .filter((group) => group !== to)
       .slice(0, previousGroupsMax);
@@ -196,8 +210,28 @@ export class ShardCoordinator {
       workers,
       previous,
     });
+    this.#monitor.onLease(to, ranges);
     if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
     if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
+  }
+
+  #itemsAllowed(to: GroupId, others: ReadonlyMap<GroupId, GroupLoad>, home: WorkerCensus): number {
+    if (isVoted(this.manifest)) return Infinity;
+    const { self, scope } = this.host.context;
+    const active = new Set(this.#monitor.recentGroups());
+    for (const [group, load] of others) if (isComputing(load)) active.add(group);
+    // The home's first parts run without a lease.
+    if (to !== self.group() && home.claims > 0 && scope.now() - this.#startedAt < speedLimitMsMax) {
+      this.#monitor.onCapacity(self.group(), home);
+      active.add(self.group());
+    }
+    active.delete(to);
+    return itemsAllowed(
+      this.#monitor.group(to),
+      [...active].map((group) => this.#monitor.group(group)),
+      { items: this.#summary.items, itemMsMax: this.manifest.itemMs },
+      scope.now(),
+    );
   }
 
   #loadOf(status: RootStatus, others: readonly GroupLoad[], { started }: WorkerCensus): JobLoad {

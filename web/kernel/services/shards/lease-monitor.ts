@@ -4,7 +4,7 @@ import { backoffMs } from '../../lib/async/backoff.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, GroupId } from '../../lib/ids.ts';
 import { countItems, intersect, union } from '../../lib/collections/range-list.ts';
-import { heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
+import { groupPeersMax, heartbeatTimeoutMs, itemAttemptsMax } from '../../limits.ts';
 import type { Clock } from '../../platform.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import type { ShardReport } from '../../protocol/contracts/shards.ts';
@@ -18,6 +18,8 @@ type Lease = RootStatus['leases'][number];
 const groupsMax = 4_096;
 /** How long items that failed in a group are reserved for another group to confirm. */
 const confirmElsewhereMs = 15_000;
+/** The same for a group in which nothing has succeeded, while one with results is away. */
+const provenGroupAwayMs = 300_000;
 const slowestBytesPerMs = 100;
 /** How much slower than the job's average a group may be. */
 const slownessMax = 8;
@@ -31,8 +33,14 @@ interface LeaseState {
   report: ShardReport | undefined;
 }
 
-interface GroupState {
+export interface GroupState {
+  leasedItems: number;
+  leasedAt: number;
   deliveredItems: number;
+  /** Per item of its latest results; Infinity before the first. */
+  itemMs: number;
+  donors: number;
+  workers: number;
   /** Leases in a row that ran out without a delivery. */
   timeouts: number;
   barredUntil: number;
@@ -70,12 +78,34 @@ export class LeaseMonitor {
     state.report = report;
   }
 
-  onDelivery({ lease, groups, ranges, round }: Delivery, failed: readonly Range[]): void {
+  onCapacity(id: GroupId, { workers, identities }: { workers: number; identities: number }): void {
+    const donors = Math.max(1, Math.min(identities, groupPeersMax));
+    Object.assign(this.group(id), { workers, donors });
+  }
+
+  /** The groups that have delivered within the duration of a shard. */
+  recentGroups(): GroupId[] {
+    const since = this.clock.now() - shardMsMax;
+    return [...this.#groups].flatMap(([id, { deliveredAt }]) => (deliveredAt > since ? [id] : []));
+  }
+
+  onLease(to: GroupId, ranges: readonly Range[]): void {
+    const group = this.group(to);
+    group.leasedItems += countItems(ranges);
+    group.leasedAt = this.clock.now();
+  }
+
+  onDelivery(
+    { lease, groups, ranges, round }: Delivery,
+    failed: readonly Range[],
+    tookMs: number,
+  ): void {
     const now = this.clock.now();
     const state = this.#leases.get(lease);
     if (state !== undefined) state.deliveredAt = state.movedAt = now;
     const group = this.group(groups[0]!);
     group.deliveredItems += countItems(ranges) - countItems(failed);
+    if (countItems(failed) < countItems(ranges)) group.itemMs = tookMs / countItems(ranges);
     group.timeouts = 0;
     this.#deliveredAt = group.deliveredAt = now;
     if (failed.length > 0)
@@ -90,10 +120,12 @@ export class LeaseMonitor {
    * alone confirms its own.
    */
   failedIn(id: GroupId, othersHaveLeases: boolean): ReadonlyMap<number, readonly Range[]> {
-    const since = this.clock.now() - confirmElsewhereMs;
-    const isContested =
-      othersHaveLeases || [...this.#groups.values()].some(({ deliveredAt }) => deliveredAt > since);
-    return isContested ? this.group(id).failed : new Map();
+    const now = this.clock.now();
+    const own = this.group(id);
+    const mayConfirm = ({ deliveredAt, deliveredItems }: GroupState) =>
+      now - deliveredAt <
+      (own.deliveredItems === 0 && deliveredItems > 0 ? provenGroupAwayMs : confirmElsewhereMs);
+    return othersHaveLeases || [...this.#groups.values()].some(mayConfirm) ? own.failed : new Map();
   }
 
   /**
@@ -141,7 +173,12 @@ export class LeaseMonitor {
 
   group(id: GroupId): GroupState {
     const state = this.#groups.get(id) ?? {
+      leasedItems: 0,
+      leasedAt: -Infinity,
       deliveredItems: 0,
+      itemMs: Infinity,
+      donors: 1,
+      workers: 1,
       timeouts: 0,
       barredUntil: 0,
       deliveredAt: -Infinity,

@@ -14,10 +14,12 @@ const scannedMax = 16;
 
 export class Interruptions {
   readonly #items = new Map<number, ItemInterruptions>();
+  readonly #preempted = new Set<number>();
   /** Items that were interrupted often enough, in ascending order. */
   #long: number[] = [];
 
-  add(identity: IdentityId, item: number, ranMs: number): void {
+  add(identity: IdentityId, item: number, ranMs: number, wasPreempted = false): void {
+    if (wasPreempted) this.#preempted.add(item);
     let entry = this.#items.get(item);
     if (entry === undefined) this.#items.set(item, (entry = { times: new Map(), ranMs: 0 }));
     const before = timesOf(entry);
@@ -35,9 +37,9 @@ export class Interruptions {
       .map((item) => this.#longItem(item));
   }
 
-  /** Items of [from, end) that were interrupted at all, in no order. */
-  itemsIn(from: number, end: number): number[] {
-    return [...this.#items.keys()].filter((item) => item >= from && item < end);
+  /** Items of [from, end) that have yielded to another job, in no order. */
+  preemptedIn(from: number, end: number): number[] {
+    return [...this.#preempted].filter((item) => item >= from && item < end);
   }
 
   /** The first long item that is still undecided. Only the first few are scanned. */

@@ -130,7 +130,7 @@ export class JobFold {
         this.#unloadable.set(id, { identity: event.identity, message: body.message });
         break;
       case 'interrupted':
-        this.#interruptions.add(event.identity, body.item, body.ranMs);
+        this.#interruptions.add(event.identity, body.item, body.ranMs, body.preempted);
         break;
       case 'setting':
         this.#addSetting(id, body, changes);
@@ -187,8 +187,8 @@ export class JobFold {
     return this.#interruptions.longIn(from, end, max);
   }
 
-  interruptedItems(from: number, end: number): number[] {
-    return this.#interruptions.itemsIn(from, end);
+  preemptedItems(from: number, end: number): number[] {
+    return this.#interruptions.preemptedIn(from, end);
   }
 
   /** One for each batch that counts. */

@@ -39,7 +39,7 @@ export function decisionHandlers(
         return {
           undecided,
           ...(scope === 'runnable' && {
-            interrupted: folds.flatMap((fold) => fold.interruptedItems(from, until)),
+            preempted: folds.flatMap((fold) => fold.preemptedItems(from, until)),
             ...router.talliesOf(root),
           }),
           long: long.toSorted((a, b) => a.item - b.item).slice(0, longItemsPerReplyMax),

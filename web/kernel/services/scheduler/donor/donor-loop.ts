@@ -71,8 +71,8 @@ interface ClaimedPart extends SheddablePart {
   isShed: boolean;
   /** It was stopped for another submitter. */
   isPreempted: boolean;
-  /** Its items that have been interrupted before. */
-  interruptedBefore: readonly number[];
+  /** Its items that have been preempted before. */
+  preemptedBefore: readonly number[];
   runnable: readonly UndecidedRange[] | undefined;
   workerMs: number;
 }
@@ -320,13 +320,13 @@ export class DonorLoop {
   #localParts(): LocalPart[] {
     return [...this.#claimed.values()]
       .filter(({ phase, stopping }) => phase === 'running' && !stopping)
-      .map(({ claim: { record }, job, interruptedBefore }) => ({
+      .map(({ claim: { record }, job, preemptedBefore }) => ({
         record,
         job,
         ranMs: this.#shedder.ranMs(record),
         isProtected:
           !hasCheckpoints(job.manifest) &&
-          interruptedBefore.includes(this.#shedder.currentItem(record) ?? -1),
+          preemptedBefore.includes(this.#shedder.currentItem(record) ?? -1),
       }));
   }
 
@@ -436,7 +436,7 @@ export class DonorLoop {
       stopping: false,
       isShed: false,
       isPreempted: false,
-      interruptedBefore: [],
+      preemptedBefore: [],
       runnable: undefined,
       workerMs: 0,
       shortenedTo: undefined,
@@ -500,7 +500,7 @@ export class DonorLoop {
     if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
       return { kind: claimedPart.isShed ? 'shed' : 'declined' };
     claimedPart.runnable = runnable;
-    claimedPart.interruptedBefore = found.interrupted;
+    claimedPart.preemptedBefore = found.preempted;
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const retained = () =>
       claimedPart.shortenedTo === undefined
@@ -584,7 +584,12 @@ export class DonorLoop {
       const round =
         runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
           ?.round ?? 0;
-      await this.#committer.announce(job.id, { kind: 'interrupted', ...interrupted, round });
+      await this.#committer.announce(job.id, {
+        kind: 'interrupted',
+        ...interrupted,
+        round,
+        ...(isPreempted && { preempted: true }),
+      });
     }
   }
 

@@ -3,6 +3,7 @@
 // beyond the share of an implausibly fast donor.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
+import { speedLimitMsMax } from '../../../lib/jobs/implausible-speed.ts';
 import type { Clock } from '../../../platform.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -11,7 +12,8 @@ import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
 import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
 import { undecidedSpansMax, type UndecidedItems } from './look-up-undecided.ts';
-import { leavesToOthers } from './retry-policy.ts';
+import { PausedDonors } from './paused-donors.ts';
+import { awaitsPausedDonor, leavesToOthers } from './retry-policy.ts';
 import { itemsAllowed } from './speed-limit.ts';
 import { countSpanItems, endAfter, spansBefore } from '../balancing/shedding-plan.ts';
 
@@ -22,20 +24,21 @@ import { countSpanItems, endAfter, spansBefore } from '../balancing/shedding-pla
 const deferralMsMax = (itemMs: number) => 60_000 + 4 * itemMs;
 /** The same for items that were interrupted repeatedly. */
 const longDeferralMsMax = 60_000;
-/** A job's items may really differ a hundredfold, and its quick ones must not wait for hours. */
-const speedLimitMsMax = 300_000;
 /** Failed parts come in bursts, and one survey of the group serves them all. */
 const surveyValidMs = 1_000;
 
 export class ItemDeferral {
   readonly #deferredSince = new Map<RecordId, number>();
+  readonly #paused: PausedDonors;
   #survey: { job: JobId; at: number; able: Promise<AbleDonor[]> } | undefined;
 
   constructor(
     private readonly bus: Bus,
     private readonly clock: Clock,
     private readonly members: () => readonly Member[],
-  ) {}
+  ) {
+    this.#paused = new PausedDonors(clock, members);
+  }
 
   delete(record: RecordId): void {
     this.#deferredSince.delete(record);
@@ -67,14 +70,21 @@ export class ItemDeferral {
       }) - pending();
     // Most parts need no survey: nothing has failed, and the limit would not apply anyway.
     if (
-      (candidates.every(({ failedBy }) => failedBy.length === 0) &&
-        allowedBeside(otherDonors(this.members(), self)) >= countSpanItems(candidates)) ||
-      this.#deferredMs(record) >= deferralMsMax(manifest.itemMs)
+      candidates.every(({ failedBy }) => failedBy.length === 0) &&
+      allowedBeside(otherDonors(this.members(), self)) >= countSpanItems(candidates)
     )
       return candidates;
     const able = await this.#ableDonors(id);
-    const mine = candidates.filter(
-      ({ failedBy }) => failedBy.length === 0 || !leavesToOthers({ self, failedBy, able, tallies }),
+    const paused = this.#paused.update(id, able, tallies);
+    const facts = ({ failedBy }: UndecidedRange) => ({ self, failedBy, able, tallies });
+    const unreserved = candidates.filter(
+      (span) => span.failedBy.length === 0 || !awaitsPausedDonor(facts(span), paused),
+    );
+    // A pause does not use up the time that its donor has for taking the items.
+    if (unreserved.length < candidates.length) this.#deferredSince.delete(record);
+    if (this.#deferredMs(record) >= deferralMsMax(manifest.itemMs)) return candidates;
+    const mine = unreserved.filter(
+      (span) => span.failedBy.length === 0 || !leavesToOthers(facts(span)),
     );
     const allowed = allowedBeside(able.filter(({ isRunning }) => isRunning));
     if (allowed >= countSpanItems(mine) || this.#deferredMs(record) >= speedLimitMsMax) return mine;

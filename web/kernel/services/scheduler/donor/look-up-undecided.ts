@@ -15,8 +15,8 @@ export interface UndecidedItems {
   readonly pieces: UndecidedRange[];
   /** The items that were interrupted repeatedly. */
   readonly long: readonly LongItem[];
-  /** Those that were interrupted at all. */
-  readonly interrupted: readonly number[];
+  /** Those that have yielded to another job. */
+  readonly preempted: readonly number[];
   readonly tallies: readonly DonorTally[];
   /** How many items of the job this group has to compute. */
   readonly items: number;
@@ -35,7 +35,7 @@ export async function lookUpUndecided(
   });
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
-  const { undecided, long, interrupted = [], tallies = [], items = 0 } = reply.value.body;
+  const { undecided, long, preempted = [], tallies = [], items = 0 } = reply.value.body;
   const pieces = undecided.flatMap((span) => {
     const [first, end]: Range = [
       Math.max(span.range[0], range[0]),
@@ -43,5 +43,5 @@ export async function lookUpUndecided(
     ];
     return first < end ? [{ ...span, range: [first, end] as Range }] : [];
   });
-  return { pieces, long, interrupted, tallies, items };
+  return { pieces, long, preempted, tallies, items };
 }

@@ -48,3 +48,19 @@ export function leavesToOthers({ self, failedBy, able, tallies }: RetryFacts): b
       );
   }
 }
+
+/**
+ * Whether the failed item waits for a donor that cannot compute for now. Only a donor that has shown
+ * the job to work on its machine may end an item without them.
+ */
+export function awaitsPausedDonor(
+  { self, failedBy, tallies }: RetryFacts,
+  paused: readonly IdentityId[],
+): boolean {
+  const standing = standingOf(self, tallies);
+  if (standing === 'proven' || (standing === 'untested' && failedBy.length + 1 < itemAttemptsMax))
+    return false;
+  return paused.some(
+    (donor) => !failedBy.includes(donor) && standingOf(donor, tallies) !== 'failing',
+  );
+}

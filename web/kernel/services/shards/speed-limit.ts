@@ -1,0 +1,39 @@
+// Limits a group that seems to answer without computing. A donor limits itself only beside others
+// of its own group. Pure.
+import { countItems } from '../../lib/collections/range-list.ts';
+import {
+  headStartItems,
+  isImplausiblyFast,
+  speedLimitMsMax,
+} from '../../lib/jobs/implausible-speed.ts';
+import { heartbeatTimeoutMs } from '../../limits.ts';
+import type { GroupState } from './lease-monitor.ts';
+import { shardMsMax, type GroupLoad } from './planner.ts';
+
+/** Whether the group computes the job, or has had no time to report that. */
+export const isComputing = ({ leases }: GroupLoad): boolean =>
+  leases.some(
+    ({ pending, unstarted, stalledMs }) =>
+      stalledMs <
+      (countItems(unstarted) < countItems(pending) ? speedLimitMsMax : heartbeatTimeoutMs),
+  );
+
+/**
+ * How many more items the group may lease. An implausibly fast one gets its share, and then a few
+ * now and then, in case it has merely had quick items.
+ */
+export function itemsAllowed(
+  own: GroupState,
+  others: readonly GroupState[],
+  job: { readonly items: number; readonly itemMsMax: number },
+  now: number,
+): number {
+  const [, ...othersMs] = [own, ...others].flatMap(({ donors, itemMs }) =>
+    Array.from({ length: donors }, () => itemMs),
+  );
+  if (!isImplausiblyFast(own.itemMs, othersMs, job.itemMsMax)) return Infinity;
+  const allWorkers = others.reduce((sum, { workers }) => sum + workers, own.workers);
+  const share = Math.max(headStartItems, Math.ceil((job.items * own.workers) / allWorkers));
+  const probe = now - own.leasedAt >= shardMsMax ? own.workers : 0;
+  return Math.max(share - own.leasedItems, probe);
+}
