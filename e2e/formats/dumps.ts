@@ -14,6 +14,7 @@ export const formats = new Map([
   [4, 'cef57d7'],
   [5, 'd810ccb'],
   [6, '871b50c'],
+  [7, 'df9431dc'],
 ]);
 
 /** The first format that has each of these. */
