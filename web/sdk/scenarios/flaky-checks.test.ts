@@ -126,7 +126,10 @@ test('each donor of a lane is credited with its own time', async () => {
   await give(d, 5_000);
   await net.kill([c, d]);
   await net.clock.advance(12_000);
-  const last = [await net.join('e', true), await net.join('f', true)];
+  // In turn: two owners of a lost record's items (rule 7) would resume the same lane.
+  const last = [await net.join('e', true)];
+  await net.clock.advance(15_000);
+  last.push(await net.join('f', true));
   await net.settle(job.results());
   const { rows, total } = await net.settle(usageOf(net.tabs[0]!.kernel.bus, null, { of: job.id }));
   const secondsOf = ({ kernel }: Tab) =>
