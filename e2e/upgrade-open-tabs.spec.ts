@@ -41,6 +41,7 @@ test('an open tab of 0.2.0 is asked to reload, and comes through with its job, f
   await Promise.all([old.waitForEvent('load'), reload.click()]);
   await release.expectUpgraded(old);
   await waitForMembers(fresh, 2);
+  await old.evaluate(() => globalThis.lull.ready);
   expect(await old.evaluate(() => globalThis.lull.self.identity)).toBe(identity);
   await old.evaluate(async (id) => (await globalThis.lull.find(id)).close(), job);
   await expectDoubles(old, job, 20);
