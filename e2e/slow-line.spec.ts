@@ -20,11 +20,16 @@ test('a file crosses slow links once, no peer is declared dead, and a job runs m
   )) as [Page, Page, Page];
   await donate(keeper);
   for (const page of [from, keeper, reader]) await waitForMembers(page, 3, 60_000);
+  // The keeper's consent crosses the slow line too. Without it, `put` would find no store.
+  await from.waitForFunction(() =>
+    globalThis.lull.peers().some(({ offer }) => offer?.storage.keeps === true),
+  );
   const pages = [from, keeper, reader];
   await Promise.all(pages.map(watchOthers));
 
   const putting = putNoise(from, 3 * MiB);
   const job = await submitRange(from, 'beside', waitingCode(100), 40);
+  expect(await putting).toMatchObject({ copies: 1 });
   const { object } = await putting;
   expect(await collectJobResults(from, job)).toMatchObject({ state: 'done' });
   // Packet loss stalls a connection for a second or two, so a silent peer is suspected, but never
