@@ -480,7 +480,7 @@ const recorded = {
   hashes: {
     apps: '09445f33baeefeb0',
     abuse: '832e4f19e6a30049',
-    blocks: '88da10bda0a669b9',
+    blocks: 'a29a1c3f0b4e74b1',
     directory: 'a0d982e57d667ea7',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',

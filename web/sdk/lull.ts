@@ -17,7 +17,8 @@ import type { KernelHost } from './host/kernel-host.ts';
 import { KernelMonitor } from './host/kernel-monitor.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
-import { getObject, putObject } from './storage/put-get-objects.ts';
+import { getObject } from './storage/put-get-objects.ts';
+import { uploadFile } from './storage/upload-file.ts';
 import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
 import { callSemaphore } from './lib/call-semaphore.ts';
@@ -142,9 +143,7 @@ export function createLull(host: KernelHost): Lull {
     async put(data, options) {
       await host.started;
       return puts.run(async () => {
-        const stored = await kernel.retryOnRestart(() =>
-          putObject(bus(), data, host.clock.wall(), options),
-        );
+        const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
         const status = await bus().ask(
           durabilityContract,
           'copies',

@@ -11,7 +11,12 @@ import {
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from './list-shared-files.ts';
-import { objectIdOf, fetchObjectManifest, putObject } from '../storage/put-get-objects.ts';
+import {
+  objectIdOf,
+  fetchObjectManifest,
+  putObject,
+  type PutSource,
+} from '../storage/put-get-objects.ts';
 
 /** @throws LullError that names the file */
 export function storeSharedFiles(
@@ -20,6 +25,7 @@ export function storeSharedFiles(
   files: readonly SharedFileInput[],
   expiresAt: Date,
   signal: AbortSignal,
+  put?: PutSource,
 ): Promise<SharedFile[]> {
   return Promise.all(
     files.map(async ({ role, path, data }) => {
@@ -28,11 +34,8 @@ export function storeSharedFiles(
           const object = objectIdOf(data);
           return { role, path, object, bytes: (await fetchObjectManifest(bus, object)).size };
         }
-        const { object, size } = await putObject(bus, data, clock.wall(), {
-          name: path.split('/').at(-1)!,
-          expiresAt,
-          signal,
-        });
+        const options = { name: path.split('/').at(-1)!, expiresAt, signal };
+        const { object, size } = await putObject(bus, data, clock.wall(), options, put);
         return { role, path, object, bytes: size };
       } catch (error) {
         throw error instanceof LullError && error.code !== 'aborted'

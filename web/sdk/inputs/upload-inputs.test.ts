@@ -10,6 +10,7 @@ import { WithBuffers } from '../../kernel/service.ts';
 import { hexNumber, manifestOf, someJob } from '../../kernel/testing/fake-jobs.ts';
 import { uploadInputs, type InputCodec } from './upload-inputs.ts';
 import { readItemInput } from './read-item-input.ts';
+import { putSegments, type PutSource } from '../storage/put-get-objects.ts';
 import { testBus } from '../testing/test-bus.ts';
 import type { Inputs, ObjectRef } from '../types.ts';
 
@@ -56,7 +57,9 @@ class Uploads {
       if (verb === 'insert' && resource === 'puts') this.segments.push(options!.buffers![0]!);
       return ask(contract, resource, verb, request, options);
     };
-    return uploadInputs({ bus: { ...this.bus, ask: keeping }, codec, expires: 0, signal }, inputs);
+    const bus = { ...this.bus, ask: keeping };
+    const put: PutSource = (source, settings) => putSegments(bus, source(), settings);
+    return uploadInputs({ bus, put, codec, expires: 0, signal }, inputs);
   }
 
   async read(uploaded: Awaited<ReturnType<Uploads['upload']>>) {
@@ -163,9 +166,8 @@ describe('uploadInputs', () => {
 
   it('rejects invalid inputs with a message, and leaves no partial upload', async () => {
     const uploads = new Uploads();
-    await expect(uploads.upload({ items: ['a', 'b', 'c', 'd', 'e', 'f', 'bad'] })).rejects.toThrow(
-      'Item 6 cannot be sent.',
-    );
+    const items = ['a'.repeat(100_000), 'b', 'c', 'd', 'e', 'f', 'bad'];
+    await expect(uploads.upload({ items })).rejects.toThrow('Item 6 cannot be sent.');
     expect(uploads.ended).toEqual(['given up']);
     // Before anything is stored.
     await expect(uploads.upload({ items: ['a', 'bad'] })).rejects.toThrow('Item 1 cannot be sent.');

@@ -11,7 +11,6 @@ import {
 import {
   jobItemsMax,
   objectSegmentsMax,
-  segmentBytes,
   segmentBytesMax,
   tableColumnCharsMax,
   tableColumnsMax,
@@ -25,10 +24,11 @@ import {
   getObject,
   objectIdOf,
   fetchObjectManifest,
-  putSegments,
   fetchSegment,
   segmentsOf,
+  type PutSource,
 } from '../storage/put-get-objects.ts';
+import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs } from '../types.ts';
@@ -46,7 +46,7 @@ export interface UploadedInput {
   readonly copies: number | null;
 }
 
-/** Packed values, about one segment of them. */
+/** Packed values, stored as one segment. */
 interface PackedPage {
   readonly page: Uint8Array;
   readonly items: number;
@@ -81,11 +81,12 @@ export interface InputCodec {
 
 const lineFeed = 0x0a;
 const itemBytesMax = segmentBytesMax - 16;
-const itemsPerCallMin = 256;
+const itemsInFirstCall = 256;
 const itemsPerCallMax = 65_536;
 
 interface InputUploadContext {
   readonly bus: Bus;
+  readonly put: PutSource;
   readonly codec: InputCodec;
   readonly expires: number;
   readonly signal: AbortSignal | undefined;
@@ -156,28 +157,30 @@ async function uploadTable(
   const { source, options } = await readTableInput(inputs, (ref) =>
     getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
   );
-  const packed = await upload.codec.packTable(source, options, segmentBytes, itemBytesMax);
+  const pageBytes = tablePageBytes(source.length);
+  const packed = await upload.codec.packTable(source, options, pageBytes, itemBytesMax);
   if ('sentence' in packed) throw badInput(packed.sentence);
   const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
-  const uploaded = await uploadPages(upload, pages, rows);
+  const uploaded = await uploadPages(upload, () => pages, rows);
   // If the columns do not fit in the manifest, readers fall back to the order of the objects' keys.
   const fits = columns.length <= tableColumnsMax && columns.join('').length <= tableColumnCharsMax;
   return { ...uploaded, notes, ...(fits && { columns }) };
 }
 
 const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) =>
-  uploadPages(upload, pagesOf(upload, items), items.length);
+  uploadPages(upload, () => pagesOf(upload, items), items.length);
 
 async function uploadPages(
   upload: InputUploadContext,
-  pages: AsyncIterable<PackedPage> | Iterable<PackedPage>,
+  pages: () => AsyncIterable<PackedPage> | Iterable<PackedPage>,
   items: number,
 ): Promise<UploadedInput> {
   checkedCount(items);
-  const perSegment: number[] = [];
+  let perSegment: number[] = [];
   async function* segments(): AsyncGenerator<Uint8Array> {
-    for await (const packed of pages) {
+    perSegment = [];
+    for await (const packed of pages()) {
       if (perSegment.push(packed.items) > objectSegmentsMax)
         throw new LullError(
           'too-large',
@@ -186,7 +189,7 @@ async function uploadPages(
       yield packed.page;
     }
   }
-  const stored = await putSegments(upload.bus, segments(), {
+  const stored = await upload.put(segments, {
     name: 'input',
     type: itemsType,
     expires: upload.expires,
@@ -198,32 +201,35 @@ async function uploadPages(
   };
 }
 
-/**
- * Pages of about one segment, packed off the page's thread. An item larger than that has a page of
- * its own.
- */
+/** Packs off the page's thread. An item that is larger than a page gets one of its own. */
 async function* pagesOf(
   upload: InputUploadContext,
   items: readonly unknown[],
 ): AsyncGenerator<PackedPage> {
-  let batch = itemsPerCallMin;
-  for (let at = 0; at < items.length;) {
+  const done = { pages: 0, items: 0, bytes: 0 };
+  for (let batch = itemsInFirstCall; done.items < items.length; done.pages++) {
     throwIfAborted(upload.signal);
-    const packed = await packedPage(upload.codec, items.slice(at, at + batch), at);
+    const at = done.items;
+    const bytesMax = nextPageBytes(done, items.length - at);
+    const values = items.slice(at, at + batch);
+    const packed = await packedPage(upload.codec, values, at, bytesMax);
+    done.items += packed.items;
+    done.bytes += packed.page.length;
+    // Offer about as many values as fill a page, because the excess is copied to the Worker in vain.
+    const fitting = Math.floor((packed.items * bytesMax) / packed.page.length);
+    batch = Math.min(Math.max(fitting + 1, batch >> 1), itemsPerCallMax);
     yield packed;
-    at += packed.items;
-    // Grow the batch while all values fit in a page. Otherwise shrink it, because the excess is
-    // copied to the Worker in vain.
-    batch =
-      packed.items === batch
-        ? Math.min(batch * 4, itemsPerCallMax)
-        : Math.max(itemsPerCallMin, packed.items);
   }
 }
 
-async function packedPage(codec: InputCodec, values: readonly unknown[], first: number) {
+async function packedPage(
+  codec: InputCodec,
+  values: readonly unknown[],
+  first: number,
+  bytesMax: number,
+) {
   try {
-    const packed = await codec.packPage(values, segmentBytes, itemBytesMax);
+    const packed = await codec.packPage(values, bytesMax, itemBytesMax);
     if (packed.ok) return packed;
     throw badInput(`Item ${first + packed.index} ${packed.message}.`);
   } catch (error) {
@@ -245,7 +251,7 @@ async function uploadLines(upload: InputUploadContext, given: ObjectId): Promise
   if (perSegment === null) {
     const { expires, signal } = upload;
     const text = await plainText(await getObject(upload.bus, given, { ...(signal && { signal }) }));
-    ({ object, copies } = await putSegments(upload.bus, segmentsOf(text), {
+    ({ object, copies } = await upload.put(() => segmentsOf(text), {
       name: 'input',
       type: 'text/plain',
       expires,

@@ -95,6 +95,8 @@ export class JobHandle implements Job {
   #isSubmitted = false;
   #submissionError = '';
   #statusMessage = '';
+  #uploadStatus = '';
+  #ranEarly = false;
   #closable = false;
   #isCheckingClosable = false;
   readonly #loadCheck = new CodeLoadCheck();
@@ -139,6 +141,8 @@ export class JobHandle implements Job {
     ended: () => this.#waitUntil(() => false),
   });
   readonly #ready = deferred<void>();
+  /** Resolves if the job is queued while its data is still being sent. */
+  readonly #runsEarly = deferred<void>();
   readonly #done = deferred<JobState>();
   readonly ready = this.#ready.promise;
   readonly done = this.#done.promise;
@@ -155,7 +159,8 @@ export class JobHandle implements Job {
 
   get state(): JobState {
     if (this.#submissionError !== '') return 'failed';
-    if (!this.#isSubmitted) return 'uploading';
+    // A job that runs during its upload can be paused, or end, before that does.
+    if (!this.#isSubmitted && !(this.#ranEarly && this.#hasStopped)) return 'uploading';
     return this.#summary?.state ?? 'queued';
   }
 
@@ -164,9 +169,15 @@ export class JobHandle implements Job {
       return 'Input appended in this tab was too late: another tab closed the job first.';
     return (
       this.#submissionError ||
+      (this.#hasStopped ? '' : this.#uploadStatus) ||
       this.#summary?.reason ||
       (this.#awaitsHolders ? unreadableReason : this.#statusMessage)
     );
+  }
+
+  get #hasStopped(): boolean {
+    const summary = this.#summary;
+    return summary !== undefined && (hasEnded(summary) || summary.state === 'paused');
   }
 
   get open(): boolean {
@@ -205,6 +216,15 @@ export class JobHandle implements Job {
   /** Sets a status message from the preparation of the job, shown as its `reason`. */
   setStatus(message: string): void {
     this.#statusMessage = message;
+    this.#notify();
+  }
+
+  /** Takes precedence over the other reasons, which an unfinished upload may well cause. */
+  setUploadStatus(message: string): void {
+    if (message === this.#uploadStatus) return;
+    this.#uploadStatus = message;
+    this.#ranEarly = true;
+    this.#runsEarly.resolve();
     this.#notify();
   }
 
@@ -541,7 +561,7 @@ export class JobHandle implements Job {
   }
 
   async #loadedSummary(): Promise<JobSummary> {
-    if (!this.#isSubmitted) await this.ready;
+    if (!this.#isSubmitted) await Promise.race([this.ready, this.#runsEarly.promise]);
     while (this.#summary === undefined) await this.host.nextChange(refetchAfterMs);
     return this.#summary;
   }

@@ -4,6 +4,7 @@ import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts
 import type { Bus } from '../../kernel/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
+import { StagedUploads } from '../storage/staged-uploads.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle, type JobHost } from './job-handle.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
@@ -35,9 +36,14 @@ export class JobRegistry {
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
       upload: (inputs, expires) =>
-        kernel.retryOnRestart(() =>
-          uploadInputs({ bus: bus(), codec: host.codec, expires, signal: undefined }, inputs),
-        ),
+        kernel.retryOnRestart(() => {
+          const uploads = new StagedUploads(host);
+          const context = { bus: bus(), put: uploads.put, codec: host.codec, expires };
+          return uploads.abandonOnError(async () => {
+            const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
+            return { ...uploaded, copies: (await uploads.finish()) ?? uploaded.copies };
+          });
+        }),
       identityOf: (peer) => kernel.members.find((member) => member.peer === peer)?.identity ?? '',
     };
   }

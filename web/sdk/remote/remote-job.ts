@@ -213,7 +213,8 @@ export class RemoteJob implements Job {
   }
 
   async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {
-    await this.ready;
+    // A job that runs during its upload can already be paused or cancelled.
+    if (this.id === '' || this.state === 'failed') await this.ready;
     return this.host.calls.call(method, args, { job: this.key });
   }
 }

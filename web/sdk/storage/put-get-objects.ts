@@ -36,6 +36,19 @@ export interface StoredObject extends ObjectRef {
   readonly copies: number;
 }
 
+export interface PutSettings {
+  readonly name: string;
+  readonly type: string;
+  readonly expires: number;
+  readonly signal?: AbortSignal | undefined;
+  readonly onSegment?: ((bytes: number) => void) | undefined;
+  /** Stages the object. This nonce sets it apart from another upload of the same data. */
+  readonly staged?: Uint8Array;
+}
+
+export type SegmentSource = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type PutSource = (source: SegmentSource, settings: PutSettings) => Promise<StoredObject>;
+
 /**
  * Stores segments as they are produced, a few concurrently. `segments` may be an async generator,
  * so that nothing is read before it is needed.
@@ -44,19 +57,13 @@ export interface StoredObject extends ObjectRef {
 export async function putSegments(
   bus: Bus,
   segments: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  settings: {
-    readonly name: string;
-    readonly type: string;
-    readonly expires: number;
-    readonly signal?: AbortSignal | undefined;
-    readonly onSegment?: (bytes: number) => void;
-  },
+  settings: PutSettings,
 ): Promise<StoredObject> {
-  const { name, type, expires, signal } = settings;
+  const { name, type, expires, signal, staged } = settings;
   const rest = chained(segments);
-  const head = await firstTwo(rest);
+  const { segments: head, isAll } = await readHead(rest, smallBytesMax);
   throwIfAborted(signal);
-  if (head.length === 1 && head[0]!.length <= smallBytesMax) {
+  if (isAll && head.length === 1) {
     const size = head[0]!.length;
     const request = { name, type, expires, segments: [0], coded: true };
     const placing = bus.ask(blocksContract, 'objects', 'insert', request, {
@@ -72,7 +79,12 @@ export async function putSegments(
     return { object: id, size, name, type, copies };
   }
   const created = valueOf(
-    await bus.ask(blocksContract, 'puts', 'create', { name, type, expires }),
+    await bus.ask(blocksContract, 'puts', 'create', {
+      name,
+      type,
+      expires,
+      ...(staged && { staged: true, metadata: staged }),
+    }),
     'The upload could not be started',
   );
   const { put } = created.body;
@@ -115,18 +127,21 @@ export async function putSegments(
   }
 }
 
-/**
- * Reads a second segment only if the first is small: if there is no second one, the object fits in
- * one message.
- */
-async function firstTwo(segments: AsyncIterator<Uint8Array>): Promise<Uint8Array[]> {
-  const first = await segments.next();
-  if (first.done === true) return [];
-  const second = first.value.length > smallBytesMax ? undefined : await segments.next();
-  return second === undefined || second.done === true ? [first.value] : [first.value, second.value];
+/** Reads segments until they exceed `bytesMax`. `isAll`: the whole object is no larger than that. */
+export async function readHead(
+  source: AsyncIterator<Uint8Array>,
+  bytesMax: number,
+): Promise<{ segments: Uint8Array[]; isAll: boolean }> {
+  const segments: Uint8Array[] = [];
+  while (totalLength(segments) <= bytesMax) {
+    const next = await source.next();
+    if (next.done === true) return { segments, isAll: true };
+    segments.push(next.value);
+  }
+  return { segments, isAll: false };
 }
 
-async function* chained<T>(...parts: (AsyncIterable<T> | Iterable<T>)[]): AsyncGenerator<T> {
+export async function* chained<T>(...parts: (AsyncIterable<T> | Iterable<T>)[]): AsyncGenerator<T> {
   for (const part of parts) yield* part;
 }
 
@@ -149,6 +164,7 @@ export async function putObject(
   data: Uint8Array | Blob | string,
   wallMs: number,
   options: PutOptions = {},
+  put: PutSource = (source, settings) => putSegments(bus, source(), settings),
 ): Promise<StoredObject> {
   checkOptions(options);
   const blob = blobOf(data);
@@ -158,7 +174,7 @@ export async function putObject(
       `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`,
     );
   let done = 0;
-  return putSegments(bus, segmentsOf(blob), {
+  return put(() => segmentsOf(blob), {
     name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
     type: (options.type ?? blob.type).slice(0, 100),
     expires: options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault,

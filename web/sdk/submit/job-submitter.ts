@@ -1,5 +1,5 @@
-// Submits a job: validates, prepares, uploads, announces and queues it, then waits until other
-// peers hold it.
+// Submits a job: validates, prepares, stores, announces and queues it, then waits until other peers
+// hold it. Donors start while large data is still being sent.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
@@ -13,6 +13,8 @@ import type { JobHandle } from '../jobs/job-handle.ts';
 import type { JobRegistry } from '../jobs/job-registry.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
+import { StagedUploads, type UploadProgress } from '../storage/staged-uploads.ts';
+import { uploadStatusOf } from '../storage/upload-status.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { JobQuota } from './job-quota.ts';
 import { checkSpec } from './validate-spec.ts';
@@ -59,7 +61,12 @@ export class JobSubmitter {
 
   async #submit(handle: JobHandle, spec: JobSpec): Promise<void> {
     await this.host.started;
-    await this.#quota.take(() => this.#submissions.run(() => this.#announce(handle, spec)));
+    const uploads = new StagedUploads(this.host);
+    await uploads.abandonOnError(async () => {
+      const announce = () => this.#announce(handle, spec, uploads);
+      await this.#quota.take(() => this.#submissions.run(announce));
+      await this.#finishUploads(handle, uploads, spec.signal);
+    });
     await this.#waitUntilClosable(handle);
     if (spec.signal?.aborted === true) await this.#cancel(handle.id as JobId);
     throwIfAborted(spec.signal);
@@ -68,15 +75,15 @@ export class JobSubmitter {
     });
   }
 
-  /** Uploads, signs, announces and queues the job. */
-  async #announce(handle: JobHandle, spec: JobSpec): Promise<void> {
+  /** Stores, signs, announces and queues the job. */
+  async #announce(handle: JobHandle, spec: JobSpec, uploads: StagedUploads): Promise<void> {
     const { host, kernel, jobs } = this;
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
     const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
     const { manifest, notes } = await kernel.retryOnRestart(() =>
-      uploadJob(this.#uploadDeps, resolved, files),
+      uploads.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads.put)),
     );
     handle.addNotes(notes);
     throwIfAborted(spec.signal);
@@ -106,6 +113,29 @@ export class JobSubmitter {
       if (summary !== undefined) jobs.updateHandle(summary);
     } finally {
       jobs.submitting.delete(manifest.nonce);
+    }
+  }
+
+  /** A job whose data cannot be sent is cancelled, and a cancelled job's data is not sent. */
+  async #finishUploads(
+    handle: JobHandle,
+    uploads: StagedUploads,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const { host, kernel, jobs } = this;
+    const id = handle.id as JobId;
+    const startedAt = host.clock.now();
+    const onProgress = async (progress: UploadProgress) => {
+      handle.setUploadStatus(uploadStatusOf(progress, host.clock.now() - startedAt));
+      if (jobs.summaryOf(id)?.state === 'cancelled') await uploads.abandon();
+    };
+    try {
+      await kernel.retryOnRestart(() => uploads.finish(signal, onProgress));
+    } catch (error) {
+      await this.#cancel(id);
+      throw error;
+    } finally {
+      handle.setUploadStatus('');
     }
   }
 

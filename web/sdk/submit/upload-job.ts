@@ -14,6 +14,7 @@ import {
   objectIdOf,
   fetchObjectManifest,
   putObject,
+  type PutSource,
   type StoredObject,
 } from '../storage/put-get-objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
@@ -36,6 +37,7 @@ export async function uploadJob(
   { host, readObject }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
+  put: PutSource,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
   const spec = ((await preparationOf(resolved).complete?.(resolved, {
@@ -56,8 +58,18 @@ export async function uploadJob(
     spec.reduce === undefined || spec.reduce.trim() === ''
       ? null
       : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
-    uploadInputs({ bus: bus(), codec: host.codec, expires, signal, mayBeEmpty: open }, spec.inputs),
-    storeSharedFiles(bus(), host.clock, preparedFiles ?? listSharedFiles(spec), expiresAt, signal),
+    uploadInputs(
+      { bus: bus(), put, codec: host.codec, expires, signal, mayBeEmpty: open },
+      spec.inputs,
+    ),
+    storeSharedFiles(
+      bus(),
+      host.clock,
+      preparedFiles ?? listSharedFiles(spec),
+      expiresAt,
+      signal,
+      put,
+    ),
   ]).catch((error: unknown) => {
     storing.abort();
     throw error;

@@ -1,10 +1,8 @@
 // Creates the public API on the kernel of a test peer.
 import { countLines } from '../../../worker/codec/count-lines.ts';
+import { packPage } from '../../../worker/codec/pack-item-pages.ts';
 import { packTable } from '../../../worker/codec/pack-table-pages.ts';
 import type { LineScanState } from '../../kernel/lib/encoding/line-count.ts';
-import { pack } from '../../kernel/lib/bytes/packed-list.ts';
-import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
-import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
@@ -18,14 +16,7 @@ const codec = {
   countLines: (bytes: Uint8Array, before: LineScanState) =>
     Promise.resolve(countLines(bytes, before)),
   packTable,
-  packPage: async (values: readonly unknown[]) => {
-    await readFiles(filesIn(values));
-    return {
-      ok: true as const,
-      page: pack(values.map((value) => encodeValue(value))),
-      items: values.length,
-    };
-  },
+  packPage,
 };
 
 /** Each tab's random numbers are seeded by its name. Pass `bus` to intercept requests. */

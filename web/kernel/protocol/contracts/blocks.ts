@@ -281,13 +281,58 @@ export const blocksContract = contract({
     },
     /**
      * For objects larger than one message: create a put, insert the segments in order, then submit.
-     * A few inserts may run at once; each waits for its stores.
+     * A few inserts may run at once; each waits for its stores. A `staged` put only writes to this
+     * store, and its upload begins once it is submitted.
      */
     puts: {
-      create: operation('local', v.strictObject(putSettings), v.strictObject({ put: positive })),
+      create: operation(
+        'local',
+        v.strictObject({ ...putSettings, staged: v.optional(v.boolean()) }),
+        v.strictObject({ put: positive }),
+      ),
       insert: operation('local', v.strictObject({ put: positive, data: bufferIndex }), empty),
       submit: operation('local', v.strictObject({ put: positive }), objectRefSchema),
       delete: operation('local', v.strictObject({ put: positive }), empty),
+    },
+    /** The uploads of this tab's staged objects (services/blocks/seeding). */
+    seeds: {
+      /** Replies when the upload has ended, without `progress`, or else after a moment. */
+      get: operation(
+        'local',
+        v.strictObject({ id: objectIdSchema }),
+        v.strictObject({
+          copies,
+          progress: v.nullable(v.strictObject({ sentBytes: natural, isBehind: v.boolean() })),
+        }),
+      ),
+      /** Drops the object if its upload is unfinished. */
+      delete: operation('local', v.strictObject({ id: objectIdSchema }), empty),
+      /** Has the segment sent next, and replies when a member has it. Null if none will get it. */
+      lookup: operation(
+        'member',
+        v.strictObject({ object: objectIdSchema, segment: natural }),
+        v.strictObject({ distributor: v.nullable(peerIdSchema) }),
+      ),
+    },
+    /** From the author of a staged object to a member that has its manifest. */
+    distribution: {
+      /** Caches a segment, for readers and for `create`. */
+      insert: operation(
+        'member',
+        v.strictObject({ object: objectIdSchema, segment: natural, data: bufferIndex }),
+        empty,
+      ),
+      /** Codes the segment, and sends each member its slice. `stored` has indexes into `slots`. */
+      create: operation(
+        'member',
+        v.strictObject({
+          object: objectIdSchema,
+          segment: natural,
+          k: kSchema,
+          slots: listOf(v.strictObject({ peer: peerIdSchema, index: natural }), objectHoldersMax),
+        }),
+        v.strictObject({ stored: listOf(natural, objectHoldersMax) }),
+      ),
     },
     /**
      * A segment's verified bytes, from any group. `pin` caches a copy here while there is space.

@@ -21,6 +21,7 @@ import { SlicePlacer } from './write/slice-placer.ts';
 import { nMaxOf } from './coding/redundancy-policy.ts';
 import { RepairScheduler } from './repair/repair-scheduler.ts';
 import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
+import { Seeder } from './seeding/seeder.ts';
 import { SliceStore } from './store/slice-store.ts';
 import { createEvictionPolicy } from './store/eviction-policy.ts';
 import { Swarm } from './read/swarm.ts';
@@ -110,8 +111,14 @@ export function createBlocksComponents(
     onUsageChanged,
     onForged,
     isForeign,
+    () => seeder,
   );
   const uploads = createUploads(platform, store, placer, holdings, repair, announcer);
+  const seeder: Seeder = new Seeder(
+    { platform, bus: context, store, members, placer, rebuilder: repair.rebuilder },
+    (id) => currentHealth(id, 1, 1).copies > 0,
+    uploads.onPlaced,
+  );
   // A store node must outlast all other holders, so their copies never replace its own.
   if (!isStoreNode) store.evictionPolicy = createEvictionPolicy((id) => holdings.of(id), ownStore);
 
@@ -155,6 +162,7 @@ export function createBlocksComponents(
     bundles,
     copier,
     repair,
+    seeder,
     currentHealth,
   };
 }

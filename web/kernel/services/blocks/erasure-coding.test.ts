@@ -1,5 +1,5 @@
 // Erasure-coded objects: placement, tolerated losses, and the errors when too much is lost.
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { success, unwrap } from '../../lib/outcome.ts';
 import { memoryStorage } from '../../memory-storage.ts';
@@ -245,22 +245,20 @@ describe('an object of k of n', () => {
     }
   });
 
-  it('is read from data slices if available, and transfers its bytes only once', async () => {
+  it('is read from all its holders in turn, and transfers its bytes only once', async () => {
     world = new BlocksCluster('systematic');
     const group = await world.group(6);
     const reader = await world.add('reader', { donating: false });
-    const ref = await world.put(group[0]!, [some]);
+    const segments = Array.from({ length: 24 }, (_, n) => seededRandom(`page ${n}`).bytes(8_000));
+    const ref = await world.put(group[0]!, segments);
     reader.tab.sent.clear();
-    const recovered: number[] = [];
     const { coder } = reader.tab.platform;
-    const recover = coder.recover.bind(coder);
-    Object.assign(coder, {
-      recover: (...args: Parameters<typeof recover>) => (recovered.push(1), recover(...args)),
-    });
-    await read(reader, ref.id, [some]);
-    Object.assign(coder, { recover });
-    expect(reader.tab.sent.get('blocks/slices get')).toBe(2);
-    expect(recovered).toEqual([]);
+    const recover = vi.spyOn(coder, 'recover');
+    await read(reader, ref.id, segments);
+    const indexes = new Set(recover.mock.calls.flatMap(([slices]) => [...slices.keys()]));
+    recover.mockRestore();
+    expect(reader.tab.sent.get('blocks/slices get')).toBe(2 * segments.length);
+    expect(indexes.size).toBe(6);
   });
 });
 

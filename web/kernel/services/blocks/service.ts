@@ -14,6 +14,7 @@ import { createBundleHandlers } from './handlers/bundles.ts';
 import { createStoreHandlers } from './handlers/local-store.ts';
 import { createObjectHandlers } from './handlers/objects.ts';
 import { createRemoteReadHandlers } from './handlers/remote-reads.ts';
+import { createDistributionHandlers, createSeedHandlers } from './handlers/seeding.ts';
 
 const sweepEveryMs = 60_000;
 const MiB = 1024 * 1024;
@@ -89,6 +90,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       ...createBundleHandlers(components),
       ...createStoreHandlers(components),
       ...createRemoteReadHandlers(components),
+      seeds: createSeedHandlers(components),
+      distribution: createDistributionHandlers(components),
     },
 
     async start() {

@@ -1,9 +1,9 @@
 // Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments
-// that hold the range, one at a time, and retains only one span and one segment.
+// that hold the range, and retains only one span and a few segments.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { unpack } from '../../lib/bytes/packed-list.ts';
-import { segmentBytesMax } from '../../limits.ts';
+import { segmentBytes, segmentBytesMax } from '../../limits.ts';
 import type { EventId } from '../../lib/ids.ts';
 import type { InputBatch, JobInput } from '../../protocol/jobs/job-manifest.ts';
 import { spanItemsMax } from '../../protocol/sandbox/frame-messages.ts';
@@ -11,6 +11,7 @@ import type { SandboxInputs } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 
 export const spanBytesMax = 4 * 1024 * 1024;
+const pagesAheadMax = 8;
 const lineBytesMax = segmentBytesMax;
 const newline = 0x0a;
 const carriageReturn = 0x0d;
@@ -148,14 +149,40 @@ async function* pageItems(
   reader: SegmentReader,
 ): AsyncGenerator<Uint8Array, void, void> {
   let { segment, within } = locateItem(perSegment, first);
+  const sizes = within + end - first > perSegment[segment]! ? await reader.sizes() : [];
+  const requests = new Map<number, Promise<Uint8Array>>();
   for (let item = first; item < end; segment++, within = 0) {
     const count = perSegment[segment];
     if (count === undefined) throw inputMismatch();
     if (count === 0) continue;
-    const page = unpack(await reader.segment(segment));
+    for (const ahead of pagesAhead(perSegment, sizes, segment, within + end - item)) {
+      if (requests.has(ahead)) continue;
+      const request = reader.segment(ahead);
+      // A failure is thrown when its page is due.
+      request.catch(() => undefined);
+      requests.set(ahead, request);
+    }
+    const page = unpack(await requests.get(segment)!);
+    requests.delete(segment);
     if (page === undefined || page.ends.length !== count) throw inputMismatch();
     for (; item < end && within < count; item++, within++)
       yield page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!);
+  }
+}
+
+/** The next pages that hold `items`. Small ones are requested together, which saves round trips. */
+function* pagesAhead(
+  perSegment: readonly number[],
+  sizes: readonly number[],
+  first: number,
+  items: number,
+): Generator<number> {
+  const end = Math.min(perSegment.length, first + pagesAheadMax);
+  for (let page = first, left = items, bytes = 0; page < end && left > 0; page++) {
+    bytes += sizes[page] ?? 0;
+    if (page > first && bytes > segmentBytes) return;
+    if (perSegment[page]! > 0) yield page;
+    left -= perSegment[page]!;
   }
 }
 

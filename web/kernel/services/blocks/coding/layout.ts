@@ -15,6 +15,13 @@ export const isSmall = ({ size, segments }: Pick<ObjectManifest, 'size' | 'segme
   segments.length <= 1 && size <= smallBytesMax;
 
 /**
+ * A staged object was stored by its author alone, and uploaded afterwards. Its holders are known only
+ * from their announcements, and its slices from a re-coding.
+ */
+export const isStaged = (manifest: ObjectManifest): boolean =>
+  manifest.k === 1 && manifest.holders.length === 0 && !isSmall(manifest);
+
+/**
  * The coding for a group in which this many distinct identities store data. For k = 1, n is the
  * number of copies. Otherwise the manifest lists n slices, and each identity gets one.
  */

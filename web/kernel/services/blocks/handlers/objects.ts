@@ -28,6 +28,7 @@ export function createObjectHandlers(
     swarm,
     bundles,
     repair,
+    seeder,
     currentHealth,
   } = components;
   // The page may reuse or transfer its bytes later.
@@ -133,8 +134,10 @@ export function createObjectHandlers(
         return {};
       },
       submit: async ({ put }) => {
-        const placed = unwrap(await uploads.get(put).finish());
+        const upload = uploads.get(put);
+        const placed = unwrap(await upload.finish());
         uploads.close(put);
+        if (upload.settings.staged === true) void seeder.seed(placed.id);
         return uploads.onPlaced(placed);
       },
       delete: ({ put }) => {

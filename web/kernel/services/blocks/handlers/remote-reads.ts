@@ -1,6 +1,7 @@
 // Handlers that read objects on behalf of other peers: for other groups, and as a node of a swarm
 // tree.
 import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
+import { FaultError } from '../../../lib/outcome.ts';
 import { buffersPerMessageMax, dataChunkBytes } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
@@ -8,7 +9,7 @@ import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 export function createRemoteReadHandlers(
   components: BlocksComponents,
 ): Pick<BlocksHandlers, 'abroad' | 'swarm'> {
-  const { state, remoteReader, reader, swarm, currentHealth } = components;
+  const { state, remoteReader, reader, swarm, seeder, currentHealth } = components;
   return {
     abroad: {
       lookup: async ({ id }) => {
@@ -19,6 +20,11 @@ export function createRemoteReadHandlers(
       },
       get: async ({ object, segment }) => {
         await state.loaded;
+        if (seeder.get(object) !== undefined)
+          throw new FaultError(
+            'overloaded',
+            'This tab is uploading the object. Ask another member.',
+          );
         return remoteReader.serve(
           async () =>
             new WithBuffers({ data: 0 }, [(await reader.segmentInGroup(object, segment)).slice()]),

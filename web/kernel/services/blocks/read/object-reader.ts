@@ -12,16 +12,18 @@ import {
   type BufferList,
 } from '../../../lib/bytes/buffer-list.ts';
 import { isResultType } from '../../../formats/result-metadata.ts';
+import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { singleFlight } from '../../../lib/async/single-flight.ts';
-import { expiryGraceMs } from '../../../limits.ts';
+import { expiryGraceMs, slowTransferMsMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Platform } from '../../../platform.ts';
 import type { Bus } from '../../../service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
+import { objectHealthOf } from '../holdings/object-health.ts';
 import { ByteCache } from '../store/byte-cache.ts';
-import { indexesOf, isSmall, layoutOf, type SliceLayout } from '../coding/layout.ts';
+import { indexesOf, isSmall, isStaged, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import {
   idOfManifest,
@@ -235,6 +237,12 @@ export class ObjectReader {
       const found = await this.#collect(id, manifest, index, layout, sources);
       return found.size === k ? this.#restore(id, manifest, index, layout, found) : undefined;
     };
+    for (const author of this.#uploadersOf(id, manifest)) {
+      const sources = await this.#awaitDistributor(author, id, index);
+      const segment =
+        (await this.store.chunks(manifest.segments[index]!.hash)) ?? (await attempt(1, sources));
+      if (segment !== undefined) return segment;
+    }
     for (
       let k = this.#bestCoding(id, manifest, index, tried);
       k !== undefined;
@@ -254,7 +262,7 @@ export class ObjectReader {
       return undefined;
     };
     const inOtherGroups = async () => {
-      const bytes = await this.abroad.segment(id, index, manifest.segments[index]!);
+      const bytes = await this.abroad.segment(id, manifest, index);
       if (bytes !== undefined) await this.store.cache(manifest.segments[index]!.hash, [bytes]);
       return bytes && [bytes];
     };
@@ -282,6 +290,31 @@ export class ObjectReader {
         ? 'Part of the data did not match its hash: it was damaged or tampered with. No online peer has a good copy.'
         : 'Too few holders of this part of the data are online. Try again when more of them, or the uploader, are back.',
     );
+  }
+
+  /** The author's tabs, if the object is staged and cannot be read without them yet. */
+  #uploadersOf(id: ObjectId, manifest: ObjectManifest): Member[] {
+    if (!isStaged(manifest)) return [];
+    const others = this.holdings.of(id).filter(({ identity }) => identity !== manifest.by);
+    const { online, k } = objectHealthOf(others, 1);
+    if (online >= k) return [];
+    return this.memberView.members().filter(({ identity }) => identity === manifest.by);
+  }
+
+  /** Reading from the author itself would make it send the segment twice. */
+  async #awaitDistributor(
+    { peer }: Member,
+    object: ObjectId,
+    segment: number,
+  ): Promise<SliceSource[]> {
+    const options = { peer, timeoutMs: slowTransferMsMax };
+    const reply = await this.memberView.whileAlive(peer, () =>
+      this.bus.ask(blocksContract, 'seeds', 'lookup', { object, segment }, options),
+    );
+    return this.memberView
+      .members()
+      .filter((member) => reply.ok && member.peer === reply.value.body.distributor)
+      .map((member) => ({ member, index: 0 }));
   }
 
   /** The coding with the most slices to spare. Slices in this tab's own store count too. */
@@ -326,8 +359,9 @@ export class ObjectReader {
   }
 
   /**
-   * Fetches and verifies any k slices of a segment. Local slices come first, then data before
-   * parity, then the least busy and nearest holders.
+   * Fetches and verifies any k slices of a segment. Local slices come first, then the least busy
+   * holders. Readers cannot see each other's requests, so ties are broken differently for each
+   * segment and reader.
    */
   async #collect(
     id: ObjectId,
@@ -346,14 +380,19 @@ export class ObjectReader {
       if (chunks !== undefined) found.set(index, chunks);
     }
     if (found.size === k) return found;
-    const order = this.#order([...new Set(sources.map(({ member }) => member))]);
-    const rank = ({ member, index }: SliceSource) =>
-      (this.memberView.forgers.has(member.identity) ? 4 : 0) +
-      (member.status === 'alive' ? 0 : 2) +
-      (index < k ? 0 : 1);
+    const shuffled = rankByRendezvous(
+      `${this.bus.self.peer} ${manifest.segments[segment]!.hash}`,
+      sources.map(({ member }) => member.peer),
+    );
+    const order = readOrder(
+      [...new Set(sources.map(({ member }) => member))],
+      (peer) => this.memberView.loadOf(peer),
+      this.memberView.forgers,
+      isSmall(manifest) ? undefined : (peer) => shuffled.indexOf(peer),
+    );
     const candidates = sources
       .filter(({ index }) => index < layout.n && !found.has(index))
-      .toSorted((a, b) => rank(a) - rank(b) || order.indexOf(a.member) - order.indexOf(b.member));
+      .toSorted((a, b) => order.indexOf(a.member) - order.indexOf(b.member));
     const missing = k - found.size;
     const fetch = () =>
       hedgedDistinct(

@@ -7,7 +7,9 @@ import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
+import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
+import { isStaged } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import type { ObjectLocator } from './object-locator.ts';
 import { idOfManifest, manifestBytesMax } from '../coding/manifest-codec.ts';
@@ -15,6 +17,8 @@ import { transferMs, type MemberView } from '../member-view.ts';
 import { hedgedFirst, type MayHedge } from './hedged-requests.ts';
 
 const hedgeMs = 2_000;
+/** A silent contact may be waiting for the author's uplink, and so would any other. */
+const uploadWaitMs = 10_000;
 /** Reads served for other groups: concurrent and queued. A refused reader tries another peer. */
 const servedMax = 16;
 const queuedMax = 512;
@@ -50,15 +54,13 @@ export class RemoteGroupReader {
     });
   }
 
-  /** The bytes whose leaf hash is `hash`; undefined if no peer has them. */
-  segment(
-    object: ObjectId,
-    segment: number,
-    { hash, size }: { readonly hash: string; readonly size: number },
-  ) {
+  /** The verified bytes of a segment; undefined if no peer has them. */
+  segment(object: ObjectId, manifest: ObjectManifest, segment: number) {
+    const { hash, size } = manifest.segments[segment]!;
+    const patienceMs = isStaged(manifest) ? uploadWaitMs : 0;
     // A long timeout gets a direct link. Relaying a large reply would cost a third tab its uplink.
     const timeoutMs = Math.max(
-      2 * transferMs(size),
+      2 * transferMs(size) + 8 * patienceMs,
       size > relayFirstBytesMax ? foreignLinkIdleMs : 0,
     );
     const attempt = async (peer: PeerId) => {
@@ -74,7 +76,8 @@ export class RemoteGroupReader {
         ? bytes
         : undefined;
     };
-    const mayHedge = (running: readonly PeerId[], waitedMs: number) =>
+    const mayHedge = async (running: readonly PeerId[], waitedMs: number) =>
+      waitedMs >= patienceMs * running.length &&
       this.memberView.mayHedge(running, waitedMs, hedgeMs);
     return this.memberView.trackInbound(size, () =>
       this.search(object, attempt, mayHedge, segment),

@@ -31,6 +31,7 @@ import {
   type RepairPlan,
   type RepairContext,
 } from './repair-plan.ts';
+import type { Seeder } from '../seeding/seeder.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slot-types.ts';
 import { ByteThrottle } from '../../../runtime/byte-throttle.ts';
@@ -74,7 +75,7 @@ interface TrackedObject extends RepairSubject {
 export class RepairScheduler {
   readonly #recodes = new RecodeHysteresis(recodeUpAfterMs, growthSettleMs);
   readonly #throttle: ByteThrottle;
-  readonly #rebuilder: SliceRebuilder;
+  readonly rebuilder: SliceRebuilder;
   readonly releases: SurplusReleaser;
   readonly #facts = new Map<ObjectId, TrackedObject>();
   /** When to check each object next. */
@@ -130,6 +131,7 @@ export class RepairScheduler {
     onForged: (identity: IdentityId, what: string) => void,
     /** Whether the local copy is only a cache of an object that another group repairs. */
     private readonly isForeign: (id: ObjectId) => boolean,
+    private readonly seeder: () => Seeder,
   ) {
     this.#checkTimer = new Timer(bus.scope, () => void this.#checkDue());
     this.#scanTimer = new Timer(bus.scope, () => this.#scan());
@@ -146,7 +148,7 @@ export class RepairScheduler {
         return this.#planOf(facts).release;
       },
     );
-    this.#rebuilder = new SliceRebuilder(
+    this.rebuilder = new SliceRebuilder(
       platform,
       bus,
       store,
@@ -327,6 +329,7 @@ export class RepairScheduler {
     const now = this.platform.clock.now();
     const facts = this.#factsOf(id);
     if (facts === undefined || !this.#holds(id)) return this.#untrack(id);
+    if (this.seeder().get(id) !== undefined) return this.#checkIn(id, freshMs);
     const freshUntil = this.#fresh.get(id) ?? 0;
     if (freshUntil > now && !this.#short.has(id) && (this.#justPut.get(id) ?? 0) <= now)
       return this.#checkIn(id, freshUntil - now);
@@ -355,7 +358,8 @@ export class RepairScheduler {
     if (!this.#returning.has(id)) return false;
     const until = Math.min(this.#recodes.settledAt(), this.#startedAt + growthSettleMsMax);
     const here = new Set(this.#members().map(({ store }) => store));
-    if (now < until && holders.some((store) => !here.has(store))) {
+    // A staged object's manifest names no holders.
+    if (now < until && (holders.length === 0 || holders.some((store) => !here.has(store)))) {
       this.#checkIn(id, until - now);
       return true;
     }
@@ -450,6 +454,9 @@ export class RepairScheduler {
   }
 
   async #repairOne(id: ObjectId): Promise<void> {
+    // Resumes an upload that a reload has interrupted, or that had found no holders.
+    await this.seeder().seed(id);
+    this.#context = undefined;
     const found = this.#stillLacks(id);
     if (found === undefined) return;
     const { job } = found;
@@ -459,12 +466,7 @@ export class RepairScheduler {
       this.changed();
     };
     try {
-      const rebuilt = await this.#rebuilder.rebuild(
-        id,
-        job,
-        () => !this.bus.scope.isClosed,
-        onSent,
-      );
+      const rebuilt = await this.rebuilder.rebuild(id, job, () => !this.bus.scope.isClosed, onSent);
       if (this.bus.scope.isClosed) return;
       if (rebuilt.madeRecoding) this.releases.markVerified(id, job.k);
       this.#onRepaired(id, job.k, rebuilt);
@@ -482,7 +484,7 @@ export class RepairScheduler {
       return found === undefined ? [] : [{ id, placements: found.job.placements }];
     });
     const onSent = (bytes: number) => void (this.#doneBytes += bytes);
-    const rebuilt = await this.#rebuilder.replicateSmall(
+    const rebuilt = await this.rebuilder.replicateSmall(
       jobs,
       () => !this.bus.scope.isClosed,
       onSent,

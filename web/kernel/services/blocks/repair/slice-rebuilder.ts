@@ -13,6 +13,7 @@ import {
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
+import { isStaged } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import type { StoreMember } from '../write/placement-order.ts';
@@ -24,6 +25,8 @@ import type { SignedRecoding } from '../holdings/slot-types.ts';
 import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
 
 const segmentsInFlightMax = 2;
+/** All receivers are asked at once, perhaps over a slow uplink. */
+const queryMs = (hashes: number) => 2_500 + 20 * hashes;
 /** How many bytes of small slices and their manifests fit in one message. */
 const batchBytesMax = 1024 * 1024;
 
@@ -124,7 +127,7 @@ export class SliceRebuilder {
       isActive,
       onSent,
     };
-    if (hasHashes && manifest.segments.length > 1)
+    if (hasHashes && (manifest.segments.length > 1 || isStaged(manifest)))
       await Promise.all(receivers.map((receiver) => this.#queryHeld(task, receiver)));
     let next = 0;
     const work = async (): Promise<void> => {
@@ -250,12 +253,14 @@ export class SliceRebuilder {
     }
     for (let at = 0; at < wanted.length; at += sliceQueryHashesMax) {
       const batch = wanted.slice(at, at + sliceQueryHashesMax);
-      const reply = await this.bus.ask(
-        blocksContract,
-        'slices',
-        'query',
-        { hashes: batch, kept: true },
-        { peer, timeoutMs: 2_500 },
+      const reply = await this.memberView.whileAlive(peer, () =>
+        this.bus.ask(
+          blocksContract,
+          'slices',
+          'query',
+          { hashes: batch, kept: true },
+          { peer, timeoutMs: queryMs(batch.length) },
+        ),
       );
       if (reply.ok) for (const i of reply.value.body.held) receiver.has.add(at + i);
     }
@@ -354,7 +359,8 @@ export class SliceRebuilder {
         if (to.peer === this.bus.self.peer)
           taken = await this.store.storeManifest(id, manifestBytes, manifest);
         else {
-          if (!isInline(task)) taken = await this.placer.sendManifest(to, manifestBytes);
+          if (!isInline(task) || receiver.has.size > 0)
+            taken = await this.placer.sendManifest(to, manifestBytes);
           if (taken.ok && signedRecoding !== undefined)
             taken = await this.placer.sendRecoding(to, signedRecoding);
         }

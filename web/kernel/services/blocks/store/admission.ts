@@ -26,7 +26,7 @@ const expiryLeewayMs = 3 * expiryGraceMs;
  * The share of the quota that one other identity may fill. It is smaller while the user is not
  * donating, when only the user's own data is stored.
  */
-const shareOfOne = 3 / 4;
+export const shareOfOne = 3 / 4;
 const shareOfOneUndonated = 1 / 4;
 /**
  * While the user is not donating: the share that all others together may fill with results of the

@@ -98,6 +98,21 @@ describe('a stored slice', () => {
     expect((await reload()).isRetained(hash)).toBe(true);
   });
 
+  it('waits for its manifest as long as more of its upload arrives', async () => {
+    const { clock, store, objectOf } = setUp();
+    const options = { expires: clock.wall() + day, orphan: true };
+    const slices = [await objectOf('a'), await objectOf('b'), await objectOf('c')];
+    for (const { hash, data } of slices) {
+      await store.storeSlice(hash, data, options);
+      await clock.advance(orphanMs - 1);
+      await store.sweep();
+    }
+    expect(slices.map(({ hash }) => store.has(hash))).toEqual([true, true, true]);
+    await clock.advance(1);
+    await store.sweep();
+    expect(store.usage().usedBytes).toBe(0);
+  });
+
   it('lasts as long as a manifest that arrives later, and for the grace period after it', async () => {
     const { clock, store, objectOf } = setUp();
     const { id, hash, data, bytes, manifest } = await objectOf('a', {

@@ -38,7 +38,7 @@ export const slicesMax = 200_000;
  * requested again.
  */
 export const cacheBytesMax = 64 * 1024 * 1024;
-/** How long a slice is stored without a manifest. */
+/** How long slices are stored without a manifest, after the last of their upload has arrived. */
 export const orphanMs = 3_600_000;
 
 type SlotsListener = (added: readonly Slot[], removed: readonly Slot[]) => void;
@@ -394,11 +394,12 @@ export class SliceStore {
   }
 
   /** Drops objects completely, with the slices that no other object references. */
-  async dropObjects(ids: readonly ObjectId[]): Promise<void> {
+  async dropObjects(ids: readonly ObjectId[], isInUse?: (hash: string) => boolean): Promise<void> {
     const existing = ids.filter((id) => this.#catalog.facts(id) !== undefined);
     const hashes = new Set(existing.flatMap((id) => [...this.#catalog.hashes(id)]));
     await this.#dropManifests(existing);
-    await this.#drop([...hashes].filter((hash) => (this.#referrers.get(hash)?.size ?? 0) === 0));
+    const unreferenced = [...hashes].filter((hash) => (this.#referrers.get(hash)?.size ?? 0) === 0);
+    await this.#drop(unreferenced.filter((hash) => isInUse?.(hash) !== true));
   }
 
   /** Drops what has expired, and refreshes the quota. */
@@ -409,11 +410,15 @@ export class SliceStore {
     await this.#quota.refresh();
     const wall = this.platform.clock.wall();
     const over = (expires: number) => expires + expiryGraceMs <= wall;
+    // An upload may take hours. Its slices are recognised by their common expiry.
+    const uploading = new Set<number>();
+    for (const { expires, orphanUntil } of this.#slices.values())
+      if (orphanUntil !== null && orphanUntil > wall) uploading.add(expires);
     await this.#drop(
       [...this.#slices]
         .filter(
-          ([, meta]) =>
-            over(meta.expires) || (meta.orphanUntil !== null && meta.orphanUntil <= wall),
+          ([, { expires, orphanUntil }]) =>
+            over(expires) || (orphanUntil !== null && !uploading.has(expires)),
         )
         .map(([hash]) => hash),
     );

@@ -38,17 +38,21 @@ export function placementOrder(
 /** The assumed round trip to a member without a direct link. */
 const relayedMs = 500;
 
-/** Whom to read from, best first: honest so far, alive, least busy with our requests, nearest. */
+/**
+ * Whom to read from, best first: honest so far, alive, least busy with our requests, directly linked,
+ * and then nearest, or first by `rankOf`.
+ */
 export function readOrder(
   members: readonly Member[],
   loadOf: (peer: PeerId) => number,
   forged: ReadonlySet<IdentityId>,
+  rankOf?: (peer: PeerId) => number,
 ): Member[] {
   const cost = (member: Member) => [
     forged.has(member.identity) ? 1 : 0,
     member.status === 'alive' ? 0 : 1,
     loadOf(member.peer),
-    member.rttMs ?? relayedMs,
+    member.rttMs === null ? relayedMs : (rankOf?.(member.peer) ?? member.rttMs),
   ];
   return members
     .map((member) => ({ member, cost: cost(member) }))

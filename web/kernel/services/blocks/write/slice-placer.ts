@@ -29,6 +29,8 @@ export interface PutSettings {
   readonly metadata?: ObjectManifest['metadata'];
   readonly expires: number;
   readonly owner?: IdentityId | undefined;
+  /** The object is only written to this store. The seeder uploads it afterwards. */
+  readonly staged?: boolean | undefined;
 }
 
 export interface HashedSlice {
@@ -90,6 +92,8 @@ export class SlicePlacer {
   }
 
   plan(key: string, small: boolean, settings: PutSettings): PlacementPlan {
+    if (settings.staged === true)
+      return { coding: { k: 1, n: 1 }, slots: 0, storesLocally: false, order: [] };
     const alive = this.memberView.alive();
     const self = this.bus.self.identity;
     // If this tab has no store, another tab of the same identity may have one, which is then tried
@@ -264,6 +268,11 @@ export class SlicePlacer {
       this.store.storeManifest(id, bytes, manifest),
       ...acknowledged.map(({ to }) => this.sendManifest(to, bytes)),
     ]);
+    // Segments that were cached for an earlier object may have been evicted for later ones.
+    if (settings.staged === true)
+      return written.ok && this.store.hasAllSegments(id)
+        ? success({ id, size: manifest.size, k: 1, acknowledged, copies: 0, short: false })
+        : failure('storage', 'This store has no room for the whole object.');
     this.#broadcastManifest(bytes, acknowledged);
     const confirmed = acknowledged.filter((_, i) => replies[i]!.ok);
     const plannedSlots = slots - (storesLocally ? 1 : 0);

@@ -7,6 +7,8 @@ export class SliceRefCounts {
 
   constructor(private readonly deleteSlices: (hashes: readonly string[]) => Promise<void>) {}
 
+  readonly has = (hash: string): boolean => this.#counts.has(hash);
+
   retain(hash: string): void {
     this.#counts.set(hash, (this.#counts.get(hash) ?? 0) + 1);
   }

@@ -1,5 +1,6 @@
 // Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an
 // object has been placed.
+import type { ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import type { Platform } from '../../../platform.ts';
 import type { TrackerAnnouncer } from '../holdings/tracker-announcer.ts';
@@ -55,6 +56,9 @@ export function createUploads(
     void put?.abort();
   };
 
+  /** Another put of the same data may be running, and keeps its segments. */
+  const discard = (id: ObjectId) => store.dropObjects([id], refCounts.has);
+
   const abortIdle = () => {
     for (const [handle, put] of puts) if (clock.now() - put.touchedAt > putIdleMs) abort(handle);
   };
@@ -70,5 +74,15 @@ export function createUploads(
     return { id, size, copies };
   };
 
-  return { create, open, get, close, abort, abortIdle, onPlaced, clear: () => puts.clear() };
+  return {
+    create,
+    open,
+    get,
+    close,
+    abort,
+    abortIdle,
+    discard,
+    onPlaced,
+    clear: () => puts.clear(),
+  };
 }

@@ -1,0 +1,21 @@
+import type { KernelHost } from '../host/kernel-host.ts';
+import type { PutOptions } from '../types.ts';
+import { putObject, type StoredObject } from './put-get-objects.ts';
+import { StagedUploads } from './staged-uploads.ts';
+
+/** Stores the data of `lull.put`, and resolves when its holders have it. @throws LullError */
+export function uploadFile(
+  host: KernelHost,
+  data: Uint8Array | Blob | string,
+  options: PutOptions = {},
+): Promise<StoredObject> {
+  const uploads = new StagedUploads(host);
+  return uploads.abandonOnError(async () => {
+    const stored = await putObject(host.bus(), data, host.clock.wall(), options, uploads.put);
+    let reported = 0;
+    const copies = await uploads.finish(options.signal, ({ sentBytes, totalBytes }) => {
+      if (sentBytes > reported) options.onProgress?.((reported = sentBytes), totalBytes);
+    });
+    return { ...stored, copies: copies ?? stored.copies };
+  });
+}
