@@ -137,6 +137,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     metrics,
     site.version,
     nowMs,
+    options.report,
     options.region,
     cluster,
   );

@@ -100,6 +100,7 @@ async function serve({
     site: site.value,
     joined: { network, ...(networkKey !== undefined && { networkKey }) },
     relay,
+    onOutdated: kernel.markOutdated,
   });
   let restart: () => void = () => undefined;
   const start = (storage: Storage, profileRole: 'speaker' | 'second', before?: Storage) => {

@@ -117,6 +117,7 @@ async function run(): Promise<void> {
       site: site.value,
       joined: profile.joined,
       relay,
+      onOutdated: host.markOutdated,
       onSite: (siteOffered) => snapshots.setState({ siteOffered }),
     }),
   );

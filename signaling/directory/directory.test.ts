@@ -154,6 +154,7 @@ describe('the group directory', () => {
       members: [{}],
       siteVersion,
     });
+    expect(server.reports).toEqual([expect.stringContaining('of an earlier version')]);
   });
 
   test('times out a socket that does not join', async () => {

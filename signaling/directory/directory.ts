@@ -46,6 +46,8 @@ const refusalMessages: Readonly<Record<DirectoryRefusal, string>> = {
   'too-late': 'This tab timed out while joining. Lull will retry automatically.',
 };
 
+const outdatedReportEveryMs = 600_000;
+
 const trackerTextSchema = v.pipe(v.string(), v.parseJson(), trackerRequestSchema);
 
 /** Which server a member is connected to. */
@@ -67,12 +69,14 @@ export class GroupDirectory implements SocketHandler {
   readonly #lastNeighbourFrames = new Map<string, string>();
   readonly #heartbeatTimer: NodeJS.Timeout;
   readonly #regroupTimer: NodeJS.Timeout;
+  #nextOutdatedReportAt = -Infinity;
 
   constructor(
     private readonly limits: ServerLimits,
     private readonly metrics: ServerMetrics,
     private readonly siteVersion: string,
     private readonly nowMs: () => number,
+    private readonly report: (message: string) => void,
     /** The REGION setting. */
     private readonly region = '',
     /** undefined if the site has only this server. */
@@ -122,6 +126,7 @@ export class GroupDirectory implements SocketHandler {
           typeof join === 'string' ? this.#refuse(socket, join) : this.#join(socket, join, nonce);
         if (joined === undefined) return;
         member = joined.peer;
+        if (typeof join !== 'string' && join.v < wireVersion) this.#reportOutdated(request);
         clearTimeout(joinTimeout);
         if (!usesTracker) return;
         this.tracker.connect(joined, address);
@@ -135,6 +140,15 @@ export class GroupDirectory implements SocketHandler {
     socket.ping();
     sendFrame(socket, { type: 'challenge', nonce, siteVersion: this.siteVersion });
     if (usesTracker) socket.send(JSON.stringify({ type: 'tracker' }));
+  }
+
+  /** Tabs reload, but programs of 0.2.0 cannot be told of an upgrade. They send no origin. */
+  #reportOutdated({ headers }: IncomingMessage): void {
+    if (headers.origin !== undefined || this.nowMs() < this.#nextOutdatedReportAt) return;
+    this.#nextOutdatedReportAt = this.nowMs() + outdatedReportEveryMs;
+    this.report(
+      'A store node, gateway or command of an earlier version is still running, and will be left without donors. Upgrade the store nodes, and have users restart the others.',
+    );
   }
 
   /**

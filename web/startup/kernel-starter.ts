@@ -7,6 +7,7 @@ import { peerjsTransport, peerServerAt } from '../adapters/webrtc/peerjs-transpo
 import type { RelayOnly } from '../adapters/profile/relay-only-setting.ts';
 import { thisPagesSite, type SiteAccess } from '../adapters/server/site-access.ts';
 import type { Site } from '../adapters/server/site-config.ts';
+import { hasOtherWireVersion } from '../adapters/server/site-upgrade.ts';
 import { webDigest } from '../adapters/profile/web-crypto.ts';
 import { migrateStorage } from '../kernel/storage-migration.ts';
 import { startKernel, type Kernel, type KernelOptions } from '../kernel/kernel.ts';
@@ -34,6 +35,8 @@ export interface StarterOptions extends Pick<
   /** Each kernel gets one of its own. */
   readonly sandbox: () => Platform['sandbox'];
   readonly onSite?: (version: string) => void;
+  /** The site has been upgraded to a version whose tabs do not meet this kernel. */
+  readonly onOutdated: () => void;
 }
 
 /** `before` is the in-memory storage that the page used until `storage` became available. */
@@ -55,6 +58,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     relay,
     sandbox,
     onSite,
+    onOutdated,
     access = thisPagesSite(),
     report = toConsole,
     checkIceServer,
@@ -72,6 +76,10 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
   });
   const tokenOf = async (self: PeerId) =>
     introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  const checkSite = async (version: string) => {
+    onSite?.(version);
+    if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch))) onOutdated();
+  };
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
     // Only once, however often the start is retried, because counters are added to the stored ones.
@@ -89,7 +97,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       clock,
       random,
       url: directoryUrlOf(access.url),
-      ...(onSite && { onSite }),
+      onSite: (version) => void checkSite(version),
     });
     const server = peerServerAt(access.url);
     const platform: Platform = {

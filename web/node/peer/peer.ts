@@ -122,6 +122,7 @@ export async function startPeer({
     sandbox: () => noSandbox,
     relay: { isOn: () => false },
     checkIceServer: allowIceServer,
+    onOutdated: kernel.markOutdated,
   });
   const store =
     storage ??

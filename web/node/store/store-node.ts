@@ -61,6 +61,11 @@ export class StoreNode {
     return peer.lull.self.name;
   }
 
+  /** Resolves if the site is upgraded to a version that this store cannot serve. */
+  get outdated(): Promise<void> {
+    return this.#peer!.kernel.outdated;
+  }
+
   async close(): Promise<void> {
     await this.#peer?.stop();
     this.#storage.close();

@@ -8,6 +8,8 @@ import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
 /** Gives access to the current kernel, which may be replaced by a restart. */
 export interface KernelHost {
   readonly started: Promise<void>;
+  /** Resolves if the site is upgraded to a version whose tabs do not meet this one. */
+  readonly outdated?: Promise<void>;
   bus(): Bus;
   /** Calls the listener immediately, and again after each restart. */
   onKernel(listener: (bus: Bus) => void): Cancel;

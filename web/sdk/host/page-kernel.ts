@@ -30,6 +30,9 @@ export class PageKernel implements KernelHost {
   /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
   readonly started = this.#started.promise;
+  readonly #outdated = deferred<void>();
+  readonly outdated = this.#outdated.promise;
+  readonly markOutdated = (): void => this.#outdated.resolve();
 
   constructor(
     readonly clock: Clock,

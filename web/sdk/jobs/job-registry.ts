@@ -30,6 +30,7 @@ export class JobRegistry {
   ) {
     const bus = () => host.bus();
     this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
+    void host.outdated?.then(() => this.#stalls.markOutdated());
     this.#jobHost = {
       bus,
       now: () => host.clock.now(),

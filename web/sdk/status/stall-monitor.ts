@@ -21,6 +21,8 @@ const probeTimeoutMs = 12_000;
 /** How many current leaseholders are probed, and likewise how many recent ones. */
 const sampledGroupsMax = 3;
 const recentEventsMax = 100;
+const outdatedReason =
+  'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
 const silent: ExclusionCode = 'silent';
 
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
@@ -38,11 +40,17 @@ export class StallMonitor {
   #stalls = new Map<JobId, Stall>();
   #nextProbeAt = 0;
   #isProbing = false;
+  #isOutdated = false;
 
   constructor(
     private readonly bus: () => Bus,
     private readonly onChange: () => void,
   ) {}
+
+  markOutdated(): void {
+    this.#isOutdated = true;
+    this.onChange();
+  }
 
   /**
    * A reason that the job already has is more specific, except that nothing else matters while
@@ -51,6 +59,8 @@ export class StallMonitor {
   explain(job: JobSummary): JobSummary {
     const stall = this.#stalls.get(job.id);
     if (stall?.decided !== decidedOf(job) || !hasWork(job)) return job;
+    if (this.#isOutdated && (job.reason !== '' || stall.reason !== ''))
+      return { ...job, reason: outdatedReason };
     if (job.reason === auditReason)
       return stall.reason === auditRunningReason ? { ...job, reason: stall.reason } : job;
     return job.reason === '' || stall.reason === noStorageReason

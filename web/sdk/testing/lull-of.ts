@@ -8,6 +8,7 @@ import type { Bus } from '../../kernel/service.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import type { TestPeer } from '../../kernel/testing/test-group.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
 import { createLull } from '../lull.ts';
 import type { Lull } from '../types.ts';
 
@@ -24,6 +25,7 @@ export function lullOf(
   group: { readonly clock: Clock },
   peer: Pick<TestPeer, 'name' | 'kernel'>,
   bus: Bus = peer.kernel.bus,
+  host: Partial<KernelHost> = {},
 ): Lull {
   return createLull({
     started: Promise.resolve(),
@@ -36,5 +38,6 @@ export function lullOf(
     random: seededRandom(`page ${peer.name}`),
     codec,
     signerOf: (seed) => Promise.resolve(testSigner(seed.join())),
+    ...host,
   });
 }

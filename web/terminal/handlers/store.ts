@@ -29,14 +29,15 @@ export async function runStore(
   try {
     const opened = await waitForSite(address, context);
     if (opened === undefined) return;
-    if (opened.site.protocol !== protocolVersion)
-      throw new LullError(
-        'refused',
-        `${address.origin} runs another version of Lull. A store must match the site's version.`,
-      );
+    const mismatch = new LullError(
+      'refused',
+      `${address.origin} runs another version of Lull. A store must match the site's version.`,
+    );
+    if (opened.site.protocol !== protocolVersion) throw mismatch;
     const name = await store.join(opened, quotaMiB);
     console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
-    await untilInterrupted(context.signal);
+    await Promise.race([untilInterrupted(context.signal), store.outdated]);
+    if (!context.signal.aborted) throw mismatch;
   } finally {
     await store.close();
   }
