@@ -105,7 +105,9 @@ export class Seeding {
     };
     if (this.#remote(fresh).length < k) return undefined;
     const held = { k, placements: await this.#findEarlierUpload(coding, candidates) };
-    const task = this.#remote(held).length >= k ? held : fresh;
+    // With slots to spare, so that one member's false claim cannot prevent the upload.
+    const enough = Math.min(k + 2, this.#remote(fresh).length);
+    const task = this.#remote(held).length >= enough ? held : fresh;
     try {
       await Promise.all([this.#recode(k), task === fresh && this.#distribute(task)]);
     } finally {
