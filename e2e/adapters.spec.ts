@@ -170,10 +170,10 @@ test('a tab that starts while the server is down reports it, and is reachable on
   const [late, other] = [await tab(), await tab()];
   const { port } = server;
   await server.close();
-  const said = await late.evaluate(() =>
+  const output = await late.evaluate(() =>
     globalThis.adapters.tab.start().then(String, (error: Error) => error.message),
   );
-  expect(said).toContain('unreachable');
+  expect(output).toContain('unreachable');
   server = await serve(port);
   await other.evaluate(() => globalThis.adapters.tab.start());
   const peer = await late.evaluate(() => globalThis.adapters.tab.peer);

@@ -38,7 +38,7 @@ test("another site's page hosts an app, and calls beyond the concurrency limit s
   try {
     const page = await (await cluster.profile()).context.newPage();
     await page.goto(other.origin);
-    const said = await page.evaluate(async (url) => {
+    const output = await page.evaluate(async (url) => {
       const { importFrom } = globalThis as unknown as {
         importFrom(url: string): Promise<{ connect: typeof connect }>;
       };
@@ -65,7 +65,7 @@ test("another site's page hosts an app, and calls beyond the concurrency limit s
         ended: app.info?.ended,
       };
     }, cluster.server.url);
-    expect(said).toEqual({
+    expect(output).toEqual({
       inOrder: true,
       streamed: [2_001, 2_002],
       refusal: expect.stringContaining('owner'),

@@ -54,8 +54,8 @@ test('apps restart without their owner, with their state and every acknowledged 
   const evening = await test.step('divergence is reported and repaired', async () => {
     await callApp(owner.page, id, 'drift');
     await fillLog(owner.page, id);
-    const problem = () => owner.page.evaluate((app) => globalThis.lull.app(app).info!.problem, id);
-    await expect.poll(problem, { timeout: 90_000 }).toMatch(/different states/);
+    const error = () => owner.page.evaluate((app) => globalThis.lull.app(app).info!.problem, id);
+    await expect.poll(error, { timeout: 90_000 }).toMatch(/different states/);
     await expect
       .poll(async () => new Set(await hashesOf(owner.page, id)).size, { timeout: 60_000 })
       .toBe(1);

@@ -54,7 +54,7 @@ test.describe('on three donors', () => {
 
   test('concurrent calls all succeed, except one that never returns', async () => {
     const { submitter } = group;
-    const said = await submitter.page.evaluate(async () => {
+    const output = await submitter.page.evaluate(async () => {
       const app = await globalThis.lull.host(
         (call: number, state: { sum?: number }) => {
           while (call < 0);
@@ -70,7 +70,7 @@ test.describe('on three donors', () => {
         mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))),
       };
     });
-    expect(said).toEqual({
+    expect(output).toEqual({
       last: 3_000,
       mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003],
     });
@@ -102,11 +102,11 @@ test.describe('on three donors', () => {
 
     const guest = donors[0]!.page;
     await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
-    const given = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
+    const credential = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
     const invited = () =>
       guest.evaluate(
         ([app, credential]) => globalThis.lull.app(app, { credential }).call('session'),
-        [id, given] as const,
+        [id, credential] as const,
       );
     expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
     await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);

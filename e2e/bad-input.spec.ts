@@ -100,7 +100,7 @@ test.describe('a job on two donors', () => {
         .map((item: string) => ({ rows: [item.matchAll(/\d/g)] }), ['a1'])
         .results();
       const deep = Array.from({ length: 5_000 }).reduce<unknown>((inside) => [inside], 1);
-      const whyNot = (inputs: readonly unknown[]) =>
+      const reasonOf = (inputs: readonly unknown[]) =>
         globalThis.lull
           .map((item) => item, inputs)
           .ready.then(
@@ -115,7 +115,7 @@ test.describe('a job on two donors', () => {
         marked: marked === given[4],
         other: [other.name, other.type, await other.text()],
         bad: bad.map((result) => 'error' in result && result.error.message),
-        refused: [await whyNot([1, deep]), await whyNot([1, { days: new Set([1]).values() }])],
+        refused: [await reasonOf([1, deep]), await reasonOf([1, { days: new Set([1]).values() }])],
       };
     });
     expect(seen).toEqual({
@@ -166,7 +166,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   await donate(full);
   await waitForMembers(submitter.page, 3);
   // Watch from the start: the message disappears once space is freed.
-  const said = full
+  const output = full
     .getByText(/full|no more room|no room/i)
     .first()
     .waitFor({ timeout: 120_000 })
@@ -183,7 +183,7 @@ test('a full disk loses nothing: the donor reports it and the job finishes', asy
   const { state, results } = await collectJobResults(submitter.page, job);
   expect(state).toBe('done');
   expect(results).toHaveLength(60);
-  expect(await said).toBe(true);
+  expect(await output).toBe(true);
 });
 
 test('a browser without WebRTC shows what is missing and what to do', async ({ cluster }) => {
@@ -226,8 +226,8 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
     const Real = Date;
     const now = () => Real.now() + 20 * 86_400_000;
     globalThis.Date = class extends Real {
-      constructor(...given: [] | [number]) {
-        super(...((given.length === 0 ? [now()] : given) as [number]));
+      constructor(...args: [] | [number]) {
+        super(...((args.length === 0 ? [now()] : args) as [number]));
       }
       static override now = now;
     } as DateConstructor;
@@ -237,11 +237,11 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
     page.getByText('The clock of this machine is wrong: it is 20 days ahead.'),
   ).toBeVisible();
   await waitForMembers(page, 2);
-  for (const [giver, submitter] of [
+  for (const [donor, submitter] of [
     [right.page, page],
     [page, right.page],
   ] as const) {
-    await donate(giver);
+    await donate(donor);
     const job = await submitRange(
       submitter,
       'Whose clock is wrong',
@@ -249,6 +249,6 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
       20,
     );
     expect((await collectJobResults(submitter, job)).state).toBe('done');
-    await giver.evaluate(() => globalThis.lull.donate(false));
+    await donor.evaluate(() => globalThis.lull.donate(false));
   }
 });

@@ -201,8 +201,8 @@ test('a broken pipe silently pauses the job, which resumes on request', async ()
   await running.lines(1);
   running.child.stdout.destroy();
   expect(await running.exitCode).toBe(141);
-  const [said, id] = /^lull: job ([0-9a-f]{64})\n$/.exec(running.complaints())!;
-  expect(running.complaints()).toBe(said);
+  const [output, id] = /^lull: job ([0-9a-f]{64})\n$/.exec(running.complaints())!;
+  expect(running.complaints()).toBe(output);
   const status = lull('status', id!);
   await status.exitCode;
   expect(JSON.parse(status.out())).toMatchObject({ state: 'paused' });

@@ -265,7 +265,7 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
   // Uses the port protocol directly, without the SDK. An invalid message closes the connection, and
   // nothing is donated.
   const answered = await page.evaluate(async (site) => {
-    const said: unknown[] = [];
+    const messages: unknown[] = [];
     const frame = document.createElement('iframe');
     frame.src = `${site}/embed`;
     const { port1, port2 } = new MessageChannel();
@@ -273,7 +273,7 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
       port1.onmessage = ({ data }: MessageEvent<{ t: string }>) => {
         if (data.t === 'up')
           port1.postMessage({ t: 'call', id: 1, method: 'donate', job: null, args: [true] });
-        if (data.t !== 'state') said.push(data.t);
+        if (data.t !== 'state') messages.push(data.t);
         if (data.t === 'refused') resolve(undefined);
       };
     });
@@ -290,7 +290,7 @@ test('an embedding page cannot donate, or read the jobs of the user or of anothe
     );
     document.body.append(frame);
     await refused;
-    return said;
+    return messages;
   }, cluster.server.url);
   expect(answered).toEqual(['up', 'refused']);
 

@@ -38,7 +38,7 @@ const free = (page: Page) =>
   expect.poll(() => reasonOf(page), { message: 'nothing holds it back', intervals: [20] }).toBe('');
 
 /** Checks that both the page and lull.metrics() report the reason. */
-async function said(page: Page, code: ReasonCode, timeout = 30_000): Promise<void> {
+async function expectReason(page: Page, code: ReasonCode, timeout = 30_000): Promise<void> {
   await expect.poll(() => reasonOf(page), { message: code, intervals: [20], timeout }).toBe(code);
   // The heading shows the first of these without its full stop.
   await expect(page.getByText(localReasonMessage(code).replace(/\.$/, '')).first()).toBeVisible({
@@ -70,7 +70,7 @@ test('machine and user reasons appear on the page, in metrics and to other membe
       )
       .toBe(code);
   const reaches = async (code: ReasonCode) => {
-    await said(page, code);
+    await expectReason(page, code);
     await toldOthers(code);
     reached.add(code);
   };
@@ -198,7 +198,7 @@ test(
       globalThis.lull.metrics().running.some((run) => run.phase === 'running'),
     );
     await page.getByRole('button', { name: 'Finish current parts, then stop' }).click();
-    await said(page, 'finishing');
+    await expectReason(page, 'finishing');
     await expect.poll(() => reasonOf(page), { timeout: 30_000 }).toBe('not-donating');
 
     await donate(page, { cores: 1, idleAfterSeconds: 0.3, whenBusy: 'yield' });
@@ -225,14 +225,14 @@ test(
           while (performance.now() < end);
         }
       });
-      await said(page, 'slow-page', 3_000);
+      await expectReason(page, 'slow-page', 3_000);
     }).toPass({ timeout: 45_000 });
     await works();
     const others: ChildProcess[] = [];
     try {
       for (let i = 0; i < 2 * cpus().length; i++)
         others.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }));
-      await said(page, 'yielding');
+      await expectReason(page, 'yielding');
       await expect
         .poll(() => page.evaluate(() => globalThis.lull.metrics().resources.workersAllowed))
         .toBe(0);

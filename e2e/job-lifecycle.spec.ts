@@ -88,9 +88,9 @@ test.describe('two donors and a submitter', { tag: '@quick' }, () => {
         async (n: number, task) => {
           const names = (await task.text('names.csv')).split('\n');
           const whole = await task.read('data/large.bin');
-          const piece = await task.read('data/large.bin', 8_000_000 + n, 8_000_002 + n);
+          const chunk = await task.read('data/large.bin', 8_000_000 + n, 8_000_002 + n);
           const missing = await task.text('nothing').catch((error: Error) => error.message);
-          return [names[n], whole.length, whole[8_000_000 + n], [...piece], missing];
+          return [names[n], whole.length, whole[8_000_000 + n], [...chunk], missing];
         },
         [0, 1, 2],
         {

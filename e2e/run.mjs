@@ -8,12 +8,12 @@ import { ensureInstalled, ensureReady, orExit } from '../web/terminal/prepare.mj
 // Demos and benchmarks download nothing unless a mirror is named.
 process.env['PYTHON_MIRROR'] ||= 'off';
 
-const given = process.argv.slice(2);
+const argv = process.argv.slice(2);
 // These benchmarks are simulations, unlike the others.
-if (given[0] === 'bench/main.ts' && (given[1] === 'scaling' || given[1] === 'volunteers'))
-  given.splice(0, 2, '--plain', `../web/sim/${given[1]}/main.ts`);
-const plain = given[0] === '--plain';
-const [program, ...args] = plain ? given.slice(1) : given;
+if (argv[0] === 'bench/main.ts' && (argv[1] === 'scaling' || argv[1] === 'volunteers'))
+  argv.splice(0, 2, '--plain', `../web/sim/${argv[1]}/main.ts`);
+const plain = argv[0] === '--plain';
+const [program, ...args] = plain ? argv.slice(1) : argv;
 if (plain) await orExit(ensureInstalled);
 else await ensureReady();
 const env = plain ? process.env : { ...process.env, CHROMIUM: await orExit(ensureBrowser) };

@@ -17,65 +17,65 @@ import { examplesOf, documentedOutputOf } from './harness/markdown-examples.ts';
 
 let cluster: Cluster;
 let close: () => Promise<void>;
-let taker: Page;
-let givers: Page[];
+let submitterPage: Page;
+let donorPages: Page[];
 
 test.beforeAll(async () => {
   ({ cluster, close } = await openCluster({ RATES: '{"unit":"credits","thousandCalls":500}' }));
   const { donors, submitter } = await cluster.donorsAndSubmitter(2);
-  [taker, givers] = [submitter.page, donors.map(({ page }) => page)];
+  [submitterPage, donorPages] = [submitter.page, donors.map(({ page }) => page)];
 });
 test.afterAll(() => close());
 
 const usageAt = (page: Page, options: UsageOptions): Promise<Usage> =>
-  page.evaluate((given) => globalThis.lull.usage(given), options);
+  page.evaluate((arg) => globalThis.lull.usage(arg), options);
 
 test("the manual's examples print the documented output", async () => {
   const code = examplesOf(new URL('../docs/usage.md', import.meta.url))
     .flatMap((example) => (example.language === 'js' ? example.code : []))
     .join('\n');
-  const lines = await taker.evaluate(
+  const lines = await submitterPage.evaluate(
     `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
   );
   expect(lines).toEqual(documentedOutputOf(code));
 });
 
 test("an app's calls are charged to their callers", async () => {
-  const of = await taker.evaluate(
+  const of = await submitterPage.evaluate(
     async () =>
       (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id,
   );
-  for (const page of [taker, taker, ...givers])
+  for (const page of [submitterPage, submitterPage, ...donorPages])
     await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
-  const taken = await usageAt(taker, { of, by: 'taker' });
+  const taken = await usageAt(submitterPage, { of, by: 'taker' });
   expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
   expect(taken.total).toMatchObject({ users: 3, cost: 2 });
   expect(taken.total.outputBytes).toBeGreaterThanOrEqual(4_000);
-  for (const giver of givers) expect(await usageAt(giver, { of, by: 'taker' })).toEqual(taken);
-  await taker.evaluate((id) => globalThis.lull.app(id).end(), of);
+  for (const donor of donorPages) expect(await usageAt(donor, { of, by: 'taker' })).toEqual(taken);
+  await submitterPage.evaluate((id) => globalThis.lull.app(id).end(), of);
 });
 
 test("an app's page reports when its responses change", async () => {
-  const id = await taker.evaluate(
+  const id = await submitterPage.evaluate(
     async () =>
       (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' }))
         .id,
   );
-  await taker.goto(`${cluster.server.url}/apps/${id}`);
-  await taker.evaluate(async (of) => {
+  await submitterPage.goto(`${cluster.server.url}/apps/${id}`);
+  await submitterPage.evaluate(async (of) => {
     await globalThis.lull.ready;
     const app = globalThis.lull.app(of);
     // Each call of `findings` takes one sample.
     for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
   }, id);
-  await expect(taker.getByRole('region', { name: 'Anomalies' })).toContainText(
+  await expect(submitterPage.getByRole('region', { name: 'Anomalies' })).toContainText(
     'give nine times as much output as before',
   );
-  await taker.evaluate((of) => globalThis.lull.app(of).end(), id);
+  await submitterPage.evaluate((of) => globalThis.lull.app(of).end(), id);
 });
 
 test('donors and submitter have the same statement for a compiled program, and can save it', async () => {
-  const { of, fileBytes, printedBytes } = await taker.evaluate(async () => {
+  const { of, fileBytes, printedBytes } = await submitterPage.evaluate(async () => {
     const [nj, fasta] = await Promise.all(
       ['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()),
     );
@@ -95,7 +95,7 @@ test('donors and submitter have the same statement for a compiled program, and c
       printedBytes: values.map(({ stdout }) => stdout).join('').length,
     };
   });
-  const taken = await usageAt(taker, { of, files: true });
+  const taken = await usageAt(submitterPage, { of, files: true });
   expect(taken.total).toMatchObject({
     calls: 40,
     processes: 40,
@@ -112,19 +112,19 @@ test('donors and submitter have the same statement for a compiled program, and c
     readBytes: 40 * fileBytes,
     writtenBytes: 0,
   });
-  for (const giver of givers)
-    await expect.poll(() => usageAt(giver, { of, files: true })).toEqual(taken);
+  for (const donor of donorPages)
+    await expect.poll(() => usageAt(donor, { of, files: true })).toEqual(taken);
 
-  await taker.goto(`${cluster.server.url}/jobs/${of}`);
-  await taker.getByText('Resource usage').click();
-  await expect(taker.getByRole('group', { name: 'Usage by file' })).toContainText(
+  await submitterPage.goto(`${cluster.server.url}/jobs/${of}`);
+  await submitterPage.getByText('Resource usage').click();
+  await expect(submitterPage.getByRole('group', { name: 'Usage by file' })).toContainText(
     '/primates.fasta',
   );
-  await taker.getByRole('link', { name: 'Thanks' }).click();
-  await taker.getByText('Usage statements').click();
+  await submitterPage.getByRole('link', { name: 'Thanks' }).click();
+  await submitterPage.getByText('Usage statements').click();
   const [download] = await Promise.all([
-    taker.waitForEvent('download'),
-    taker.getByRole('button', { name: 'Save as CSV' }).click(),
+    submitterPage.waitForEvent('download'),
+    submitterPage.getByRole('button', { name: 'Save as CSV' }).click(),
   ]);
   expect(await readFile(await download.path(), 'utf8')).toContain(
     `${of},'=trees,40,${taken.total.cpuMs},`,
@@ -132,7 +132,7 @@ test('donors and submitter have the same statement for a compiled program, and c
 });
 
 test("Python's memory is measured, and its files are not", async () => {
-  const { total } = await taker.evaluate(async () => {
+  const { total } = await submitterPage.evaluate(async () => {
     const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
       runtime: 'python',
     });
@@ -157,8 +157,8 @@ test('lull usage prints only the usage of its own identity', async () => {
       })
     ).stdout;
   await waitForCommitted(
-    taker,
-    await submitRange(taker, 'Of somebody else', 'export default (n) => n;', 1),
+    submitterPage,
+    await submitRange(submitterPage, 'Of somebody else', 'export default (n) => n;', 1),
     1,
   );
   const module = test.info().outputPath('double.mjs');
@@ -168,7 +168,9 @@ test('lull usage prints only the usage of its own identity', async () => {
   expect(rows).toMatchObject([{ calls: 12, cost: 6 }]);
   // The other donor's last commit may reach the submitter before it reaches this donor.
   await expect
-    .poll(async () => (await usageAt(givers[0]!, { of: rows[0]!.id })).total, { timeout: 30_000 })
+    .poll(async () => (await usageAt(donorPages[0]!, { of: rows[0]!.id })).total, {
+      timeout: 30_000,
+    })
     .toEqual(total);
   expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });

@@ -21,10 +21,10 @@ const refusals = (reason: string) => server.metric(`lull_refusals_total{reason="
 /** A raw TCP connection; `ended` resolves with everything the server sent. */
 function raw(port: number, text: string): { socket: Socket; ended: Promise<string> } {
   const socket = connect(port, '127.0.0.1', () => socket.write(text));
-  let said = '';
-  socket.on('data', (chunk) => (said += chunk.toString()));
+  let response = '';
+  socket.on('data', (chunk) => (response += chunk.toString()));
   socket.on('error', () => undefined);
-  return { socket, ended: new Promise((resolve) => socket.on('close', () => resolve(said))) };
+  return { socket, ended: new Promise((resolve) => socket.on('close', () => resolve(response))) };
 }
 
 describe('the limits', () => {
@@ -184,12 +184,12 @@ describe('the limits', () => {
 
   test('responds 408 to slow headers and closes the connection', async () => {
     await start({ headersMs: 200 });
-    const said = await within(
+    const response = await within(
       raw(server.port, 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ').ended,
       4_000,
       'the end',
     );
-    expect(said).toMatch(/^HTTP\/1\.1 408 /);
+    expect(response).toMatch(/^HTTP\/1\.1 408 /);
     expect((await server.get('/health')).status).toBe(200);
   });
 
@@ -210,8 +210,8 @@ describe('the limits', () => {
   test('rate-limits requests per connection', async () => {
     await start({ requestRate: { burst: 3, perSecond: 0 } });
     const request = 'GET /health HTTP/1.1\r\nHost: x\r\n\r\n';
-    const said = await within(raw(server.port, request.repeat(5)).ended, 4_000, 'the end');
-    expect(said.match(/HTTP\/1\.1 \d+/g)?.slice(0, 4)).toEqual([
+    const response = await within(raw(server.port, request.repeat(5)).ended, 4_000, 'the end');
+    expect(response.match(/HTTP\/1\.1 \d+/g)?.slice(0, 4)).toEqual([
       'HTTP/1.1 200',
       'HTTP/1.1 200',
       'HTTP/1.1 200',
@@ -227,13 +227,13 @@ describe('the limits', () => {
     const requests = [1, 2, 3, 1].map(
       (n) => `GET /health HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.${n}\r\n\r\n`,
     );
-    const said = await within(raw(server.port, requests.join('')).ended, 4_000, 'the end');
-    expect(said.match(/(?<=HTTP\/1\.1 )\d+/g)?.map(Number)).toEqual(statuses);
+    const response = await within(raw(server.port, requests.join('')).ended, 4_000, 'the end');
+    expect(response.match(/(?<=HTTP\/1\.1 )\d+/g)?.map(Number)).toEqual(statuses);
   });
 
   test('refuses an upgrade that is not a WebSocket handshake', async () => {
     await start();
-    const said = await within(
+    const response = await within(
       raw(
         server.port,
         'GET /directory HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n',
@@ -241,6 +241,6 @@ describe('the limits', () => {
       4_000,
       'the end',
     );
-    expect(said).toMatch(/^HTTP\/1\.1 4\d\d /);
+    expect(response).toMatch(/^HTTP\/1\.1 4\d\d /);
   });
 });

@@ -27,8 +27,8 @@ describe('the environment', () => {
       { TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' },
       'TLS_CERT: cannot read /nowhere/c.pem (ENOENT).',
     ],
-  ])('%o aborts startup with a one-line message', (environment, sentence) => {
-    expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
+  ])('%o aborts startup with a one-line message', (environment, message) => {
+    expect(() => optionsFromEnvironment(environment)).toThrow(message);
   });
 
   test('set how long small groups wait for their merge', () => {

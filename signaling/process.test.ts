@@ -38,23 +38,23 @@ function launch(env: Record<string, string>) {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   children.push(child);
-  const said = { out: '', err: '' };
-  child.stdout.on('data', (chunk) => (said.out += chunk));
-  child.stderr.on('data', (chunk) => (said.err += chunk));
+  const output = { out: '', err: '' };
+  child.stdout.on('data', (chunk) => (output.out += chunk));
+  child.stderr.on('data', (chunk) => (output.err += chunk));
   const ended = once(child, 'close').then(() => child.exitCode);
   const up = new Promise<string>((resolve) => {
     child.stdout.on('data', () => {
-      if (said.out.endsWith('\n')) resolve(said.out);
+      if (output.out.endsWith('\n')) resolve(output.out);
     });
   });
-  return { child, said, ended, up: () => within(up, 20_000, 'the first line') };
+  return { child, output, ended, up: () => within(up, 20_000, 'the first line') };
 }
 
 describe('the process', () => {
   test.each(['SIGTERM', 'SIGINT'] as const)(
     'says where it is, and ends on %s with status 0, sockets and all',
     async (signal) => {
-      const { child, said, ended, up } = launch({});
+      const { child, output, ended, up } = launch({});
       const line = await up();
       expect(line).toMatch(/^Lull is at http:\/\/localhost:\d+\n$/);
       const port = Number(/:(\d+)\n/.exec(line)?.[1]);
@@ -64,7 +64,7 @@ describe('the process', () => {
       expect(await ended).toBe(0);
       expect(await member.client.closed).toBe(1001);
       expect(await peer.closed).toBe(1001);
-      expect(said.err).toBe('');
+      expect(output.err).toBe('');
     },
   );
 
@@ -100,12 +100,12 @@ describe('the process', () => {
       [{ HOST: '192.0.2.1' }, 'HOST=192.0.2.1 is not an address of this machine.\n'],
       [{ TLS_CERT: main, TLS_KEY: main }, 'TLS_CERT and TLS_KEY cannot be used'],
     ];
-    for (const [env, sentence] of cases) {
-      const { said, ended } = launch(env);
+    for (const [env, message] of cases) {
+      const { output, ended } = launch(env);
       expect(await within(ended, 20_000, 'the end')).toBe(1);
-      expect(said.err).toContain(sentence);
-      expect(said.err.trimEnd().split('\n')).toHaveLength(1);
-      expect(said.out).toBe('');
+      expect(output.err).toContain(message);
+      expect(output.err.trimEnd().split('\n')).toHaveLength(1);
+      expect(output.out).toBe('');
     }
     blocker.close();
   });

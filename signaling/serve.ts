@@ -45,7 +45,7 @@ export async function serve(
   const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
   console.log(`Lull is at ${url}`);
   if (lan === undefined) return server;
-  if (lan.problem !== '') report(lan.problem);
+  if (lan.error !== '') report(lan.error);
   console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));
   const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256
     .replaceAll(':', '')

@@ -85,7 +85,8 @@ async function serve({
     clock,
     watch: (listener) => watchChanges(kernel, listener),
     exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
-    kept: partition.store !== null && identity.ok && (imported !== null || identity.value.kept),
+    kept:
+      partition.store !== null && identity.ok && (imported !== null || identity.value.persistent),
   });
   if (!site.ok) return kernel.failed(site.fault);
   if (!identity.ok) return kernel.failed(identity.fault);

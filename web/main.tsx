@@ -16,7 +16,7 @@ import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
-import { mountDashboard, renderProblem } from './dashboard/mount.tsx';
+import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
 import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
 import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
@@ -41,7 +41,7 @@ trustOwnScripts();
 const root = document.getElementById('root')!;
 const missing = missingFeature();
 if (missing === undefined) void run();
-else renderProblem(root, missing);
+else renderErrorPage(root, missing);
 
 async function run(): Promise<void> {
   const random = browserRandom();
@@ -52,7 +52,7 @@ async function run(): Promise<void> {
   const team = teamSettings(random, profile.joined.network);
   const clock = browserClock();
   const snapshots = createSnapshotStore();
-  const fail = (sentence: string) => snapshots.setState({ phase: { kind: 'failed', sentence } });
+  const fail = (message: string) => snapshots.setState({ phase: { kind: 'failed', message } });
   const codec = codecClient(clock);
   const host = Object.assign(new PageKernel(clock, random, codec, fail), {
     rewrite: rewriteProgram,
@@ -99,7 +99,7 @@ async function run(): Promise<void> {
   if (!identity.ok) return host.failed(identity.fault);
   snapshots.setState({
     siteVersion: site.value.siteVersion,
-    identityKept: identity.value.kept,
+    identityPersistent: identity.value.persistent,
     firstVisit: identity.value.isNew === true,
   });
   Object.assign(host, { rates: site.value.rates });
@@ -158,11 +158,11 @@ async function run(): Promise<void> {
       // Until the database opens, this tab runs in memory and shows a warning.
       onLate: (storage) =>
         void start(storage, 'speaker', memory).then((started) => {
-          if (started) snapshots.setState({ storageProblem: '' });
+          if (started) snapshots.setState({ storageError: '' });
         }),
     });
     // Without a database the tab still works, but stores nothing for others and shows a warning.
-    if (!opened.ok) snapshots.setState({ storageProblem: opened.fault.message });
+    if (!opened.ok) snapshots.setState({ storageError: opened.fault.message });
     await (opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'));
     if (profile.takeAgreed())
       await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));

@@ -56,7 +56,7 @@ export async function stoppable(): Promise<void> {
   try {
     const page = await profile.context.newPage();
     await page.goto(site.url);
-    const run: Run = (leg) => page.evaluate((given) => globalThis.runLeg(given), leg);
+    const run: Run = (leg) => page.evaluate((arg) => globalThis.runLeg(arg), leg);
     await increment(files, run);
     await slowdown(files, run);
   } finally {
@@ -74,7 +74,7 @@ async function increment(files: Files, run: Run): Promise<void> {
     from: filled.pieces,
     polls: filled.polls + Math.ceil(pages * 0.05) * pollsPerPage,
   });
-  const [whole, changed] = pieces.map((piece) => files.get(piece)!.length);
+  const [whole, changed] = pieces.map((chunk) => files.get(chunk)!.length);
   report(
     'an increment after 5 % of the pages of 64 MiB were touched, to the whole state',
     bootstrapMedian([changed! / whole!]),

@@ -132,14 +132,14 @@ export function createHomeNetworks(): HomeNetworks {
       stdio: 'pipe',
     });
     running.push(child);
-    let said = '';
+    let output = '';
     await new Promise<void>((resolve, reject) => {
       for (const stream of [child.stdout, child.stderr])
         stream.on('data', (chunk) => {
-          said += String(chunk);
-          if (said.includes(up)) resolve();
+          output += String(chunk);
+          if (output.includes(up)) resolve();
         });
-      child.once('exit', () => reject(new Error(`${program} ended: ${said}`)));
+      child.once('exit', () => reject(new Error(`${program} ended: ${output}`)));
     });
   };
   const end = async () => {

@@ -3,7 +3,7 @@ import type { Page } from 'playwright';
 import type { ObjectRef } from '../../web/sdk/types.ts';
 
 export const putText = (page: Page, text: string): Promise<ObjectRef> =>
-  page.evaluate((given) => globalThis.lull.put(given), text);
+  page.evaluate((arg) => globalThis.lull.put(arg), text);
 
 /** Its text, or 'not here'. */
 export const getText = (page: Page, ref: ObjectRef): Promise<string> =>

@@ -118,7 +118,7 @@ test.each<[string, (response: ServerResponse) => void]>([
     'the connection to the mirror failed',
     (response) => response.write('a w', () => response.destroy()),
   ],
-])('if %s, nothing is cached, and the next request retries', async (problem, fail) => {
+])('if %s, nothing is cached, and the next request retries', async (error, fail) => {
   const mirror = await mirrorThat((response) =>
     mirror.asked.length === 1 ? fail(response) : response.end(content),
   );
@@ -126,7 +126,7 @@ test.each<[string, (response: ServerResponse) => void]>([
   const answer = await site.get(path);
   expect([answer.status, await answer.json()]).toEqual([
     502,
-    { problem: expect.stringContaining(problem) },
+    { problem: expect.stringContaining(error) },
   ]);
   expect(site.reports).toEqual([
     expect.stringContaining(`Could not download ${wheel} from ${mirror.env.PYTHON_MIRROR}/`),

@@ -28,7 +28,7 @@ export interface LanCertificate {
    * Why the certificate could not be saved, so that browsers will warn again after the next start;
    * '' if it was saved.
    */
-  readonly problem: string;
+  readonly error: string;
 }
 
 export const defaultCertificateFile = (env: Readonly<Record<string, string | undefined>>): string =>
@@ -50,7 +50,7 @@ export async function loadOrCreateLanCertificate(
   const saved = await readFileIfExists(file).catch(() => undefined);
   const before = saved === undefined ? undefined : parseCertificate(saved);
   if (saved !== undefined && before !== undefined && isValidFor(before, addresses, now))
-    return { pem: saved, problem: '' };
+    return { pem: saved, error: '' };
   const previousAddresses = [
     ...(before?.subjectAltName ?? '').matchAll(/IP Address:([\d.]+)/g),
   ].map(([, address]) => address!);
@@ -61,11 +61,11 @@ export async function loadOrCreateLanCertificate(
   try {
     await mkdir(dirname(file), { recursive: true });
     await writeFileAtomically(file, pem, 0o600);
-    return { pem, problem: '' };
+    return { pem, error: '' };
   } catch (error) {
     return {
       pem,
-      problem: `Could not save the certificate to ${file} (${(error as Error).message}). Browsers will warn again after a restart.`,
+      error: `Could not save the certificate to ${file} (${(error as Error).message}). Browsers will warn again after a restart.`,
     };
   }
 }

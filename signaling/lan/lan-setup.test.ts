@@ -84,8 +84,8 @@ const dayMs = 24 * 3_600_000;
 const read = (pem: string) => new X509Certificate(pem);
 
 test('creates a private certificate once, and renews it when dates or addresses require', async () => {
-  const { pem, problem } = await loadOrCreateLanCertificate(file, ['192.168.1.20'], now);
-  expect([problem, (await stat(file)).mode & 0o777]).toEqual(['', 0o600]);
+  const { pem, error } = await loadOrCreateLanCertificate(file, ['192.168.1.20'], now);
+  expect([error, (await stat(file)).mode & 0o777]).toEqual(['', 0o600]);
   expect(
     ['192.168.1.20', '192.168.1.21'].map((address) => read(pem).checkIP(address) !== undefined),
   ).toEqual([true, false]);
@@ -107,10 +107,10 @@ test('creates a private certificate once, and renews it when dates or addresses 
 test('replaces an invalid certificate file, and serves a certificate even if it cannot be saved', async () => {
   const { pem } = await loadOrCreateLanCertificate(file, ['10.0.0.1'], now);
   await writeFile(file, pem.slice(0, pem.indexOf('-----BEGIN PRIVATE')));
-  expect((await loadOrCreateLanCertificate(file, ['10.0.0.1'], now)).problem).toBe('');
+  expect((await loadOrCreateLanCertificate(file, ['10.0.0.1'], now)).error).toBe('');
   expect(await readFile(file, 'utf8')).toContain('PRIVATE KEY');
   const unkept = await loadOrCreateLanCertificate(join(file, 'under-a-file'), ['10.0.0.1'], now);
-  expect(unkept.problem).toContain('Browsers will warn again');
+  expect(unkept.error).toContain('Browsers will warn again');
   expect(read(unkept.pem).checkIP('10.0.0.1')).toBe('10.0.0.1');
 });
 
@@ -118,8 +118,8 @@ test('listens only on an explicit HOST, and fails without any address', async ()
   const cards = lanAddresses({ wlan0: at('192.168.1.20'), eth0: at('192.168.7.1') });
   const guessed = await setUpLan(cards, { host: '', tls: null }, file, now);
   expect([guessed.address, guessed.options.host]).toEqual(['192.168.1.20', '0.0.0.0']);
-  const said = await formatLanInstructions(guessed, 'https://192.168.1.20:8787', false);
-  expect(said).toContain('try https://192.168.7.1:8787 (eth0)');
+  const output = await formatLanInstructions(guessed, 'https://192.168.1.20:8787', false);
+  expect(output).toContain('try https://192.168.7.1:8787 (eth0)');
   const named = await setUpLan(cards, { host: '192.168.7.1', tls: null }, file, now);
   expect([named.address, named.options.host, named.others]).toEqual([
     '192.168.7.1',

@@ -11,7 +11,7 @@ export interface LanSetup {
   readonly options: ListenOptions;
   readonly address: string;
   readonly others: readonly LanAddress[];
-  readonly problem: string;
+  readonly error: string;
 }
 
 /**
@@ -33,13 +33,13 @@ export async function setUpLan(
   const others = host ? [] : addresses.slice(1);
   // Without HOST, listen on all interfaces: the guess may be wrong.
   const listenHost = host || '0.0.0.0';
-  if (tls !== null) return { options: { host: listenHost, tls }, address, others, problem: '' };
-  const { pem, problem } = await loadOrCreateLanCertificate(
+  if (tls !== null) return { options: { host: listenHost, tls }, address, others, error: '' };
+  const { pem, error } = await loadOrCreateLanCertificate(
     certificateFile,
     [address, ...others.map((other) => other.address)],
     now,
   );
-  return { options: { host: listenHost, tls: { cert: pem, key: pem } }, address, others, problem };
+  return { options: { host: listenHost, tls: { cert: pem, key: pem } }, address, others, error };
 }
 
 /**

@@ -159,7 +159,7 @@ async function readList<List extends Versioned>(
   const text = await readFileIfExists(join(directory, kind.file));
   if (text === undefined) return kind.empty;
   const opened = verifyList(kind, text, await readOperatorPublicKey(directory));
-  if ('problem' in opened) throw new Error(opened.problem);
+  if ('error' in opened) throw new Error(opened.error);
   return opened.list;
 }
 

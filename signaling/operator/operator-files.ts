@@ -75,13 +75,13 @@ export function verifyList<List extends Versioned>(
   kind: ListKind<List>,
   text: string,
   operator: IdentityId,
-): { readonly list: List } | { readonly problem: string } {
+): { readonly list: List } | { readonly error: string } {
   const signed = parseSignedText(text);
   const list = signed === undefined ? undefined : kind.read(signed.bytes);
   if (signed === undefined || list === undefined)
-    return { problem: `${kind.file} is not a valid ${kind.name}.` };
+    return { error: `${kind.file} is not a valid ${kind.name}.` };
   if (!isSignedBy(operator, kind.statement(signed.bytes), hexOf(signed.signature)))
-    return { problem: `${kind.file} is not signed by the key in ${publicKeyFile}.` };
+    return { error: `${kind.file} is not signed by the key in ${publicKeyFile}.` };
   return { list };
 }
 

@@ -97,8 +97,8 @@ describe('the operator command', () => {
     expect(await operator('list')).toBe('The deny list is empty.');
     await operator('deny', 'job', `https://lull.example/jobs/${job}`, 'It', 'sends', 'spam.');
     await operator('deny', 'identity', submitter, 'They send spam.');
-    const said = await operator('deny', 'job', job, 'It sends spam, again.');
-    expect(said.split('\n')).toEqual([
+    const output = await operator('deny', 'job', job, 'It sends spam, again.');
+    expect(output.split('\n')).toEqual([
       'Version 3, signed 2026-01-01T00:00:00.000Z: 2 denied.',
       `identity ${submitter}  They send spam.`,
       `job      ${job}  It sends spam, again.`,
@@ -127,8 +127,8 @@ describe('the operator command', () => {
     [['deny', 'person', job, 'x'], 'job, code or identity'],
     [['deny', 'job', 'abc', 'x'], '64 hex digits'],
     [['deny', 'job', job, 'x'.repeat(201)], '200 characters'],
-  ])('explains what is wrong with %j', async (args, sentence) => {
-    await expect(operator(...args)).rejects.toThrow(sentence);
+  ])('explains what is wrong with %j', async (args, message) => {
+    await expect(operator(...args)).rejects.toThrow(message);
   });
 
   test('refuses to sign with the wrong key or to extend a list signed by another', async () => {
@@ -240,9 +240,12 @@ describe('the server', () => {
     expect(await statusOf(server, reportBy(1, { words }))).toBe(204);
     expect(await statusOf(server, reportBy(1, { words: 'again' }))).toBe(204);
     expect(await statusOf(server, reportBy(2, { reason: 'attacks' }))).toBe(204);
-    const said = await operator('reports');
-    expect(said.split('\n').slice(0, 2)).toEqual(['"A job", reported by 2', `  job       ${job}`]);
-    expect(said).toContain('It makes money with my machine – Look: [2J nothing');
+    const output = await operator('reports');
+    expect(output.split('\n').slice(0, 2)).toEqual([
+      '"A job", reported by 2',
+      `  job       ${job}`,
+    ]);
+    expect(output).toContain('It makes money with my machine – Look: [2J nothing');
     await operator('deny', 'code', code, 'It sends spam.');
     expect(await operator('reports')).toContain('reported by 2 (denied)');
     expect(await server.metric('lull_reports_total')).toBe(2);

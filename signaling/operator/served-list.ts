@@ -45,7 +45,7 @@ export class ServedList {
    */
   async replace(text: string): Promise<number> {
     const opened = verifyList(this.kind, text, this.key);
-    if ('problem' in opened) return 400;
+    if ('error' in opened) return 400;
     if (this.#replacing) return 409;
     this.#replacing = true;
     try {
@@ -75,7 +75,7 @@ export class ServedList {
     if (text === undefined)
       return report(`${this.kind.file} is missing; still serving the previous version.`);
     const opened = verifyList(this.kind, text, this.key);
-    if ('problem' in opened) return report(opened.problem);
+    if ('error' in opened) return report(opened.error);
     this.#text = text.trim();
     this.#version = opened.list.version;
   }

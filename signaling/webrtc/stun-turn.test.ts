@@ -11,8 +11,8 @@ const started: { close(): unknown }[] = [];
 afterEach(async () => {
   await Promise.all(started.splice(0).map((each) => each.close()));
 });
-async function serve(...given: Parameters<typeof serverUnderTest>): Promise<ServerUnderTest> {
-  const server = await serverUnderTest(...given);
+async function serve(...args: Parameters<typeof serverUnderTest>): Promise<ServerUnderTest> {
+  const server = await serverUnderTest(...args);
   started.push(server);
   return server;
 }
@@ -149,9 +149,9 @@ describe('the settings', () => {
     [{ urls: 'stun:s.example:0' }, 'browsers reject'],
     [{ ...turn, urls: 'turn:t.example?transport=tls' }, 'browsers reject'],
     [{ urls: [] }, 'an entry without urls'],
-  ])('rejects ICE_SERVERS with %o, which would break every connection', (server, sentence) => {
+  ])('rejects ICE_SERVERS with %o, which would break every connection', (server, message) => {
     expect(() => optionsFromEnvironment({ ICE_SERVERS: JSON.stringify([server]) })).toThrow(
-      sentence,
+      message,
     );
   });
 
@@ -211,7 +211,7 @@ describe('the settings', () => {
       { TURN_SERVERS: 'a.example', TURN_SECRET: 'north' },
       'TURN_SERVERS: browsers reject a.example',
     ],
-  ])('%o aborts startup with a one-line message', (environment, sentence) => {
-    expect(() => optionsFromEnvironment(environment)).toThrow(sentence);
+  ])('%o aborts startup with a one-line message', (environment, message) => {
+    expect(() => optionsFromEnvironment(environment)).toThrow(message);
   });
 });

@@ -35,7 +35,7 @@ export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
   /** Files that the app may read. */
   readonly shared?: Readonly<Record<string, SharedData>>;
   /** Receives status messages during slow steps, such as preparing a program. */
-  readonly onStatus?: (sentence: string) => void;
+  readonly onStatus?: (message: string) => void;
 }
 
 export interface HostOptions extends AppSettings, UpgradeOptions {

@@ -17,7 +17,7 @@ const count = (
 const ids = (name: keyof Limits, usage: string, description: string) =>
   limit(name, 'ids in hex, separated by commas', description, {
     usage,
-    parse: (given) => given.split(','),
+    parse: (raw) => raw.split(','),
   });
 
 export const donorLimits: OptionsOf<Limits> = {

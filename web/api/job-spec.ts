@@ -22,7 +22,7 @@ import {
   integer,
   isObject,
   oneOf,
-  optionsProblem,
+  optionsError,
   parseNumber,
   secondsFlag,
   text,
@@ -274,7 +274,7 @@ export const jobOptions = {
     description: 'When the job and its results are deleted. Default: in 14 days.',
     flag: {
       usage: '--expires <date>',
-      parse: (given) => (/^\d{4}-/.test(given) && Date.parse(given) ? new Date(given) : given),
+      parse: (raw) => (/^\d{4}-/.test(raw) && Date.parse(raw) ? new Date(raw) : raw),
       expected: 'a date such as 2030-01-31',
     },
   },
@@ -284,13 +284,13 @@ export const jobOptions = {
  * Returns the first error in a job's options, or undefined. The argument may come from untyped
  * code.
  */
-export function jobSpecProblem(spec: JobSpec): string | undefined {
+export function jobSpecError(spec: JobSpec): string | undefined {
   if (!isObject(spec)) return 'A job must be an object: { name, code, inputs }.';
   const { signal: _, ...options } = spec;
-  return optionsProblem(jobOptions, options) ?? runtimeProblem(spec) ?? checkingProblem(spec);
+  return optionsError(jobOptions, options) ?? runtimeError(spec) ?? checkingError(spec);
 }
 
-function runtimeProblem(spec: JobSpec): string | undefined {
+function runtimeError(spec: JobSpec): string | undefined {
   const option = runtimeOptions.find(
     (name) => spec[name] !== undefined && !takesOption(spec.runtime, name),
   );
@@ -300,7 +300,7 @@ function runtimeProblem(spec: JobSpec): string | undefined {
   );
 }
 
-function checkingProblem({
+function checkingError({
   redundancy = 1,
   wrongMax,
   compare,

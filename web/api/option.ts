@@ -61,30 +61,30 @@ export const anything: OptionDomain = { schema: v.unknown(), expected: 'a value'
 
 /** From any realm, because a frame has classes of its own. */
 export const date: OptionDomain = {
-  schema: v.custom((given) => Object.prototype.toString.call(given) === '[object Date]'),
+  schema: v.custom((raw) => Object.prototype.toString.call(raw) === '[object Date]'),
   expected: 'a Date',
 };
 
 /** Leaves non-numeric text unchanged, for options that also take keywords. */
-export const parseNumber = (given: string): number | string =>
-  given.trim() === '' || Number.isNaN(Number(given)) ? given : Number(given);
+export const parseNumber = (raw: string): number | string =>
+  raw.trim() === '' || Number.isNaN(Number(raw)) ? raw : Number(raw);
 
 /** A flag in seconds for an option in milliseconds. */
 export const secondsFlag = (name: string, msMax: number, help: string): Flag => ({
   usage: `--${name} <n>`,
-  parse: (given) => Math.round(1_000 * Number(given)),
+  parse: (raw) => Math.round(1_000 * Number(raw)),
   expected: `a number of seconds above 0 and up to ${formatBound(msMax / 1_000)}`,
   help,
 });
 
-export const isObject = (given: unknown): given is Readonly<Record<string, unknown>> =>
-  typeof given === 'object' && given !== null;
+export const isObject = (raw: unknown): raw is Readonly<Record<string, unknown>> =>
+  typeof raw === 'object' && raw !== null;
 
 /**
  * Why `value` is not in the domain; undefined if it is. `label` is what the user wrote, such as
  * `"priority"` or `--priority`.
  */
-export function valueProblem(
+export function valueError(
   label: string,
   { schema, expected, explain }: OptionDomain,
   value: unknown,
@@ -96,26 +96,26 @@ export function valueProblem(
       : typeof value === 'number'
         ? String(value)
         : undefined;
-  const problem = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
+  const error = `${label} must be ${expected}${shown === undefined ? '' : `, not ${shown}`}.`;
   const detail = explain?.(value);
-  return detail === undefined ? problem : `${problem} ${detail}`;
+  return detail === undefined ? error : `${error} ${detail}`;
 }
 
-/** Returns the first error in `given`, or undefined. An undefined option counts as absent. */
-export function optionsProblem(options: Options, given: object, prefix = ''): string | undefined {
+/** Returns the first error in `values`, or undefined. An undefined option counts as absent. */
+export function optionsError(options: Options, values: object, prefix = ''): string | undefined {
   const [unknown] =
-    Object.entries(given).find(
+    Object.entries(values).find(
       ([name, value]) => value !== undefined && !Object.hasOwn(options, name),
     ) ?? [];
   if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;
   for (const [name, option] of Object.entries(options)) {
-    const problem = optionProblem(prefix + name, option, Reflect.get(given, name));
-    if (problem !== undefined) return problem;
+    const error = optionError(prefix + name, option, Reflect.get(values, name));
+    if (error !== undefined) return error;
   }
   return undefined;
 }
 
-function optionProblem(
+function optionError(
   path: string,
   option: Option | OptionGroup,
   value: unknown,
@@ -123,8 +123,8 @@ function optionProblem(
   if (!('fields' in option))
     return value === undefined && !option.required
       ? undefined
-      : valueProblem(`"${path}"`, option, value);
+      : valueError(`"${path}"`, option, value);
   if (value === undefined) return undefined;
-  if (isObject(value)) return optionsProblem(option.fields, value, `${path}.`);
+  if (isObject(value)) return optionsError(option.fields, value, `${path}.`);
   return `"${path}" must be an object with any of ${Object.keys(option.fields).join(', ')}.`;
 }

@@ -9,13 +9,13 @@ import { notifyWhenDone } from './job/actions/notify-when-done.ts';
 import { lazyPage, PageLoader } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
-import { ProblemPage } from './problem-page.tsx';
+import { ErrorPage } from './error-page.tsx';
 import { InvitePrompt } from './settings/switch-network-dialog.tsx';
 import { Shell } from './shell/shell.tsx';
 import { showStateInTitle } from './shell/tab-title.ts';
 import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
 
-export { renderProblem } from './problem-page.tsx';
+export { renderErrorPage } from './error-page.tsx';
 
 // A visitor loads only the pages that they open.
 const DataPage = lazyPage(() => import('./data/data-page.tsx').then((module) => module.DataPage));
@@ -77,10 +77,10 @@ function Dashboard() {
   // If the kernel never started, every page would wait for ever. After a later failure they still
   // have something to show.
   const startupError = useSnapshot(({ phase, self }) =>
-    phase.kind === 'failed' && self === null ? phase.sentence : undefined,
+    phase.kind === 'failed' && self === null ? phase.message : undefined,
   );
   if (startupError !== undefined)
-    return <ProblemPage what="Lull could not start" toDo={startupError} />;
+    return <ErrorPage what="Lull could not start" toDo={startupError} />;
   return (
     <Shell route={route}>
       <InvitePrompt />

@@ -30,12 +30,12 @@ import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/
 export type JoinPhase =
   | { readonly kind: 'starting' }
   /** No server and no other peer: everything works, but only locally. */
-  | { readonly kind: 'alone'; readonly sentence: string }
+  | { readonly kind: 'alone'; readonly message: string }
   | { readonly kind: 'joined' }
   /** The directory refused this tab. */
-  | { readonly kind: 'refused'; readonly sentence: string }
+  | { readonly kind: 'refused'; readonly message: string }
   /** The kernel could not start. */
-  | { readonly kind: 'failed'; readonly sentence: string };
+  | { readonly kind: 'failed'; readonly message: string };
 
 /** A publication and its arrival time by performance.now(), to which ages in it are relative. */
 export interface Timestamped<T> {
@@ -61,9 +61,9 @@ export interface DashboardSnapshot {
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
-  readonly given: PublicationOf<typeof schedulerContract, 'given'>;
+  readonly contributed: PublicationOf<typeof schedulerContract, 'contributed'>;
   readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
-  readonly kept: PublicationOf<typeof blocksContract, 'usage'> | null;
+  readonly storageUsage: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
   /**
    * Whether the site has a TURN server, and whether this browser connects through it alone; null
@@ -75,10 +75,10 @@ export interface DashboardSnapshot {
   /** What the operator of the site has denied; null until it is known. */
   readonly denied: DeniedState | null;
   /** False if the browser stores no data, so that each page load gets a new identity. */
-  readonly identityKept: boolean;
+  readonly identityPersistent: boolean;
   readonly firstVisit: boolean;
   /** Why no database could be opened; '' if one was. */
-  readonly storageProblem: string;
+  readonly storageError: string;
   /**
    * Why the open store was closed: the browser or the user cleared it, or a newer site took it
    * over. '' while it is open.
@@ -115,16 +115,16 @@ export function createSnapshotStore(): SnapshotStore {
     running: { value: [], atMs: 0 },
     runsApp: false,
     jobs: null,
-    given: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
+    contributed: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
     handOver: null,
-    kept: null,
+    storageUsage: null,
     links: [],
     relay: null,
     ownNames: {},
     denied: null,
-    identityKept: true,
+    identityPersistent: true,
     firstVisit: false,
-    storageProblem: '',
+    storageError: '',
     storageClosed: '',
     lastHour: [],
     jobRates: {},
@@ -160,11 +160,11 @@ export function connectSnapshots(
       if (runsApp !== store.getState().runsApp) immediately({ runsApp });
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
-    bus.watch(schedulerContract, 'given', (given) => soon({ given })),
+    bus.watch(schedulerContract, 'contributed', (contributed) => soon({ contributed })),
     bus.watch(schedulerContract, 'handOver', (handOver) =>
       immediately({ handOver: timed(handOver) }),
     ),
-    bus.watch(blocksContract, 'usage', (kept) => soon({ kept })),
+    bus.watch(blocksContract, 'usage', (storageUsage) => soon({ storageUsage })),
     bus.watch(namesContract, 'names', ({ names }) =>
       soon({ ownNames: Object.fromEntries(names.map(({ identity, name }) => [identity, name])) }),
     ),
@@ -240,15 +240,15 @@ export const joinedMembers = ({
  */
 export const isSecondTab = ({
   group,
-  storageProblem,
-}: Pick<DashboardSnapshot, 'group' | 'storageProblem'>): boolean =>
-  group !== null && group.members[0]?.store === null && storageProblem === '';
+  storageError,
+}: Pick<DashboardSnapshot, 'group' | 'storageError'>): boolean =>
+  group !== null && group.members[0]?.store === null && storageError === '';
 
 export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
   if (members.length > 1 || signaling === 'up') return { kind: 'joined' };
   if (signalingReason === lookingForOthers) return { kind: 'starting' };
-  if (signaling === 'refused') return { kind: 'refused', sentence: signalingReason };
-  return { kind: 'alone', sentence: signalingReason };
+  if (signaling === 'refused') return { kind: 'refused', message: signalingReason };
+  return { kind: 'alone', message: signalingReason };
 }
 
 /** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */

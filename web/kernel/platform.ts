@@ -263,7 +263,7 @@ export interface SandboxInstance {
    * A hint, between spans: the next one's `restored` will begin with these very arrays, so they can
    * be copied in now.
    */
-  preload?(pieces: readonly Uint8Array[]): void;
+  preload?(chunks: readonly Uint8Array[]): void;
   /**
    * Saves the state of the running item of a stoppable program. Undefined if the item has ended,
    * its state is too large, or the job saves its own state. With `stay` the item remains paused; a

@@ -23,7 +23,7 @@ export const reduceRunner =
     let timer: NodeJS.Timeout | undefined;
     try {
       return await new Promise((resolve, reject) => {
-        const fail = (why: string) => reject(badInput(`The reduce step failed: ${why}`));
+        const fail = (reason: string) => reject(badInput(`The reduce step failed: ${reason}`));
         timer = setTimeout(
           () => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')),
           reduceMsMax,

@@ -174,7 +174,7 @@ export class InstructionReader extends WasmReader {
   private refuse(): never {
     const { code } = this;
     if (code === 0xfb) throw new NotStoppable(unsupportedFeatures.collected);
-    const why = unsupportedOpcodes.find(([from, to]) => code >= from && code <= to)?.[2];
-    throw new NotStoppable(why ?? `uses an unsupported instruction (0x${code.toString(16)}).`);
+    const reason = unsupportedOpcodes.find(([from, to]) => code >= from && code <= to)?.[2];
+    throw new NotStoppable(reason ?? `uses an unsupported instruction (0x${code.toString(16)}).`);
   }
 }

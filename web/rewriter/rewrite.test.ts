@@ -35,11 +35,11 @@ test('a program resumes in a new instance after every stop, with the same result
     ),
   );
   const whole = runWithStops(program);
-  const inPieces = runWithStops(program, 20_011);
+  const inChunks = runWithStops(program, 20_011);
   expect(whole.output.split('\n')).toHaveLength(21);
-  expect(inPieces.stops).toBeGreaterThan(50);
-  expect(inPieces.output).toBe(whole.output);
-  expect(Buffer.compare(inPieces.memory, whole.memory)).toBe(0);
+  expect(inChunks.stops).toBeGreaterThan(50);
+  expect(inChunks.output).toBe(whole.output);
+  expect(Buffer.compare(inChunks.memory, whole.memory)).toBe(0);
 });
 
 test('nested loops resume at every poll, and branch to the right labels afterwards', () => {
@@ -156,14 +156,14 @@ test.each([
       '(drop (tuple.extract 2 0 (i64.add128 (i64.const 1) (i64.const 1) (i64.const 1) (i64.const 1))))',
     ),
   ],
-])('names the unsupported feature: %s', (why, text) => {
-  const problem = (() => {
+])('names the unsupported feature: %s', (reason, text) => {
+  const error = (() => {
     try {
       return rewrite(fromText(text));
     } catch (thrown) {
       return thrown;
     }
   })();
-  expect(problem).toBeInstanceOf(NotStoppable);
-  expect((problem as NotStoppable).message).toContain(why);
+  expect(error).toBeInstanceOf(NotStoppable);
+  expect((error as NotStoppable).message).toContain(reason);
 });

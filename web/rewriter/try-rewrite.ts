@@ -3,8 +3,8 @@ import { NotStoppable } from './instruction-reader.ts';
 
 export type RewriteResult =
   | { readonly ok: true; readonly program: Uint8Array<ArrayBuffer> }
-  /** `problem` continues a sentence that starts with the program's name. */
-  | { readonly ok: false; readonly problem: string };
+  /** `error` continues a sentence that starts with the program's name. */
+  | { readonly ok: false; readonly error: string };
 
 export async function tryRewrite(
   program: Uint8Array,
@@ -16,10 +16,10 @@ export async function tryRewrite(
     const { rewrite } = await import('./rewrite.ts');
     return { ok: true, program: rewrite(program, onProgress) };
   } catch (thrown) {
-    if (thrown instanceof NotStoppable) return { ok: false, problem: thrown.message };
+    if (thrown instanceof NotStoppable) return { ok: false, error: thrown.message };
     return {
       ok: false,
-      problem: `could not be rewritten (${thrown instanceof Error ? thrown.message : String(thrown)}).`,
+      error: `could not be rewritten (${thrown instanceof Error ? thrown.message : String(thrown)}).`,
     };
   }
 }

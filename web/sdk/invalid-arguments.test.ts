@@ -10,7 +10,7 @@ import type { Lull } from './types.ts';
 /** The API as untyped code sees it. */
 type Untyped = Record<
   keyof Lull,
-  (...given: unknown[]) => Promise<unknown> & { ready: Promise<void> }
+  (...args: unknown[]) => Promise<unknown> & { ready: Promise<void> }
 >;
 
 async function alone() {
@@ -28,7 +28,7 @@ const fn = (n: number) => n;
 describe('invalid arguments are rejected', () => {
   it('by map', async () => {
     const { group, lull, untyped } = await alone();
-    for (const [given, sentence] of [
+    for (const [given, message] of [
       [[undefined, [1]], '"code" must be a function'],
       [[{}, [1]], '"code" must be a function'],
       [[{ object: 'abc' }, [1]], 'Invalid object reference'],
@@ -46,7 +46,7 @@ describe('invalid arguments are rejected', () => {
     ] as [unknown[], string][])
       await expect(group.clock.finish(untyped.map(...given).ready)).rejects.toMatchObject({
         name: 'LullError',
-        message: expect.stringContaining(sentence),
+        message: expect.stringContaining(message),
       });
     expect(() => untyped.map(fn, [1], { signal: new AbortController() })).toThrow(
       '"signal" must be an AbortSignal',
@@ -59,7 +59,7 @@ describe('invalid arguments are rejected', () => {
 
   it('by submit, find, put and get', async () => {
     const { group, untyped } = await alone();
-    for (const [asked, sentence] of [
+    for (const [asked, message] of [
       [untyped.submit(), 'A job must be an object'],
       [untyped.submit(fn, [1]), 'A job must be an object'],
       [untyped.find(5), 'A job id must be 64 hex digits'],
@@ -76,7 +76,7 @@ describe('invalid arguments are rejected', () => {
       await expect(group.clock.finish(asked)).rejects.toMatchObject({
         name: 'LullError',
         code: 'bad-input',
-        message: expect.stringContaining(sentence),
+        message: expect.stringContaining(message),
       });
     expect(untyped.job(undefined)).toBeUndefined();
   });
@@ -86,7 +86,7 @@ describe('invalid arguments are rejected', () => {
     const job = await group.clock.finish(
       lull.submit({ name: 'any', code: 'export default (n) => n', inputs: { range: [0, 5] } }),
     );
-    const untyped = job as unknown as Record<string, (...given: unknown[]) => Promise<unknown>>;
+    const untyped = job as unknown as Record<string, (...args: unknown[]) => Promise<unknown>>;
     for (const asked of [
       untyped['peek']!('a', 1),
       untyped['peek']!(0),

@@ -14,13 +14,13 @@ async function groupOf(seed: string, donors: number, delayMs = 1) {
     script: (index) => ({ ms: 20, value: index * 2 }),
   });
   const submitter = await group.start('submitter');
-  const givers: TestPeer[] = [];
-  for (let i = 0; i < donors; i++) givers.push(await group.start(`donor ${i}`));
-  for (const giver of givers) await group.donate(giver);
-  await group.joined([submitter, ...givers], donors);
+  const donorPeers: TestPeer[] = [];
+  for (let i = 0; i < donors; i++) donorPeers.push(await group.start(`donor ${i}`));
+  for (const donor of donorPeers) await group.donate(donor);
+  await group.joined([submitter, ...donorPeers], donors);
   const lull = lullOf(group, submitter);
   await group.clock.until(() => lull.peers().length > donors, 5_000, 'the view');
-  return { group, submitter, donors: givers, lull };
+  return { group, submitter, donors: donorPeers, lull };
 }
 
 const spec = {
@@ -242,7 +242,7 @@ describe('the public API', () => {
 
   it('rejects invalid inputs with a message', async () => {
     const { group, lull } = await groupOf('inputs', 1);
-    for (const [inputs, sentence] of [
+    for (const [inputs, message] of [
       [undefined, 'Inputs must be a list'],
       [new Set([1]), 'Inputs must be a list'],
       [{ items: 'abc' }, 'Inputs must be a list'],
@@ -251,7 +251,7 @@ describe('the public API', () => {
       [[], 'The input is empty'],
     ] as const) {
       const job = lull.map(((n: number) => n) as never, inputs as never);
-      await expect(group.clock.finish(job.ready)).rejects.toThrow(sentence);
+      await expect(group.clock.finish(job.ready)).rejects.toThrow(message);
       expect(job.state).toBe('failed');
     }
   });

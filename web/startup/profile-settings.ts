@@ -116,8 +116,8 @@ export function profileSettings(
       refuse: () => setPending(null),
     },
     identity: async () => {
-      const { signer, kept, others } = await own();
-      return { identity: signer.identity, kept, others: unwrap(await others()) };
+      const { signer, persistent, others } = await own();
+      return { identity: signer.identity, persistent, others: unwrap(await others()) };
     },
     secret: async () => unwrap(await (await own()).exportSeed()),
     identityOf: async (seed) => unwrap(await identityIdOf(seed)),

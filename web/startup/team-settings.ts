@@ -88,14 +88,16 @@ export function teamSettings(random: Random, network: string): TeamSettings {
       setTeam(null, state.team);
     },
     refuse: () => update({ invite: null }),
-    async gifts(team) {
+    async contributions(team) {
       if (bus === undefined) return [];
-      const { gifts } = unwrap(
+      const { contributions } = unwrap(
         await bus.ask(usageContract, 'teams', 'query', {}, { timeoutMs: 60_000 }),
       ).body;
-      const identities = [...new Set(gifts.map(({ identity }) => identity))];
+      const identities = [...new Set(contributions.map(({ identity }) => identity))];
       const marks = new Map(identities.map((each) => [each, markOf(team, each)]));
-      return gifts.filter((gift) => gift.team === marks.get(gift.identity));
+      return contributions.filter(
+        (contribution) => contribution.team === marks.get(contribution.identity),
+      );
     },
     serve(next) {
       bus = next;

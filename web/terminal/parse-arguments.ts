@@ -79,9 +79,9 @@ export function parseArguments(
           throw new UsageError(
             '::: works only with "lull run". To pass files to "lull map", use --files.',
           );
-        const ignore = (names: readonly string[], why: string) => {
+        const ignore = (names: readonly string[], reason: string) => {
           for (const name of names)
-            if (flagValues.delete(name)) warn(`--${name} has no effect ${why}.`);
+            if (flagValues.delete(name)) warn(`--${name} has no effect ${reason}.`);
         };
         const own = ownFlags(definition).map(flagName);
         ignore(

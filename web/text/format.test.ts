@@ -54,7 +54,7 @@ describe('number formatting', () => {
     [187_200_000, '2 d 4 h'],
     [-1, '–'],
     [Number.NaN, '–'],
-  ])('formats %d ms as %s', (ms, said) => expect(duration(ms)).toBe(said));
+  ])('formats %d ms as %s', (ms, expected) => expect(duration(ms)).toBe(expected));
 
   it('rounds estimates coarsely', () =>
     expect([0, 12_000, 54_000, 170_000, 4_000_000, 400_000_000].map(formatEstimate)).toEqual([
@@ -81,8 +81,8 @@ describe('number formatting', () => {
     [7_300, 'about 3 h left'],
     [400_000, 'about 5 days left'],
     [Number.POSITIVE_INFINITY, 'time left not known yet'],
-  ])('formats %s seconds left as %s', (seconds, said) =>
-    expect(formatTimeLeft(seconds)).toBe(said),
+  ])('formats %s seconds left as %s', (seconds, expected) =>
+    expect(formatTimeLeft(seconds)).toBe(expected),
   );
 
   it('formats byte sizes, and rates with significant digits only', () => {

@@ -49,12 +49,12 @@ describe('LineReader', () => {
       utf16('\uFEFFAnna\nZoë').subarray(0, -1),
       'Line 2 is not valid UTF-16',
     ],
-  ])('rejects %s, naming the line, the cause and the remedy', (_, bytes, sentence) => {
+  ])('rejects %s, naming the line, the cause and the remedy', (_, bytes, message) => {
     for (let size = 1; size <= bytes.length; size++) {
-      expect(() => inParts(bytes, size)).toThrow(sentence);
+      expect(() => inParts(bytes, size)).toThrow(message);
       expect(() => inParts(bytes, size)).toThrow('Save the file as UTF-8');
     }
-    expect(() => linesIn(bytes)).toThrow(sentence);
+    expect(() => linesIn(bytes)).toThrow(message);
   });
 
   it('accepts a literal replacement character', () => {

@@ -15,7 +15,7 @@ const pack = (text: string, options = {}) =>
   packTable(new TextEncoder().encode(text), options, 256, 10_000);
 
 function itemsOf(packed: PackedTable, version: 3 | undefined): TableRow[] {
-  if ('sentence' in packed) throw new Error(packed.sentence);
+  if ('message' in packed) throw new Error(packed.message);
   return packed.pages.flatMap(({ page, items }) => {
     const inputs = { kind: 'packed', encoding: 'value', ...unpack(page)! } as const;
     return Array.from(
@@ -102,7 +102,7 @@ test('a generated table matches csv-parse or is reported as ambiguous, and is wr
       const [header, ...expected] = parse(text, { delimiter });
 
       let packed = await pack(text);
-      if ('sentence' in packed && packed.sentence.includes('Say so with')) {
+      if ('message' in packed && packed.message.includes('Say so with')) {
         asked++;
         packed = await pack(text, { separator: delimiter, header: 1, skip: [] });
       }

@@ -16,7 +16,7 @@ export type PackedTable =
       readonly notes: readonly string[];
       readonly pages: readonly Page[];
     }
-  | { readonly sentence: string };
+  | { readonly message: string };
 
 /** Returns an error message if the source is not a table, or is ambiguous. */
 export async function packTable(
@@ -35,12 +35,12 @@ export async function packTable(
   } catch (error) {
     if (!(error instanceof TableError)) throw error;
     const { message, question } = error;
-    if (question === undefined) return { sentence: message };
+    if (question === undefined) return { message };
     const choices = question.choices.map(
       ({ value, words }) =>
         `${question.option}: ${JSON.stringify(value)}${words === value ? '' : ` (${words})`}`,
     );
-    return { sentence: `${message} Say so with ${choices.join(' or ')}.` };
+    return { message: `${message} Say so with ${choices.join(' or ')}.` };
   }
 }
 

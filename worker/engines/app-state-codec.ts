@@ -85,7 +85,7 @@ function hasMethods(value: object): boolean {
 
 export interface Inspection {
   /** Describes a value that would not survive saving, if there is one. */
-  readonly problem: string | undefined;
+  readonly error: string | undefined;
   readonly isTree: boolean;
   /** How many values were visited. */
   readonly count: number;
@@ -98,7 +98,7 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
   const seen = new Set<object>();
   let [isTree, count, bytes] = [true, 0, 0];
   const binary: Bytes[] = [];
-  const failed = (problem: string) => ({ problem, isTree, count, binary });
+  const failed = (error: string) => ({ error, isTree, count, binary });
   for (let depth = 0, level: (readonly unknown[])[] = [[state]]; level.length > 0; depth++) {
     const next: typeof level = [];
     if (depth > treeDepthMax) isTree = false;
@@ -130,7 +130,7 @@ export function inspectState(state: unknown, revives: boolean): Inspection {
     level = next;
   }
   return {
-    problem: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined,
+    error: bytes > appStateBytesMax ? `more than ${appStateBytesMax / 2 ** 20} MiB` : undefined,
     isTree: isTree && overlapping(binary).length === 0,
     count,
     binary,

@@ -98,11 +98,11 @@ function openedAt(
   if (typeof file === 'number')
     throw new ProgramError(
       'Error',
-      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${problems[file] ?? 'cannot be opened.'}`,
+      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${messages[file] ?? 'cannot be opened.'}`,
     );
   return file;
 }
-const problems: Readonly<Partial<Record<number, string>>> = {
+const messages: Readonly<Partial<Record<number, string>>> = {
   [errors.noEntry]: 'does not exist, or its folder does not.',
   [errors.notFolder]: 'has a file in place of a folder in its path.',
   [errors.isFolder]: 'is a folder.',

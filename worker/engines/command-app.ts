@@ -72,14 +72,14 @@ export class CommandApp implements Program {
       meter: this.meter,
       now: () => this.#clock++,
       random: () => this.#random(),
-      told: (_, said) =>
-        writeAt(this.#machine.room, this.#machine.output, said, this.#machine.output.size),
+      told: (_, bytes) =>
+        writeAt(this.#machine.room, this.#machine.output, bytes, this.#machine.output.size),
       shared: (file, from, end) => this.#bytes.get(file, from, end),
     };
   }
 
-  async run(given: unknown): Promise<unknown> {
-    const item = given as AppItem;
+  async run(raw: unknown): Promise<unknown> {
+    const item = raw as AppItem;
     if ('at' in item) this.#enter(item, 'place' in item ? item.place : 0);
     switch (item.kind) {
       case 'call':

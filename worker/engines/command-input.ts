@@ -38,9 +38,9 @@ export async function commandInputOf(
   const { commands, from, to, takesItem } = line;
   const files = new Map<string, Uint8Array>();
   const texts = new Map<string | null, string>();
-  for (const piece of wordsIn(line).flat())
-    if (typeof piece !== 'string' && !texts.has(piece.column))
-      texts.set(piece.column, await textOf(valueIn(item, piece.column), files, version));
+  for (const part of wordsIn(line).flat())
+    if (typeof part !== 'string' && !texts.has(part.column))
+      texts.set(part.column, await textOf(valueIn(item, part.column), files, version));
   const text = (word: ShellWord) => expandWord(word, (column) => texts.get(column)!);
   return {
     commands: commands.map(({ program, environment, args }) => ({

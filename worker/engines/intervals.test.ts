@@ -26,8 +26,8 @@ test('every saved state follows from the one before it, and none with a flipped 
     log: () => undefined,
     elapsed: () => (now += 25),
     pause: async () => {
-      const piece = await program.save!(false);
-      if (piece) states.push([...(piece.follows ? states.at(-1)! : []), concatBytes(piece.parts)]);
+      const chunk = await program.save!(false);
+      if (chunk) states.push([...(chunk.follows ? states.at(-1)! : []), concatBytes(chunk.parts)]);
     },
   });
   await program.run('', { index: 0 });
@@ -36,7 +36,7 @@ test('every saved state follows from the one before it, and none with a flipped 
     program.reaches!(item, { index: 0 }, from, to);
   for (const [place, state] of states.slice(1).entries()) {
     expect(await reaches(states[place]!, state)).toBe(true);
-    const flipped = state.map((piece) => piece.slice());
+    const flipped = state.map((chunk) => chunk.slice());
     flipped.at(-1)![flipped.at(-1)!.length - 1]! ^= 1;
     expect(await reaches(states[place]!, flipped)).toBe(false);
   }

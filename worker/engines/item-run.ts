@@ -78,7 +78,7 @@ export class ItemRun {
       clock: this.#clock,
       now: () => context.epochMs + this.#ticks++,
       random: this.#random,
-      told: ({ id }: Process, said: Uint8Array) => this.#textOf(id).add(said),
+      told: ({ id }: Process, text: Uint8Array) => this.#textOf(id).add(text),
       shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
       meter: deps.meter,
       interceptors: deps.interceptors,

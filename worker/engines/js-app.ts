@@ -75,13 +75,13 @@ export async function appOf(
     if (before !== undefined && before.count > inspectedValuesMax) return call();
     inspection = undefined;
     const reply = (async () => call())();
-    if (before === undefined || before.problem !== undefined) return reply;
+    if (before === undefined || before.error !== undefined) return reply;
     await reply.catch(() => undefined);
     inspection = inspect();
-    if (inspection.problem === undefined) return reply;
+    if (inspection.error === undefined) return reply;
     throw Object.assign(
       new Error(
-        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.problem)}`,
+        `The call was undone, because it left a state that cannot be saved. ${advice(inspection.error)}`,
       ),
       {
         name: unsaveableStateError,
@@ -96,14 +96,14 @@ export async function appOf(
   const snapshot = (revives: boolean) => {
     if (save !== undefined) return save(state);
     inspection = inspect(revives);
-    if (inspection.problem !== undefined && revives) return flattened(state, inspection, true);
-    if (inspection.problem !== undefined) throw new TypeError(advice(inspection.problem));
+    if (inspection.error !== undefined && revives) return flattened(state, inspection, true);
+    if (inspection.error !== undefined) throw new TypeError(advice(inspection.error));
     return inspection.isTree ? state : flattened(state, inspection);
   };
 
   return {
-    async run(given, ofItem) {
-      const item = given as AppItem;
+    async run(raw, ofItem) {
+      const item = raw as AppItem;
       const { args, read, text, log } = ofItem as TaskOfItem;
       const task = { args, read, text, log, ...sources };
       current = sourcesOf('at' in item ? item : origin, 'place' in item ? item.place : 0);
@@ -125,8 +125,8 @@ export async function appOf(
   };
 }
 
-const advice = (problem: string) =>
-  `The state contains ${problem}. Keep plain data there, or export save and restore.`;
+const advice = (error: string) =>
+  `The state contains ${error}. Keep plain data there, or export save and restore.`;
 
 interface Sources {
   readonly now: () => number;
@@ -143,8 +143,8 @@ function replaceGlobals({ now, random }: Sources): void {
   seedGlobals(globalThis, random);
   Date.now = () => Math.floor(now());
   globalThis.Date = new Proxy(Date, {
-    construct: (date, given, target) =>
-      Reflect.construct(date, given.length === 0 ? [now()] : given, target) as Date,
+    construct: (date, args, target) =>
+      Reflect.construct(date, args.length === 0 ? [now()] : args, target) as Date,
     apply: (date) => new date(now()).toString(),
   });
 }

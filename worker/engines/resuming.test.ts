@@ -78,8 +78,8 @@ test('a state that does not fit in memory is refused, and the item can restart',
 
 test('a state of another version is refused', async () => {
   const head = encodeValue({ version: 0 });
-  const piece = concatBytes([Uint8Array.of(head.length, 0, 0, 0), head]);
-  await expect((await opened()).run('x', task, [piece])).rejects.toThrow(
+  const chunk = concatBytes([Uint8Array.of(head.length, 0, 0, 0), head]);
+  await expect((await opened()).run('x', task, [chunk])).rejects.toThrow(
     'The state is from another version of Lull.',
   );
 });

@@ -9,7 +9,7 @@ const chunkBytes = 1024 * 1024;
 export class SharedFileCache {
   /** By file index, then by chunk index. */
   readonly #chunks = new Map<number, Map<number, Uint8Array>>();
-  #missing: { readonly file: number; readonly piece: number } | undefined;
+  #missing: { readonly file: number; readonly chunk: number } | undefined;
 
   constructor(
     private readonly read: EngineContext['read'],
@@ -19,13 +19,19 @@ export class SharedFileCache {
   /** Undefined if a chunk is missing; `fetchMissing` then fetches it. */
   get(file: number, from: number, end: number): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
-    for (let piece = Math.floor(from / chunkBytes); piece * chunkBytes < end; piece++) {
-      const bytes = this.#chunks.get(file)?.get(piece);
+    for (
+      let chunkIndex = Math.floor(from / chunkBytes);
+      chunkIndex * chunkBytes < end;
+      chunkIndex++
+    ) {
+      const bytes = this.#chunks.get(file)?.get(chunkIndex);
       if (bytes === undefined) {
-        this.#missing = { file, piece };
+        this.#missing = { file, chunk: chunkIndex };
         return undefined;
       }
-      parts.push(bytes.subarray(Math.max(0, from - piece * chunkBytes), end - piece * chunkBytes));
+      parts.push(
+        bytes.subarray(Math.max(0, from - chunkIndex * chunkBytes), end - chunkIndex * chunkBytes),
+      );
     }
     return parts.length === 1 ? parts[0] : concatBytes(parts);
   }
@@ -35,25 +41,25 @@ export class SharedFileCache {
    * @throws Error with the page's message if it is unavailable
    */
   async fetchMissing(): Promise<void> {
-    if (this.#missing !== undefined) await this.#fetch(this.#missing.file, this.#missing.piece);
+    if (this.#missing !== undefined) await this.#fetch(this.#missing.file, this.#missing.chunk);
   }
 
   async prefetch(files: readonly number[]): Promise<void> {
     for (const file of files)
       await Promise.all(
-        Array.from({ length: Math.ceil(this.files[file]!.bytes / chunkBytes) }, (_, piece) =>
-          this.#fetch(file, piece),
+        Array.from({ length: Math.ceil(this.files[file]!.bytes / chunkBytes) }, (_, chunkIndex) =>
+          this.#fetch(file, chunkIndex),
         ),
       );
   }
 
-  async #fetch(file: number, piece: number): Promise<void> {
+  async #fetch(file: number, chunkIndex: number): Promise<void> {
     const chunks = this.#chunks.get(file) ?? new Map<number, Uint8Array>();
     this.#chunks.set(file, chunks);
-    if (chunks.has(piece)) return;
-    const from = piece * chunkBytes;
+    if (chunks.has(chunkIndex)) return;
+    const from = chunkIndex * chunkBytes;
     chunks.set(
-      piece,
+      chunkIndex,
       await this.read(file, from, Math.min(this.files[file]!.bytes, from + chunkBytes)),
     );
   }

@@ -103,18 +103,18 @@ test('the result and the system call count of a version 2 job are unchanged', as
 });
 
 test('its checkpoints are unchanged, and resume', async () => {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let now = 0;
   const pause = async (): Promise<void> =>
-    void pieces.push(concatBytes((await program.save!(false))!.parts));
+    void chunks.push(concatBytes((await program.save!(false))!.parts));
   const program = await openCommand(prepared, { elapsed: () => (now += 100), pause }, 'stoppable');
   const result = sha256(await program.run('input', { index: 3 }));
-  expect(pieces.length).toBeGreaterThan(20);
-  expect(sha256([result, pieces])).toMatchInlineSnapshot(
+  expect(chunks.length).toBeGreaterThan(20);
+  expect(sha256([result, chunks])).toMatchInlineSnapshot(
     `"1bfcd561ac8012a0595a9cd73d38f5ab1d559fea3f9962a26c4a2ac9bf0115bb"`,
   );
   const next = await openCommand(prepared, {}, 'stoppable');
-  expect(sha256(await next.run('input', { index: 3 }, pieces.slice(0, 20)))).toBe(result);
+  expect(sha256(await next.run('input', { index: 3 }, chunks.slice(0, 20)))).toBe(result);
 });
 
 test('the state of an app is unchanged', async () => {

@@ -96,8 +96,8 @@ async function timed(
   const states = [from ?? []];
   let now = 0;
   const pause = async (): Promise<void> => {
-    const piece = await program.save!(false);
-    if (piece) states.push([...(piece.follows ? states.at(-1)! : []), concatBytes(piece.parts)]);
+    const chunk = await program.save!(false);
+    if (chunk) states.push([...(chunk.follows ? states.at(-1)! : []), concatBytes(chunk.parts)]);
   };
   const program = await openCommand(
     bytes,

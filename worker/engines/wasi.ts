@@ -2,7 +2,7 @@
 // processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an
 // item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { commandProblem } from '../../web/values/wasi/command-line-check.ts';
+import { commandError } from '../../web/values/wasi/command-line-check.ts';
 import { parseCommandLine, type CommandLine } from '../../web/values/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
@@ -45,11 +45,11 @@ const engine: Engine = {
       ),
     );
     const unchecked = programs.map(([path, content, isPlain]) => [path, isPlain ? content : null]);
-    const problem = commandProblem(
+    const error = commandError(
       context.code,
       Object.fromEntries(unchecked) as Record<string, Uint8Array | null>,
     );
-    if (problem !== undefined) throw new LoadError(problem);
+    if (error !== undefined) throw new LoadError(error);
     const threaded = programs.find(([, content, isPlain]) => isPlain && isThreaded(content));
     if (threaded !== undefined)
       throw new LoadError(`${threaded[0]} ${threadsNeedStoppableMessage}`);
@@ -196,9 +196,9 @@ class CommandProgram implements Program {
   }
 
   #logUnreturnedFiles({ root, processes }: ItemRun['machine']): void {
-    const given = (id: number) => id < processes[0]!.id;
+    const isInherited = (id: number) => id < processes[0]!.id;
     const left = filesBelow(root).filter(
-      ([path, { id }]) => !given(id) && !/^(?:out|tmp|dev)\//.test(path),
+      ([path, { id }]) => !isInherited(id) && !/^(?:out|tmp|dev)\//.test(path),
     );
     const names = left.slice(0, 5).map(([path]) => path);
     if (left.length > 0)

@@ -51,10 +51,10 @@ test.each([false, true])(
           const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
           for (let at = 0; at < 65_536; at += 64) new Uint8Array(memory.buffer).set(noise, at);
           const functions = functionsOf(machine, memory);
-          for (const [name, given] of calls) {
-            const run = functions[name] as (...given: unknown[]) => number;
+          for (const [name, args] of calls) {
+            const run = functions[name] as (...args: unknown[]) => number;
             // 64-bit offsets and lengths arrive as BigInts.
-            const asked = given.map((value, at) =>
+            const asked = args.map((value, at) =>
               bigPlaces[name]?.includes(at) === true ? BigInt(value) * 2n ** 31n : value,
             );
             try {

@@ -207,7 +207,7 @@ export function addProcess(
   {
     stdin,
     stdout,
-    ...given
+    ...rest
   }: Pick<Process, 'program' | 'args' | 'environment'> & {
     readonly stdin: OpenFile;
     readonly stdout: OpenFile;
@@ -216,7 +216,7 @@ export function addProcess(
   const stderr = standardError();
   const process: Process = {
     id: machine.nextId++,
-    ...given,
+    ...rest,
     open: [stdin, stdout, stderr, openEntry(machine.root, '/')],
     ended: undefined,
   };

@@ -32,7 +32,7 @@ export function moduleLayer(
   { open }: Process,
   interceptors: Interceptors,
 ): Next {
-  const fail = (problem: string) => new Stopped(`The layer "${name}" ${problem}`);
+  const fail = (error: string) => new Stopped(`The layer "${name}" ${error}`);
   const intercept = interceptors.get(name);
   if (intercept === undefined) throw fail('was not preloaded with the job.');
 
@@ -81,7 +81,7 @@ export function moduleLayer(
   };
 }
 
-function encodeState(state: object, fail: (problem: string) => Stopped): Uint8Array {
+function encodeState(state: object, fail: (error: string) => Stopped): Uint8Array {
   let bytes: Uint8Array;
   try {
     bytes = encodeValue(state);

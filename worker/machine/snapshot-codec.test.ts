@@ -9,16 +9,16 @@ test('a chain of increments never exceeds the limit, and always restores correct
   const file = newFile(machine, new Uint8Array(2_000_003));
   addEntry(machine, '/numbers', file);
   const snapshots = new Snapshots();
-  let pieces: Uint8Array[] = [];
+  let chunks: Uint8Array[] = [];
   for (let n = 1; n <= 2 * checkpointChainMax; n++) {
     // The first pages stay zero, and the last one is partial.
     for (let at = 20_000 + n; at < file.size; at += n === 1 ? 3_001 : 900_001) file.bytes[at] = n;
     file.bytes[file.size - 1] = n;
     const { parts, follows } = snapshots.take(machine, new Map(), null);
-    pieces = [...(follows ? pieces : []), concatBytes(parts as Uint8Array[])];
-    expect(pieces.length).toBeLessThanOrEqual(checkpointChainMax);
+    chunks = [...(follows ? chunks : []), concatBytes(parts as Uint8Array[])];
+    expect(chunks.length).toBeLessThanOrEqual(checkpointChainMax);
     if (n % 16 !== 0) continue;
-    const entry = restoreSnapshot(pieces).machine.root.entries.get('numbers');
+    const entry = restoreSnapshot(chunks).machine.root.entries.get('numbers');
     expect(entry?.kind === 'file' && Buffer.compare(entry.bytes, file.bytes)).toBe(0);
   }
 });

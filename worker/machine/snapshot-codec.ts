@@ -51,7 +51,7 @@ interface Head {
 
 interface Base {
   readonly spaces: ReadonlyMap<number, Uint8Array<ArrayBuffer>>;
-  readonly pieceBytes: readonly number[];
+  readonly chunkSizes: readonly number[];
 }
 
 export class Snapshots {
@@ -66,11 +66,11 @@ export class Snapshots {
    */
   constructor(base?: Base) {
     if (base === undefined) return;
-    const [full, ...increments] = base.pieceBytes;
+    const [full, ...increments] = base.chunkSizes;
     for (const [id, bytes] of base.spaces) this.#before.set(id, bytes);
     this.#fullBytes = full!;
     this.#incrementBytes = increments.reduce((sum, bytes) => sum + bytes, 0);
-    this.#chainLength = base.pieceBytes.length;
+    this.#chainLength = base.chunkSizes.length;
   }
 
   /**
@@ -209,12 +209,12 @@ export interface RestoredSnapshot {
  * Restores a full snapshot followed by its increments.
  * @throws Error if they have another format version
  */
-export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot {
+export function restoreSnapshot(chunks: readonly Uint8Array[]): RestoredSnapshot {
   let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
   let last: Head | undefined;
-  for (const piece of pieces) {
-    const headEnd = lengthBytes + new DataView(piece.buffer, piece.byteOffset).getUint32(0, true);
-    const head = decodeValue(piece.subarray(lengthBytes, headEnd)) as Head;
+  for (const chunk of chunks) {
+    const headEnd = lengthBytes + new DataView(chunk.buffer, chunk.byteOffset).getUint32(0, true);
+    const head = decodeValue(chunk.subarray(lengthBytes, headEnd)) as Head;
     if (head.version !== version) throw new Error('The state is from another version of Lull.');
     let at = headEnd;
     spaces = new Map(
@@ -225,7 +225,7 @@ export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot
         for (const page of pages) {
           const from = page * pageBytes;
           const end = Math.min(from + pageBytes, size);
-          bytes.set(piece.subarray(at, at + end - from), from);
+          bytes.set(chunk.subarray(at, at + end - from), from);
           at += end - from;
         }
         return [id, bytes];
@@ -241,7 +241,7 @@ export function restoreSnapshot(pieces: readonly Uint8Array[]): RestoredSnapshot
     machine,
     memories,
     beside: last!.beside,
-    base: { spaces, pieceBytes: pieces.map(({ length }) => length) },
+    base: { spaces, chunkSizes: chunks.map(({ length }) => length) },
   };
 }
 

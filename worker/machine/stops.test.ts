@@ -97,16 +97,16 @@ test.each([
 
   let scheduler = new Scheduler(await made(line), programs, outside);
   let snapshots = new Snapshots();
-  let pieces: Uint8Array[] = [];
+  let chunks: Uint8Array[] = [];
   for (let stop = 1; stop <= 10; stop++) {
     expect(scheduler.run({ polls: Math.floor((expected.polls * (stop - 0.37)) / 10) })).toBe(
       'paused',
     );
-    const piece = snapshots.take(scheduler.machine, scheduler.memories(), null);
-    pieces = [...(piece.follows ? pieces : []), concatBytes(piece.parts as Uint8Array[])];
+    const chunk = snapshots.take(scheduler.machine, scheduler.memories(), null);
+    chunks = [...(chunk.follows ? chunks : []), concatBytes(chunk.parts as Uint8Array[])];
     // Every other time, only an increment is saved and the same machine continues.
     if (stop % 2 === 1) continue;
-    const { machine, memories, base } = restoreSnapshot(pieces);
+    const { machine, memories, base } = restoreSnapshot(chunks);
     scheduler = new Scheduler(machine, programs, outside, memories);
     snapshots = new Snapshots(base);
   }

@@ -282,12 +282,12 @@ export class Scheduler {
 
   #import(thread: Thread, facts: StoppableMetadata | undefined, run: Import): Import {
     if (facts === undefined) return run;
-    return (...given) => {
+    return (...rawArgs) => {
       // A module's start function runs again on every resume, and the memory is restored
       // afterwards.
       if (this.#starting) return 0;
       if (this.#stack === 'returns') this.#finishRewind(thread);
-      const args = thread.call ?? given;
+      const args = thread.call ?? rawArgs;
       const result = run(...args);
       if (typeof result === 'number') {
         thread.call = undefined;

@@ -20,7 +20,7 @@ import { clockNames, openMode, putStat, rootFd, wasiFunctions, type WasiResult }
 
 const followSymlinks = 1;
 const allFlags = 0x1f;
-const timeFlags = { given: 1, now: 2 } as const;
+const timeFlags = { explicit: 1, now: 2 } as const;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -333,8 +333,8 @@ const offset = (value: bigint): bigint => (value < 0n ? fail(errors.invalid) : v
 
 function newTimes(accessed: bigint, modified: bigint, flags: number): NewTimes {
   const choose = (time: bigint, bits: number) => {
-    const [given, now] = [(bits & timeFlags.given) !== 0, (bits & timeFlags.now) !== 0];
-    if (given) return now ? fail(errors.invalid) : time;
+    const [explicit, now] = [(bits & timeFlags.explicit) !== 0, (bits & timeFlags.now) !== 0];
+    if (explicit) return now ? fail(errors.invalid) : time;
     return now ? 'now' : undefined;
   };
   return { accessed: choose(accessed, flags), modified: choose(modified, flags >> 2) };

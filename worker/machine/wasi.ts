@@ -373,5 +373,5 @@ export function wasiFunctions(
     sock_recv: noNetwork,
     sock_send: noNetwork,
     sock_shutdown: noNetwork,
-  } satisfies Record<WasiFunction, (...given: never[]) => WasiResult>;
+  } satisfies Record<WasiFunction, (...rawArgs: never[]) => WasiResult>;
 }

@@ -10,8 +10,8 @@ import { PageRequests } from './page-requests.ts';
 const bytesOf = (file: FileLike) => file.arrayBuffer();
 
 test('reads a large file in chunks, within the limit of the relay, and joins them in order', async () => {
-  const pieces = pendingRequestsMax + 3;
-  const size = pieces * readBytesMax - 5;
+  const chunks = pendingRequestsMax + 3;
+  const size = chunks * readBytesMax - 5;
   const open: Extract<WorkerRequest, { t: 'ask' }>[] = [];
   let mostOpen = 0;
   const questions = new PageRequests((question) => {
@@ -20,7 +20,7 @@ test('reads a large file in chunks, within the limit of the relay, and joins the
   }, bytesOf);
   const reading = questions.read(0, 0, size);
   let answered = 0;
-  while (answered < pieces) {
+  while (answered < chunks) {
     // The last one first: responses may arrive in any order.
     const { id, range } = open.pop()!;
     expect(range.end - range.from).toBeLessThanOrEqual(readBytesMax);
@@ -33,8 +33,8 @@ test('reads a large file in chunks, within the limit of the relay, and joins the
   const whole = await reading;
   expect(mostOpen).toBe(pendingRequestsMax);
   expect(whole.length).toBe(size);
-  expect(Array.from({ length: pieces }, (_, i) => whole[i * readBytesMax])).toEqual(
-    Array.from({ length: pieces }, (_, i) => i),
+  expect(Array.from({ length: chunks }, (_, i) => whole[i * readBytesMax])).toEqual(
+    Array.from({ length: chunks }, (_, i) => i),
   );
 });
 

@@ -53,8 +53,8 @@ export class PageRequests {
     const id = this.#nextId++;
     const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
     this.post({ t: 'ask', id, range: { file, from, end } });
-    const { file: piece, message } = await response;
-    if (piece === undefined) throw new Error(message);
-    return new Uint8Array(await this.bytesOf(piece));
+    const { file: chunk, message } = await response;
+    if (chunk === undefined) throw new Error(message);
+    return new Uint8Array(await this.bytesOf(chunk));
   }
 }

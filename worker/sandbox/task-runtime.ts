@@ -293,10 +293,10 @@ async function save(stay: boolean): Promise<void> {
   let state: Blob | null = null;
   let follows = false;
   try {
-    const piece = await task?.program.save?.(stay);
-    if (piece && piece.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax)
-      state = new BrowserBlob([...piece.parts]);
-    follows = piece?.follows === true;
+    const chunk = await task?.program.save?.(stay);
+    if (chunk && chunk.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax)
+      state = new BrowserBlob([...chunk.parts]);
+    follows = chunk?.follows === true;
   } catch (thrown) {
     taskLog.line(['The state of this item could not be saved:', thrown]);
   }
@@ -307,7 +307,7 @@ async function save(stay: boolean): Promise<void> {
 
 async function runSpan(span: SentSpan): Promise<void> {
   const { program, job, meter } = task!;
-  const saved = (await Promise.all(restoring)).map((piece) => new Uint8Array(piece));
+  const saved = (await Promise.all(restoring)).map((chunk) => new Uint8Array(chunk));
   restoring = [];
   const finished = new ResultBatch();
   taskLog.newSpan();

@@ -8,16 +8,16 @@ test('a tab becomes the leader if locks are refused', async () => {
     Promise.reject(new DOMException('The request was denied.', 'SecurityError')),
   );
   vi.stubGlobal('navigator', { locks: { request } });
-  const said: string[] = [];
+  const messages: string[] = [];
   await new Promise<void>((resolve) =>
     electLeaderTab('refused', {
       onElected: () => {
-        said.push('elected');
+        messages.push('elected');
         resolve();
       },
-      onWaiting: () => said.push('waiting'),
-      onLost: () => said.push('lost'),
+      onWaiting: () => messages.push('waiting'),
+      onLost: () => messages.push('lost'),
     }),
   );
-  expect([said, request.mock.calls.length]).toEqual([['elected'], 1]);
+  expect([messages, request.mock.calls.length]).toEqual([['elected'], 1]);
 });

@@ -86,12 +86,12 @@ test('a temporary database failure does not change the identity', async () => {
     });
   const passing = failing('UnknownError');
   const after = value(await openIdentity({ name: 'moment', random: seededRandom('after') }));
-  expect([after.signer.identity, after.kept]).toEqual([before.signer.identity, true]);
+  expect([after.signer.identity, after.persistent]).toEqual([before.signer.identity, true]);
   passing.mockRestore();
   const refusing = failing('SecurityError');
-  expect(value(await openIdentity({ name: 'moment', random: seededRandom('private') })).kept).toBe(
-    false,
-  );
+  expect(
+    value(await openIdentity({ name: 'moment', random: seededRandom('private') })).persistent,
+  ).toBe(false);
   refusing.mockRestore();
 });
 
@@ -111,9 +111,11 @@ test('an exported secret gives the same identity in another profile after a relo
 test('an identity from a supplied secret is not stored', async () => {
   expect(value(await identityIdOf(rfcSeed))).toBe(rfcPublic);
   const brought = value(await identityOfSeed(rfcSeed.slice()));
-  expect([brought.kept, brought.signer.identity, hexOf(value(await brought.exportSeed()))]).toEqual(
-    [false, rfcPublic, hexOf(rfcSeed)],
-  );
+  expect([
+    brought.persistent,
+    brought.signer.identity,
+    hexOf(value(await brought.exportSeed())),
+  ]).toEqual([false, rfcPublic, hexOf(rfcSeed)]);
   expect(value(await brought.others())).toEqual([]);
   expect(await brought.importSeed(rfcSeed)).toMatchObject({
     ok: false,

@@ -39,7 +39,7 @@ interface Schema extends DBSchema {
 export interface Identity {
   readonly signer: Signer;
   /** False if storage is disabled. The identity then lasts only as long as the page. */
-  readonly kept: boolean;
+  readonly persistent: boolean;
   /** True if this page load has made and stored it. */
   readonly isNew?: boolean;
   /** The secret seed, only for the user to export. */
@@ -93,8 +93,8 @@ export async function openIdentity({
           made.createObjectStore('seeds');
         },
       });
-      const kept = await storeIdentity(database, fresh, seed, false);
-      return success({ ...identityOf(kept, database, undefined), isNew: kept === fresh });
+      const stored = await storeIdentity(database, fresh, seed, false);
+      return success({ ...identityOf(stored, database, undefined), isNew: stored === fresh });
     } catch (error) {
       database?.close();
       // Retry, because jobs submitted under a temporary identity could not be managed after a
@@ -146,7 +146,7 @@ async function storeIdentity(
 }
 
 function identityOf(
-  kept: StoredIdentity,
+  stored: StoredIdentity,
   database: IDBPDatabase<Schema> | undefined,
   seedInMemory: Uint8Array<ArrayBuffer> | undefined,
 ): Identity {
@@ -170,11 +170,11 @@ function identityOf(
     }
   };
   return {
-    signer: webSigner(identityId(kept.identity), kept.working),
-    kept: database !== undefined,
+    signer: webSigner(identityId(stored.identity), stored.working),
+    persistent: database !== undefined,
     exportSeed: async () => {
       try {
-        const seed = seedInMemory ?? (await database?.get('seeds', kept.identity));
+        const seed = seedInMemory ?? (await database?.get('seeds', stored.identity));
         return seed === undefined
           ? failure('not-found', 'This identity’s secret is not stored in this browser.')
           : success(seed.slice());
@@ -189,7 +189,9 @@ function identityOf(
     others: async () => {
       try {
         const identities = (await database?.getAllKeys('seeds')) ?? [];
-        return success(identities.filter((identity) => identity !== kept.identity).map(identityId));
+        return success(
+          identities.filter((identity) => identity !== stored.identity).map(identityId),
+        );
       } catch {
         return failure('storage', 'The list of stored identities could not be read.');
       }
@@ -215,7 +217,7 @@ function identityOf(
         });
         // Another tab may have changed to it in the meantime.
         const current = await transaction.objectStore('keys').get('current');
-        const inUse = other === kept.identity || other === current?.identity;
+        const inUse = other === stored.identity || other === current?.identity;
         if (!inUse) await transaction.objectStore('seeds').delete(other);
         await transaction.done;
         return inUse

@@ -36,8 +36,8 @@ async function fetchEngine(runtime: Runtime): Promise<Outcome<EngineFiles | unde
         'not-found',
         'This page is outdated: the site no longer serves its version of the runtime. Reload the page.',
       );
-    const why = error instanceof Error ? error.message : String(error);
-    return failure('unreachable', `The runtime could not be downloaded from the site: ${why}`);
+    const reason = error instanceof Error ? error.message : String(error);
+    return failure('unreachable', `The runtime could not be downloaded from the site: ${reason}`);
   }
 }
 

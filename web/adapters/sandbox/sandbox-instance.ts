@@ -77,7 +77,7 @@ export function createInstance(
     fail: finish,
   });
 
-  const kept = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
+  const onCheckpoint = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
     host.event({ type: 'checkpoint', index, state: bytes, follows: false });
     if (state !== 'dead') send({ t: 'answer', id, message: '' });
   };
@@ -109,7 +109,7 @@ export function createInstance(
     if (message.t === 'up') return undefined;
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
-    if (message.t === 'keep') return kept(message);
+    if (message.t === 'keep') return onCheckpoint(message);
     if (message.t === 'saved') return pendingSaves.shift()!(message);
     const { event } = message;
     switch (event.type) {
@@ -169,12 +169,12 @@ export function createInstance(
   watchdog.start();
 
   let preloaded: readonly Uint8Array[] = [];
-  const preload = (pieces: readonly Uint8Array[]) => {
-    if (state === 'dead' || pieces.length + preloaded.length === 0) return;
+  const preload = (chunks: readonly Uint8Array[]) => {
+    if (state === 'dead' || chunks.length + preloaded.length === 0) return;
     let keep = 0;
-    while (keep < pieces.length && pieces[keep] === preloaded[keep]) keep++;
-    send({ t: 'restore', keep, pieces: pieces.slice(keep).map(blobOf) });
-    preloaded = pieces;
+    while (keep < chunks.length && chunks[keep] === preloaded[keep]) keep++;
+    send({ t: 'restore', keep, pieces: chunks.slice(keep).map(blobOf) });
+    preloaded = chunks;
   };
 
   return {

@@ -67,10 +67,10 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
     if (frames >= framesMax)
       return failure('overloaded', `This tab already runs ${frames} sandboxes.`);
-    const kept = isSiteCached();
-    if (!kept || clock.now() >= serverDownUntil) {
-      const opened = await tryFrame('fetched', kept ? fetchMsMax : frameUpMsMax, dropped);
-      if (opened.ok || !kept || dropped?.aborted === true) return opened;
+    const cached = isSiteCached();
+    if (!cached || clock.now() >= serverDownUntil) {
+      const opened = await tryFrame('fetched', cached ? fetchMsMax : frameUpMsMax, dropped);
+      if (opened.ok || !cached || dropped?.aborted === true) return opened;
       serverDownUntil = clock.now() + serverDownMs;
     }
     return tryFrame('kept', frameUpMsMax, dropped);

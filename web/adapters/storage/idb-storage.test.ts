@@ -11,7 +11,7 @@ import { blockGlobals } from '../testing/block-globals.ts';
 let made = 0;
 const freshName = () => `lull-test-${++made}`;
 
-async function opened(name: string, options: { onClosed?: (sentence: string) => void } = {}) {
+async function opened(name: string, options: { onClosed?: (message: string) => void } = {}) {
   const outcome = await openStorage({
     name,
     random: seededRandom(`storage ${made} ${name}`),
@@ -84,7 +84,7 @@ test('a deleted database is recreated with a new store id', async () => {
 test('an upgrade in another tab closes the database and reports it', async () => {
   const name = freshName();
   const told: string[] = [];
-  const storage = await opened(name, { onClosed: (sentence) => told.push(sentence) });
+  const storage = await opened(name, { onClosed: (message) => told.push(message) });
   const newer = await openDB(name, 2);
   expect(told).toEqual(['A newer version of Lull runs in another tab.']);
   expect(await storage.get('meta', 'store')).toEqual({

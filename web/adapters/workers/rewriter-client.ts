@@ -46,7 +46,7 @@ async function rewriteInWorker(
         event.preventDefault();
         resolve({
           ok: false,
-          problem: `could not be rewritten: ${event.message || 'the rewriter did not load'}.`,
+          error: `could not be rewritten: ${event.message || 'the rewriter did not load'}.`,
         });
       });
       wrap<Rewriter>(worker).rewrite(program, proxy(onProgress)).then(resolve, reject);

@@ -2,7 +2,7 @@
 import { useEffect, useState, type FormEvent } from 'react';
 import { splitLibrary } from '../../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
@@ -15,15 +15,19 @@ const shownCharsMax = 100_000;
 export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
   const { lull } = useDeps();
   const [text, setText] = useState<string>();
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   useEffect(() => {
     lull
       .get(info.code)
       .then((blob) => blob.text())
-      .then(setText, (error: unknown) => setProblem(userMessageOf(error)));
+      .then(setText, (error: unknown) => setError(userMessageOf(error)));
   }, [lull, info.code]);
   if (text === undefined)
-    return problem === '' ? <Skeleton label="Loading the code" /> : <Problem>{problem}</Problem>;
+    return error === '' ? (
+      <Skeleton label="Loading the code" />
+    ) : (
+      <ErrorMessage>{error}</ErrorMessage>
+    );
   if (owned !== undefined)
     return <UpgradeForm app={owned} compiled={info.runtime !== 'js'} text={text} />;
   const shown = splitLibrary(text).code.slice(0, shownCharsMax);
@@ -46,7 +50,7 @@ function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; tex
   const [status, setStatus] = useState(
     'No calls are lost. If the new version fails to start, the old one keeps running.',
   );
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const upgrade = (event: FormEvent) => {
     event.preventDefault();
     run(async () => {
@@ -68,10 +72,10 @@ function UpgradeForm({ app, compiled, text }: { app: App; compiled: boolean; tex
           Upgrade
         </button>
         <span className="hint" role="status">
-          {problem === '' ? status : ''}
+          {error === '' ? status : ''}
         </span>
       </div>
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
     </form>
   );
 }

@@ -48,7 +48,7 @@ export function AppPage({ id }: { id: string }) {
     return (
       <AppPlaceholder
         heading="This is not a valid app link"
-        why="The link may have been cut off when it was copied."
+        reason="The link may have been cut off when it was copied."
       />
     );
   if (info === undefined) return <AppLookup app={app} />;
@@ -56,7 +56,7 @@ export function AppPage({ id }: { id: string }) {
     return (
       <AppPlaceholder
         heading={`“${info.name}” has ended`}
-        why="The owner ended this app, and its data was deleted."
+        reason="The owner ended this app, and its data was deleted."
       />
     );
   return <AppDetails app={app} info={info} />;
@@ -64,17 +64,17 @@ export function AppPage({ id }: { id: string }) {
 
 function AppLookup({ app }: { app: App }) {
   const { network } = useDeps().profile;
-  const { problem } = usePolled(app.find, pollEveryMs);
-  if (problem === '') return <AppPlaceholder heading="Looking for this app" />;
+  const { error } = usePolled(app.find, pollEveryMs);
+  if (error === '') return <AppPlaceholder heading="Looking for this app" />;
   return (
     <AppPlaceholder
       heading="App not found"
-      why={`The app may have ended, or none of its keepers is online. This page keeps looking. ${otherNetworkHint(network)}`}
+      reason={`The app may have ended, or none of its keepers is online. This page keeps looking. ${otherNetworkHint(network)}`}
     />
   );
 }
 
-const AppPlaceholder = ({ heading, why }: { heading: string; why?: string }) => (
+const AppPlaceholder = ({ heading, reason }: { heading: string; reason?: string }) => (
   <>
     <div className="page-head">
       <div>
@@ -83,10 +83,10 @@ const AppPlaceholder = ({ heading, why }: { heading: string; why?: string }) => 
       </div>
     </div>
     <div className="card">
-      {why === undefined ? (
+      {reason === undefined ? (
         <Skeleton lines={4} label="Searching the group" />
       ) : (
-        <p className="mute">{why}</p>
+        <p className="mute">{reason}</p>
       )}
     </div>
   </>

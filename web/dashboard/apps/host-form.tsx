@@ -1,7 +1,7 @@
 // The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
 import type { Apps } from '../../sdk/app-types.ts';
-import { formValuesOf, Problem } from '../components/form-fields.tsx';
+import { formValuesOf, ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { NoDonorNotice } from './no-donor-notice.tsx';
 import { ProgramFields, type AppProgram } from './program-fields.tsx';
@@ -20,7 +20,7 @@ export function HostForm({
 }) {
   const [program, setProgram] = useState<AppProgram>({ code: start.code });
   const [status, setStatus] = useState('');
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const compiled = start.kind === 'program';
   const isSample = start.kind === 'sample';
   const defaults = {
@@ -60,7 +60,7 @@ export function HostForm({
           <button type="submit" className="btn" disabled={busy}>
             Host app
           </button>
-          <Problem>{problem}</Problem>
+          <ErrorMessage>{error}</ErrorMessage>
           <p className="hint" role="status">
             {busy
               ? status

@@ -3,7 +3,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { PeerName, type Tone } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 
@@ -11,7 +11,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
   const groupMembers = useSnapshot((snapshot) => snapshot.group?.members);
   const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const { members, replicas } = info;
   const isRemote = info.problem === '' && !groupMembers?.some(({ peer }) => members.includes(peer));
   return (
@@ -68,7 +68,7 @@ export function KeepersCard({ app, info }: { app: App; info: AppInfo }) {
           </button>
         </div>
       ) : null}
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
     </section>
   );
 }

@@ -11,7 +11,7 @@ export function LocalAppsCard() {
   const { lull, donor } = useDeps();
   const localApps = useApps(lull).filter(({ here }) => here);
   const never = useSnapshot((snapshot) => snapshot.resources?.value.limits.never) ?? [];
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   if (localApps.length === 0) return null;
   return (
     <section className="card stack" aria-label="Apps running here">
@@ -32,7 +32,7 @@ export function LocalAppsCard() {
           </button>
         )}
       />
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </section>
   );
 }

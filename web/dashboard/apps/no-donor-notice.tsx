@@ -1,4 +1,4 @@
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -11,7 +11,7 @@ import { bytes, plural } from '../../text/format.ts';
  */
 export function NoDonorNotice() {
   const { lull } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const noDonorIsFree = useSnapshot(
     (snapshot) =>
       joinedMembers(snapshot)?.every(({ offer }) => (offer?.sandbox.workersAllowed ?? 0) === 0) ===
@@ -37,7 +37,7 @@ export function NoDonorNotice() {
           on one core while you use the machine, and with at most {plural(limits.cores, 'core')} and{' '}
           {bytes(limits.storageMiB * 2 ** 20)} of storage. You can stop on the Donate page.
         </p>
-        <Problem>{problem}</Problem>
+        <ErrorMessage>{error}</ErrorMessage>
       </div>
       <button
         type="button"

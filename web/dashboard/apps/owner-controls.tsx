@@ -7,7 +7,7 @@ import {
   formValuesOf,
   Field,
   pastedId,
-  Problem,
+  ErrorMessage,
   type FormValues,
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
@@ -45,7 +45,7 @@ export const OwnerSections = ({ app, info }: OwnedAppProps) => (
 );
 
 function Settings({ app, info }: OwnedAppProps) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const [saved, setSaved] = useState(false);
   const save = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();
@@ -66,13 +66,13 @@ function Settings({ app, info }: OwnedAppProps) {
           {saved ? 'Saved.' : ''}
         </span>
       </div>
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
     </form>
   );
 }
 
 function Callers({ app, info }: OwnedAppProps) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const [granted, setGranted] = useState<{ name: string; credential: string }>();
   const invite = async (entered: FormValues) => {
     const name = entered('name');
@@ -99,7 +99,7 @@ function Callers({ app, info }: OwnedAppProps) {
           ))}
         </ul>
       )}
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <AddForm action="Invite" add={invite}>
         <Field label="Invitee" name="name" required placeholder="a name to remember them by" />
         <Field label="Public key" name="key" placeholder="leave empty to get a link" />

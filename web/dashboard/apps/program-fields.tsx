@@ -59,7 +59,7 @@ export function ProgramFields({
           language="app"
           rows={14}
           value={code}
-          problem={undefined}
+          error={undefined}
           hint="The task has caller, args, now(), random(), read() and text()."
           onChange={(edited) => onChange({ ...program, code: edited })}
         />

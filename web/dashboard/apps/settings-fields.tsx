@@ -64,7 +64,7 @@ export function parseAppSettings(entered: FormValues, before: Settings): Setting
     entered('args') === argsText(before.args)
       ? { value: before.args }
       : parseJsonField(entered('args'));
-  if ('sentence' in args) throw new Error(`The arguments are not valid JSON: ${args.sentence}`);
+  if ('message' in args) throw new Error(`The arguments are not valid JSON: ${args.message}`);
   return {
     name: entered('name'),
     replicas: Number(entered('replicas')),

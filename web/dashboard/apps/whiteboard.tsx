@@ -3,7 +3,7 @@ import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../../text/format.ts';
 import {
@@ -24,7 +24,7 @@ export function Whiteboard({ app }: { app: App }) {
   /** Strokes shown optimistically until the app confirms them. */
   const [sent, setSent] = useState<readonly Stroke[]>([]);
   const [wiping, setWiping] = useState(false);
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const call = useCallback(
     async (change?: { stroke: Stroke } | { wipe: true }) => {
       const response = await app.call({ ...change, seen: latest.current.seen });
@@ -90,7 +90,7 @@ export function Whiteboard({ app }: { app: App }) {
           <Line key={at} stroke={stroke} />
         ))}
       </svg>
-      <Problem>{problem || polled.problem}</Problem>
+      <ErrorMessage>{error || polled.error}</ErrorMessage>
       {wiping ? (
         <ConfirmDialog
           title="Wipe the board?"

@@ -14,7 +14,7 @@ export function SaveFigure({
   name: string;
   draw: (svg: typeof FigureSvg) => string;
 }) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const saveAs = async (extension: 'svg' | 'png') => {
     const svg = new Blob([draw(await import('./figure-svg.ts'))], { type: 'image/svg+xml' });
     save(extension === 'svg' ? svg : await pngOf(svg), fileNameOf(name, extension));
@@ -33,7 +33,7 @@ export function SaveFigure({
           {extension.toUpperCase()}
         </button>
       ))}
-      {problem === '' ? null : <span className="wrong">{problem}</span>}
+      {error === '' ? null : <span className="wrong">{error}</span>}
     </span>
   );
 }

@@ -23,7 +23,7 @@ export function ConfirmDialog({
 }) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   // Close before unmounting, so that the browser restores the previous focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -50,9 +50,9 @@ export function ConfirmDialog({
           {title}
         </p>
         {children}
-        {problem === '' ? null : (
+        {error === '' ? null : (
           <p className="sm wrong" role="alert">
-            {problem}
+            {error}
           </p>
         )}
         <div className="actions">

@@ -16,7 +16,7 @@ interface CreateFormProps {
 export function CreateForm({ label, placeholder, hint, maxLength, isName, make }: CreateFormProps) {
   const id = useId();
   const [name, setName] = useState('');
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const submit = (event: FormEvent) => {
     event.preventDefault();
     run(async () => make(name));
@@ -42,9 +42,9 @@ export function CreateForm({ label, placeholder, hint, maxLength, isName, make }
       <span id={`${id}-hint`} className="hint">
         {hint}
       </span>
-      {problem === '' ? null : (
+      {error === '' ? null : (
         <span className="hint wrong" role="alert">
-          {problem}
+          {error}
         </span>
       )}
     </form>

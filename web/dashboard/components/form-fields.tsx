@@ -27,7 +27,7 @@ export function Field({
   );
 }
 
-export const Problem = ({ children }: { children: string }) =>
+export const ErrorMessage = ({ children }: { children: string }) =>
   children === '' ? null : (
     <p className="sm wrong problem-line" role="alert">
       {children}
@@ -52,7 +52,7 @@ export function AddForm({
   add: (entered: FormValues) => Promise<unknown>;
   children: ReactNode;
 }) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   return (
     <form
       className="add-form"
@@ -69,7 +69,7 @@ export function AddForm({
       <button type="submit" className="btn ghost" disabled={busy}>
         {action}
       </button>
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
     </form>
   );
 }

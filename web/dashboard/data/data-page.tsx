@@ -92,23 +92,23 @@ function useOwnObjects(): Polled<ObjectListing> {
 
 function useStoreKind(): StoreKind {
   const broken = useSnapshot(
-    (snapshot) => snapshot.storageProblem !== '' || snapshot.storageClosed !== '',
+    (snapshot) => snapshot.storageError !== '' || snapshot.storageClosed !== '',
   );
-  const durable = useSnapshot((snapshot) => snapshot.kept?.durable ?? true);
+  const durable = useSnapshot((snapshot) => snapshot.storageUsage?.durable ?? true);
   return durable ? 'own' : broken ? 'none' : 'second';
 }
 
 /** Reports a full disk or storage that the browser refuses, with the remedy. */
 function StoreNotice() {
-  const kept = useSnapshot((snapshot) => snapshot.kept);
+  const storageUsage = useSnapshot((snapshot) => snapshot.storageUsage);
   const limitMiB = useSnapshot((snapshot) => snapshot.resources?.value.limits.storageMiB ?? 0);
   // The shell already reports a closed store.
   const closed = useSnapshot((snapshot) => snapshot.storageClosed !== '');
-  if (kept === null || kept.problem === '' || closed) return null;
-  const remedy = storageRemedyOf(kept, limitMiB * 2 ** 20);
+  if (storageUsage === null || storageUsage.problem === '' || closed) return null;
+  const remedy = storageRemedyOf(storageUsage, limitMiB * 2 ** 20);
   return (
     <Notice tone="dusk">
-      {kept.problem}{' '}
+      {storageUsage.problem}{' '}
       {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
       {remedy === 'limit' ? (
         <>
@@ -120,7 +120,7 @@ function StoreNotice() {
 }
 
 function ForgerNotice() {
-  const forgers = useSnapshot((snapshot) => snapshot.kept?.forgers);
+  const forgers = useSnapshot((snapshot) => snapshot.storageUsage?.forgers);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const now = useWallClock();
   const last = forgers?.at(-1);
@@ -139,20 +139,20 @@ function ForgerNotice() {
 }
 
 function SpaceCard() {
-  const kept = useSnapshot((snapshot) => snapshot.kept);
+  const storageUsage = useSnapshot((snapshot) => snapshot.storageUsage);
   const { durable } = useDeps();
   const durability = usePersistenceState();
   const store = useStoreKind();
-  if (kept === null) {
+  if (storageUsage === null) {
     return (
       <section className="card space-card" aria-label="Space">
         <Skeleton lines={6} label="Loading storage" />
       </section>
     );
   }
-  const { usedBytes, allowedBytes } = kept;
+  const { usedBytes, allowedBytes } = storageUsage;
   const share = allowedBytes === 0 ? 0 : usedBytes / allowedBytes;
-  const repair = formatRepair(kept.repair);
+  const repair = formatRepair(storageUsage.repair);
   return (
     <section className="card space-card" aria-label="Space">
       <RingGauge
@@ -174,7 +174,9 @@ function SpaceCard() {
           </dd>
           {store === 'own' ? (
             <dd>
-              {kept.objects === 0 ? '' : `Parts of ${plural(kept.objects, 'object')}. `}
+              {storageUsage.objects === 0
+                ? ''
+                : `Parts of ${plural(storageUsage.objects, 'object')}. `}
               <Link to="/">Change the limit</Link>
             </dd>
           ) : null}
@@ -195,7 +197,7 @@ const isOfJob = ({ name, type }: ObjectInfo) =>
   type === 'application/x-lull-items' ||
   (type === 'text/javascript' && name.endsWith('.mjs'));
 
-function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }) {
+function MyObjects({ mine: { value, error } }: { mine: Polled<ObjectListing> }) {
   const ofJobs = value?.objects.filter(isOfJob) ?? [];
   const files = value?.objects.filter((object) => !isOfJob(object)) ?? [];
   return (
@@ -204,9 +206,9 @@ function MyObjects({ mine: { value, problem } }: { mine: Polled<ObjectListing> }
         <h2>My objects</h2>
         {value === null || value.objects.length === 0 ? null : <CellLegend />}
       </div>
-      {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
+      {error === '' ? null : <p className="sm wrong">Could not list the objects: {error}</p>}
       {value === null ? (
-        problem === '' ? (
+        error === '' ? (
           <Skeleton lines={3} label="Loading your objects" />
         ) : null
       ) : value.objects.length === 0 ? (
@@ -259,7 +261,7 @@ function StoredForOthers() {
     await lull.ready;
     return objects.list('kept', storedObjectsMax);
   }, [objects, lull]);
-  const { value, problem } = usePolled(load, storedPollMs);
+  const { value, error } = usePolled(load, storedPollMs);
   const parts = useMemo(() => (value === null ? null : summarize(value.objects)), [value]);
   return (
     <section className="card stack" aria-label="Stored for others">
@@ -276,9 +278,9 @@ function StoredForOthers() {
           </span>
         )}
       </div>
-      {problem === '' ? null : <p className="sm wrong">Could not list the objects: {problem}</p>}
+      {error === '' ? null : <p className="sm wrong">Could not list the objects: {error}</p>}
       {parts === null ? (
-        problem === '' ? (
+        error === '' ? (
           <Skeleton lines={2} label="Loading stored objects" />
         ) : null
       ) : parts.all === 0 ? (
@@ -295,12 +297,12 @@ function StoredForOthers() {
   );
 }
 
-function summarize(kept: readonly ObjectInfo[]) {
+function summarize(objects: readonly ObjectInfo[]) {
   return {
-    all: kept.length,
-    owners: new Set(kept.map(({ by }) => by)).size,
-    heldHereBytes: kept.reduce((sum, { heldHereBytes }) => sum + heldHereBytes, 0),
-    named: kept
+    all: objects.length,
+    owners: new Set(objects.map(({ by }) => by)).size,
+    heldHereBytes: objects.reduce((sum, { heldHereBytes }) => sum + heldHereBytes, 0),
+    named: objects
       .filter(({ name }) => name !== '')
       .toSorted(
         (a, b) =>
@@ -308,7 +310,7 @@ function summarize(kept: readonly ObjectInfo[]) {
           b.expires - a.expires ||
           (a.id < b.id ? -1 : 1),
       ),
-    results: sumByOwner(kept.filter(({ name }) => name === '')),
+    results: sumByOwner(objects.filter(({ name }) => name === '')),
   };
 }
 

@@ -62,7 +62,7 @@ export function DownloadOutcome({ object }: { object: DownloadTarget }) {
     return (
       <p className="between sm wrong" role="alert">
         <span>
-          Could not download {object.name}: {download.sentence}
+          Could not download {object.name}: {download.message}
         </span>
         {hide}
       </p>

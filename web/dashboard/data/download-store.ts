@@ -12,7 +12,7 @@ export type Preview =
 
 export type Download =
   | { readonly kind: 'getting'; readonly doneBytes: number }
-  | { readonly kind: 'failed'; readonly sentence: string }
+  | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'got'; readonly preview: Preview | null };
 
 export interface DownloadTarget {
@@ -56,7 +56,7 @@ export const downloads = {
       else
         set(id, {
           kind: 'failed',
-          sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+          message: error instanceof Error && error.message !== '' ? error.message : String(error),
         });
     } finally {
       controllers.delete(id);

@@ -18,8 +18,8 @@ export interface StoredObjectHealth extends SliceHealth {
 const isCompleteHere = ({ size, heldHereBytes = 0 }: StoredObjectHealth): boolean =>
   heldHereBytes > 0 && heldHereBytes >= size;
 
-export const healthStatusOfObject = (kept: StoredObjectHealth): HealthStatus =>
-  healthStatusOf(kept, isCompleteHere(kept), kept.repairing ?? false);
+export const healthStatusOfObject = (object: StoredObjectHealth): HealthStatus =>
+  healthStatusOf(object, isCompleteHere(object), object.repairing ?? false);
 
 /** Cells differ in shape as well as colour. */
 export function SliceCells({ health }: { health: SliceHealth }) {
@@ -37,25 +37,27 @@ export function SliceCells({ health }: { health: SliceHealth }) {
  * Cells and a short label. The full description appears on hover, focus or touch, and for screen
  * readers.
  */
-export function HealthCells({ kept }: { kept: StoredObjectHealth }) {
-  const status = healthStatusOfObject(kept);
+export function HealthCells({ object }: { object: StoredObjectHealth }) {
+  const status = healthStatusOfObject(object);
   const { short, tone, level } = status;
   // A healthy object's risk is too small to be worth showing.
   const risk =
-    level === 'thin' || level === 'bare' ? ` Risk: ${formatRisk(status, kept.lossEstimate)}.` : '';
-  const sentence = `${status.sentence}${risk}`;
+    level === 'thin' || level === 'bare'
+      ? ` Risk: ${formatRisk(status, object.lossEstimate)}.`
+      : '';
+  const message = `${status.message}${risk}`;
   return (
     <button
       type="button"
       className="health"
-      aria-label={`Health: ${sentence}`}
+      aria-label={`Health: ${message}`}
       onKeyDown={(event) => event.key === 'Escape' && event.currentTarget.blur()}
     >
-      <SliceCells health={kept} />
+      <SliceCells health={object} />
       <span className={`health-short ${tone}`}>{short}</span>
-      {kept.repairing === true ? <span className="health-repair">repairing</span> : null}
+      {object.repairing === true ? <span className="health-repair">repairing</span> : null}
       <span className="tip" aria-hidden="true">
-        {sentence}
+        {message}
       </span>
     </button>
   );

@@ -68,22 +68,22 @@ describe('object health', () => {
       { k: 1, n: 3, held: 2, online: 0 },
       'No copy is online: it cannot be read until more holders are back online.',
     ],
-  ] as const)('describes %o', (health, sentence) =>
-    expect(healthStatusOf(health, false, false).sentence).toBe(sentence),
+  ] as const)('describes %o', (health, message) =>
+    expect(healthStatusOf(health, false, false).message).toBe(message),
   );
 
   it('takes a local copy into account', () => {
     const gone = healthStatusOf({ ...coded, online: 1 }, true, false);
-    expect(gone.sentence).toBe(
+    expect(gone.message).toBe(
       'Only 1 of 6 slices is online, and 2 are needed, but all of it is in this browser.',
     );
     expect(gone).toMatchObject({ tone: 'dusk', level: 'bare', readable: 'here' });
   });
 
   it('mentions a repair, and gives a short count of online slices', () => {
-    const standing = healthStatusOf({ ...coded, held: 5, online: 4 }, false, true);
-    expect(standing.sentence).toMatch(/ It is being repaired now\.$/);
-    expect(standing).toMatchObject({ short: '4 of 6', tone: 'dusk', level: 'thin' });
+    const status = healthStatusOf({ ...coded, held: 5, online: 4 }, false, true);
+    expect(status.message).toMatch(/ It is being repaired now\.$/);
+    expect(status).toMatchObject({ short: '4 of 6', tone: 'dusk', level: 'thin' });
   });
 });
 
@@ -100,7 +100,7 @@ describe('the risk', () => {
     [0.7, 'more likely than not'],
     [1, 'certain'],
     [Number.NaN, '–'],
-  ])('%d is %s', (probability, said) => expect(formatOdds(probability)).toBe(said));
+  ])('%d is %s', (probability, expected) => expect(formatOdds(probability)).toBe(expected));
 });
 
 it('shows the current state instead of odds when the object is unreadable', () => {

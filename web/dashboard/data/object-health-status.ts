@@ -54,7 +54,7 @@ export interface HealthStatus {
   readonly tone: 'tide' | 'dusk' | 'coral';
   /** Beside the cells: '5 of 6'. */
   readonly short: string;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 const tones = { unreadable: 'coral', bare: 'dusk', thin: 'dusk', whole: 'tide' } as const;
@@ -73,7 +73,7 @@ export function healthStatusOf(
     readable: networkLevel !== 'unreadable' ? 'yes' : isCompleteHere ? 'here' : 'no',
     tone: tones[level],
     short: `${online} of ${Math.max(n, held)}`,
-    sentence: [
+    message: [
       describeHealth(networkLevel, health, isCompleteHere),
       repairing ? 'It is being repaired now.' : '',
     ]

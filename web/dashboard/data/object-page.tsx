@@ -24,14 +24,14 @@ export function ObjectPage({ id }: { id: string }) {
     await lull.ready;
     return objects.look(id);
   }, [objects, lull, id]);
-  const { value, problem } = usePolled(load, 2_000);
+  const { value, error } = usePolled(load, 2_000);
   const isId = isHex64(id);
   if (value !== null) return <ObjectDetails object={value} />;
   return (
     <>
       <div className="page-head">
         <Heading title="Data">
-          {problem === ''
+          {error === ''
             ? 'Looking for this object'
             : isId
               ? 'Object not found'
@@ -42,11 +42,11 @@ export function ObjectPage({ id }: { id: string }) {
         </Link>
       </div>
       <section className="card stack" aria-label="Object">
-        {problem === '' ? (
+        {error === '' ? (
           <Skeleton lines={4} label="Searching the network" />
         ) : (
           <>
-            <EmptyState title={problem}>
+            <EmptyState title={error}>
               <p className="mute sm">
                 {isId
                   ? `The object may have expired, or none of its holders is online. This page keeps looking. ${otherNetworkHint(profile.network)}`
@@ -66,7 +66,7 @@ function ObjectDetails({ object }: { object: ObjectLookup }) {
   const now = useWallClock();
   const name = objectDisplayName(object.name, object.id);
   const status = healthStatusOfObject(object);
-  const { sentence, tone, short } = status;
+  const { message, tone, short } = status;
   const target = { id: object.id, name, type: object.type, size: object.size };
   const download = useDownload(object.id);
   const link = location.origin + pathOfObject(object.id);
@@ -102,7 +102,7 @@ function ObjectDetails({ object }: { object: ObjectLookup }) {
           <SliceCells health={object} />
           <b className={`health-short ${tone}`}>{short}</b>
         </p>
-        <p>{sentence}</p>
+        <p>{message}</p>
         <p className="mute sm">
           {riskExplanation} Now: {formatRisk(status, object.lossEstimate)}.
         </p>

@@ -79,7 +79,7 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
         {from ? <td className="mute nowrap wide">{nameOf(object.by)}</td> : null}
         <td className="num wide">{bytes(from ? object.heldHereBytes : object.size)}</td>
         <td className="health-cell">
-          <HealthCells kept={object} />
+          <HealthCells object={object} />
         </td>
         <td className="mute nowrap wide">{formatExpiresIn(object.expires - now)}</td>
         <td className="object-actions">

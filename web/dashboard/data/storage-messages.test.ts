@@ -7,7 +7,7 @@ import {
   mediaTypeLabel,
   storageRemedyOf,
   formatRepair,
-  uploadSizeProblem,
+  uploadSizeError,
   sumByOwner,
 } from './storage-messages.ts';
 
@@ -86,17 +86,17 @@ it('describes a forgery with an abbreviated id and its age', () => {
 
 describe('a file that is too large', () => {
   it('is refused with a remedy', () => {
-    expect(uploadSizeProblem('holiday.mov', 300 * MiB, 128 * MiB, 4096 * MiB)).toBe(
+    expect(uploadSizeError('holiday.mov', 300 * MiB, 128 * MiB, 4096 * MiB)).toBe(
       'holiday.mov is 300 MB, more than the 128 MB this browser is allowed to use: allow more on the Donate page, or upload a smaller file.',
     );
-    expect(uploadSizeProblem('all.tar', 5000 * MiB, null, 4096 * MiB)).toBe(
+    expect(uploadSizeError('all.tar', 5000 * MiB, null, 4096 * MiB)).toBe(
       'all.tar is 4.9 GB, but the maximum object size is 4 GB.',
     );
   });
 
   it('is accepted if it fits, or if the limit is not known yet', () => {
-    expect(uploadSizeProblem('a', 128 * MiB, 128 * MiB, 4096 * MiB)).toBeNull();
-    expect(uploadSizeProblem('a', 128 * MiB, null, 4096 * MiB)).toBeNull();
+    expect(uploadSizeError('a', 128 * MiB, 128 * MiB, 4096 * MiB)).toBeNull();
+    expect(uploadSizeError('a', 128 * MiB, null, 4096 * MiB)).toBeNull();
   });
 });
 

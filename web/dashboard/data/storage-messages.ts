@@ -94,7 +94,7 @@ export function formatRepair({
 }
 
 /** Why a file is too large to upload; null if it is not. */
-export function uploadSizeProblem(
+export function uploadSizeError(
   name: string,
   size: number,
   allowedBytes: number | null,

@@ -15,7 +15,7 @@ import { uploads, useUploads, type Upload } from './upload-queue.ts';
  */
 export function useUploadFiles(): (files: readonly File[]) => void {
   const { lull, durable } = useDeps();
-  const allowed = useSnapshot((snapshot) => snapshot.kept?.allowedBytes ?? null);
+  const allowed = useSnapshot((snapshot) => snapshot.storageUsage?.allowedBytes ?? null);
   return (files) => {
     if (files.length === 0) return;
     void durable.ask();
@@ -197,7 +197,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
       return (
         <li className="failed">
           <span className="sm wrong" role="alert">
-            {step.sentence.startsWith(name) ? step.sentence : `${name}: ${step.sentence}`}
+            {step.message.startsWith(name) ? step.message : `${name}: ${step.message}`}
           </span>
         </li>
       );
@@ -218,12 +218,12 @@ const CancelButton = ({ upload, describedBy }: { upload: number; describedBy: st
 export function OpenReference() {
   const id = useId();
   const [text, setText] = useState('');
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   const open = (event: FormEvent) => {
     event.preventDefault();
     const reference = findObjectId(text);
     if (reference === null)
-      setProblem('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
+      setError('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
     else navigate(pathOfObject(reference));
   };
   return (
@@ -237,20 +237,20 @@ export function OpenReference() {
           placeholder="a link or ID"
           autoComplete="off"
           spellCheck={false}
-          aria-invalid={problem !== ''}
-          aria-describedby={problem === '' ? undefined : `${id}-problem`}
+          aria-invalid={error !== ''}
+          aria-describedby={error === '' ? undefined : `${id}-problem`}
           onChange={(event) => {
             setText(event.target.value);
-            setProblem('');
+            setError('');
           }}
         />
         <button type="submit" className="btn ghost" disabled={text.trim() === ''}>
           Open
         </button>
       </div>
-      {problem === '' ? null : (
+      {error === '' ? null : (
         <span id={`${id}-problem`} className="hint wrong" role="alert">
-          {problem}
+          {error}
         </span>
       )}
     </form>

@@ -84,7 +84,7 @@ describe('uploads', () => {
     await begun(pending, ['a', 'b', 'c']);
     expect(uploads.store.getState()[0]!.step).toEqual({
       kind: 'failed',
-      sentence: 'Nobody has room.',
+      message: 'Nobody has room.',
     });
   });
 
@@ -95,7 +95,7 @@ describe('uploads', () => {
     await begun(pending, ['small']);
     expect(uploads.store.getState()[0]!.step).toMatchObject({
       kind: 'failed',
-      sentence: expect.stringContaining('large is 2 kB'),
+      message: expect.stringContaining('large is 2 kB'),
     });
   });
 
@@ -110,7 +110,7 @@ describe('uploads', () => {
     await begun(pending, ['f0', 'f1']);
     expect(uploads.store.getState()).toHaveLength(uploadFilesMax + 1);
     expect(uploads.store.getState().at(-1)!.step).toMatchObject({
-      sentence: expect.stringContaining('the other 3 were skipped'),
+      message: expect.stringContaining('the other 3 were skipped'),
     });
   });
 
@@ -125,7 +125,7 @@ describe('uploads', () => {
     await vi.waitFor(() =>
       expect(uploads.store.getState()[0]!.step).toMatchObject({
         kind: 'failed',
-        sentence: expect.stringMatching(/^photos cannot be read: it is a folder/),
+        message: expect.stringMatching(/^photos cannot be read: it is a folder/),
       }),
     );
   });

@@ -3,13 +3,13 @@ import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
-import { uploadSizeProblem } from './storage-messages.ts';
+import { uploadSizeError } from './storage-messages.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'putting'; readonly doneBytes: number }
   | { readonly kind: 'put'; readonly id: string }
-  | { readonly kind: 'failed'; readonly sentence: string };
+  | { readonly kind: 'failed'; readonly message: string };
 
 export interface Upload {
   readonly key: number;
@@ -63,7 +63,7 @@ export function createUploads() {
       else
         update(key, {
           kind: 'failed',
-          sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+          message: error instanceof Error && error.message !== '' ? error.message : String(error),
         });
     } finally {
       controllers.delete(key);
@@ -77,18 +77,18 @@ export function createUploads() {
     add(lull: Pick<Lull, 'put'>, dropped: readonly File[], allowedBytes: number | null): void {
       const added = dropped.slice(0, uploadFilesMax).map((file): Upload => {
         const key = nextKey++;
-        const problem = uploadSizeProblem(file.name, file.size, allowedBytes, objectBytesMax);
-        if (problem === null) files.set(key, file);
+        const error = uploadSizeError(file.name, file.size, allowedBytes, objectBytesMax);
+        if (error === null) files.set(key, file);
         return {
           key,
           name: file.name,
           size: file.size,
-          step: problem === null ? { kind: 'waiting' } : { kind: 'failed', sentence: problem },
+          step: error === null ? { kind: 'waiting' } : { kind: 'failed', message: error },
         };
       });
       if (dropped.length > uploadFilesMax) {
-        const sentence = `At most ${uploadFilesMax} files can be uploaded at a time: the other ${dropped.length - uploadFilesMax} were skipped.`;
-        added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', sentence } });
+        const message = `At most ${uploadFilesMax} files can be uploaded at a time: the other ${dropped.length - uploadFilesMax} were skipped.`;
+        added.push({ key: nextKey++, name: '', size: 0, step: { kind: 'failed', message } });
       }
       // Finished uploads are listed only until the next drop.
       store.setState(

@@ -29,11 +29,11 @@ const pauseMs = 3_600_000;
 export function DonatePage() {
   const resources = useSnapshot((snapshot) => snapshot.resources);
   const running = useSnapshot((snapshot) => snapshot.running.value);
-  const waitingFor = useSnapshot((snapshot) => snapshot.given.waitingFor);
+  const waitingFor = useSnapshot((snapshot) => snapshot.contributed.waitingFor);
   const secondTab = useSnapshot(isSecondTab);
   const now = useNow(1_000, resources !== null);
   const { lull, durable, donor } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const start = () => run(() => startDonating({ lull, durable }));
   if (resources === null) {
     return (
@@ -67,7 +67,7 @@ export function DonatePage() {
           <p className="mute">
             {secondTab && !on
               ? 'That tab donates and stores data for this browser. This one can submit and watch jobs, and takes over if the other closes.'
-              : status.sentence}
+              : status.message}
           </p>
           {on ? <Reasons reasons={status.otherReasons} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
@@ -114,9 +114,9 @@ export function DonatePage() {
           </div>
         ) : null}
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <HandoverNotice now={now} />
-      <StorageProblemNotice />
+      <StorageErrorNotice />
       {on || secondTab ? null : (
         <RestartCard resources={resources.value} busy={busy} onStart={start} />
       )}
@@ -156,8 +156,8 @@ function Reasons({ reasons }: { reasons: readonly string[] }) {
   if (reasons.length === 0) return null;
   return (
     <ul className="reasons sm mute" aria-label="Other reasons">
-      {reasons.map((sentence) => (
-        <li key={sentence}>{sentence}</li>
+      {reasons.map((message) => (
+        <li key={message}>{message}</li>
       ))}
     </ul>
   );
@@ -191,12 +191,12 @@ function OwnJob({ resources }: { resources: ResourceState }) {
  * Reports a full disk or storage that the browser refuses: the tab still computes, but stores
  * nothing more for others.
  */
-function StorageProblemNotice() {
+function StorageErrorNotice() {
   // The shell already reports a closed store.
-  const problem = useSnapshot((snapshot) =>
-    snapshot.storageClosed === '' ? (snapshot.kept?.problem ?? '') : '',
+  const error = useSnapshot((snapshot) =>
+    snapshot.storageClosed === '' ? (snapshot.storageUsage?.problem ?? '') : '',
   );
-  return problem === '' ? null : <Notice tone="dusk">{problem}</Notice>;
+  return error === '' ? null : <Notice tone="dusk">{error}</Notice>;
 }
 
 /** For a donor who has consented before and then stopped. */
@@ -315,29 +315,33 @@ function RunningTable() {
 
 /** Totals since this tab was opened. */
 function SessionTotals({ secondTab }: { secondTab: boolean }) {
-  const given = useSnapshot((snapshot) => snapshot.given);
-  const kept = useSnapshot((snapshot) => snapshot.kept);
+  const contributed = useSnapshot((snapshot) => snapshot.contributed);
+  const storageUsage = useSnapshot((snapshot) => snapshot.storageUsage);
   return (
     <dl className="sums">
       <div>
         <dt>Done since this tab was opened</dt>
         <dd>
-          {plural(given.parts, 'part')}{' '}
-          <span className="mute">with {plural(given.items, 'item')}</span>
+          {plural(contributed.parts, 'part')}{' '}
+          <span className="mute">with {plural(contributed.items, 'item')}</span>
         </dd>
       </div>
       <div>
         <dt>Time donated</dt>
         <dd>
-          {duration(given.cpuMs)} <span className="mute">of one core</span>
+          {duration(contributed.cpuMs)} <span className="mute">of one core</span>
         </dd>
       </div>
       <div>
         <dt>Data stored for others</dt>
         <dd>
-          {kept === null ? '…' : bytes(kept.usedBytes)}{' '}
+          {storageUsage === null ? '…' : bytes(storageUsage.usedBytes)}{' '}
           <span className="mute">
-            {kept === null ? '' : secondTab ? 'by the other tab' : `of ${bytes(kept.allowedBytes)}`}
+            {storageUsage === null
+              ? ''
+              : secondTab
+                ? 'by the other tab'
+                : `of ${bytes(storageUsage.allowedBytes)}`}
           </span>
         </dd>
       </div>

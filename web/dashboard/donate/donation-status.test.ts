@@ -12,7 +12,7 @@ describe('the Donate page', () => {
   it('shows the busy cores and the idle time while donating', () => {
     const status = donationStatusOf(state({}), [run, run, run], 0, '');
     expect(status.heading).toBe('This tab is donating its idle time');
-    expect(status.sentence).toBe(
+    expect(status.message).toBe(
       'Nobody is using this tab, so 3 of 4 cores are computing. Touch this page and they stop instantly.',
     );
     expect(status.ring).toEqual({
@@ -22,23 +22,23 @@ describe('the Donate page', () => {
     });
     // A script has allowed computing while in use.
     const always = state({ limits: { ...state({}).limits, whenBusy: 'ignore' } });
-    expect(donationStatusOf(always, [run], 0, '').sentence).toBe(
+    expect(donationStatusOf(always, [run], 0, '').message).toBe(
       '1 of 4 cores is computing, even while this machine is in use, as you allow.',
     );
   });
 
   it('explains why a ready tab has no work', () => {
-    expect(donationStatusOf(state({}), [], 0, '').sentence).toBe(
+    expect(donationStatusOf(state({}), [], 0, '').message).toBe(
       'Nobody is using this tab, and it is ready. There is no work right now.',
     );
-    expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').sentence).toMatch(
+    expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').message).toMatch(
       /Every part is claimed\.$/,
     );
   });
 
   it('says that it pauses for the share of time, and not that there is no work', () => {
     const limited = state({ limits: { ...state({}).limits, shareOfTime: 10 } });
-    expect(donationStatusOf(limited, [{ ...run, phase: 'waiting' }], 0, '').sentence).toMatch(
+    expect(donationStatusOf(limited, [{ ...run, phase: 'waiting' }], 0, '').message).toMatch(
       /to stay within your share of time\.$/,
     );
   });
@@ -57,7 +57,7 @@ describe('the Donate page', () => {
     );
     expect(status.heading).toBe('Somebody is using this machine, so Lull waits');
     expect(status.ring).toEqual({ share: 0.6, text: 'waiting', below: 'resumes in 6 s' });
-    expect(status.sentence).toBe(
+    expect(status.message).toBe(
       'Somebody was here a moment ago. Work resumes 15 s after the last touch.',
     );
   });
@@ -69,7 +69,7 @@ describe('the Donate page', () => {
       resumesInMs: 15_000,
       reason: { code: 'in-use', sentence: 'Somebody is using this machine, so Lull waits.' },
     });
-    expect(donationStatusOf(inUse, [], 0, '').sentence).toBe(
+    expect(donationStatusOf(inUse, [], 0, '').message).toBe(
       'Work resumes 15 s after the last touch.',
     );
     expect(donationStatusOf(state({}), [], 0, '').ring).toEqual({
@@ -77,7 +77,7 @@ describe('the Donate page', () => {
       text: 'ready',
       below: 'idle 4 min 12 s',
     });
-    expect(donationStatusOf(state({}), [run], 0, '').sentence).toMatch(
+    expect(donationStatusOf(state({}), [run], 0, '').message).toMatch(
       /1 of 4 cores is computing\. Touch this page and it stops/,
     );
   });
@@ -90,13 +90,13 @@ describe('the Donate page', () => {
       workersAllowed: 2,
     };
     const allowed = donationStatusOf(state(inUse), [run], 0, '');
-    expect([allowed.heading, allowed.sentence, allowed.ring]).toEqual([
+    expect([allowed.heading, allowed.message, allowed.ring]).toEqual([
       'Lull computes while you use this machine',
       '1 of 4 cores is computing, as you allow.',
       { share: 0.5, text: '1 core', below: 'computing' },
     ]);
     const anyway = { job: jobId('a'.repeat(64)), alone: true };
-    expect(donationStatusOf(state({ ...inUse, anyway }), [run], 0, '').sentence).toBe(
+    expect(donationStatusOf(state({ ...inUse, anyway }), [run], 0, '').message).toBe(
       '1 of 4 cores is computing, for your own job only.',
     );
     expect(
@@ -124,7 +124,7 @@ describe('the Donate page', () => {
       0,
       '',
     );
-    expect(status.sentence).toBe(
+    expect(status.message).toBe(
       'This machine is on battery, and your settings do not allow computing on battery.',
     );
     expect(status.otherReasons).toEqual(['Somebody is using this machine, so Lull waits.']);
@@ -137,10 +137,10 @@ describe('the Donate page', () => {
       reason: held('yielding'),
       reasons: [held('yielding')],
     });
-    expect(donationStatusOf(yielding, [run], 0, '').sentence).toMatch(
+    expect(donationStatusOf(yielding, [run], 0, '').message).toMatch(
       /^Other programs need the processor.* Now 1 of 4 cores is computing/,
     );
-    expect(donationStatusOf(yielding, [], 0, '').sentence).toMatch(
+    expect(donationStatusOf(yielding, [], 0, '').message).toMatch(
       /^Other programs need the processor/,
     );
   });

@@ -6,7 +6,7 @@ import { plural, formatWholeSeconds } from '../../text/format.ts';
 
 export interface DonationStatus {
   readonly heading: string;
-  readonly sentence: string;
+  readonly message: string;
   readonly tone: 'tide' | 'dusk' | 'mute';
   /** The secondary reasons that limit work, one message each. */
   readonly otherReasons: readonly string[];
@@ -48,7 +48,7 @@ function mainStatus(
     case 'stopped':
       return {
         heading: resources.finishing ? 'Lull is about to stop' : 'Lull is asleep',
-        sentence: reason.sentence,
+        message: reason.sentence,
         tone: 'dusk',
         ring: {
           share: max === 0 ? 0 : busy / max,
@@ -61,7 +61,7 @@ function mainStatus(
         resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
       return {
         heading: 'Lull is waiting',
-        sentence: reason.sentence,
+        message: reason.sentence,
         tone: 'dusk',
         ring: {
           share: 0,
@@ -73,7 +73,7 @@ function mainStatus(
     case 'off':
       return {
         heading: 'This tab is not donating',
-        sentence: 'Start whenever you like; stop whenever you like.',
+        message: 'Start whenever you like; stop whenever you like.',
         tone: 'mute',
         ring: { share: 0, text: 'off', below: `${cores(max)} could help` },
       };
@@ -85,11 +85,11 @@ function mainStatus(
       const wait = limits.idleAfterSeconds * 1000;
       const heading = 'Somebody is using this machine, so Lull waits';
       // Skip a reason that only repeats the heading.
-      const why = reason.sentence === `${heading}.` ? '' : reason.sentence;
+      const cause = reason.sentence === `${heading}.` ? '' : reason.sentence;
       return {
         heading,
-        sentence: [
-          why,
+        message: [
+          cause,
           left === null ? '' : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`,
         ]
           .filter((each) => each !== '')
@@ -107,7 +107,7 @@ function mainStatus(
       const always = limits.whenBusy === 'ignore';
       const computing = `${busy} of ${cores(resources.coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing`;
       const quiet = `idle ${formatWholeSeconds(resources.quietMs + ageMs)}`;
-      const sentence =
+      const message =
         busy > 0
           ? always
             ? `${computing}, even while this machine is in use, as you allow.`
@@ -117,7 +117,7 @@ function mainStatus(
             : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this tab, and it is ready.') : reason.sentence} ${waitingFor || 'There is no work right now.'}`;
       return {
         heading: 'This tab is donating its idle time',
-        sentence,
+        message,
         tone: 'tide',
         ring: {
           share: max === 0 ? 0 : busy / max,
@@ -145,7 +145,7 @@ function statusWhileInUse(
     heading: isBusy(resources)
       ? 'Lull computes although this machine is busy'
       : 'Lull computes while you use this machine',
-    sentence:
+    message:
       busy > 0
         ? `${busy} of ${cores(coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
         : `Lull may use ${cores(workersAllowed)} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,

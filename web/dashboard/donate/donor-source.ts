@@ -74,7 +74,7 @@ export function donorSource(bus: () => Bus): DonorSource {
         { timeoutMs: reportTimeoutMs },
       );
       if (!reply.ok) throw new Error(reply.fault.message);
-      return reply.value.body.why;
+      return reply.value.body.reason;
     },
   };
 }

@@ -31,8 +31,8 @@ export function PrivacyDisclosure() {
   return (
     <ul>
       <li>This browser’s public key and two-word name, and any name or team that you choose.</li>
-      {[...new Set(Object.values(disclosures))].map((sentence) => (
-        <li key={sentence}>{sentence}</li>
+      {[...new Set(Object.values(disclosures))].map((message) => (
+        <li key={message}>{message}</li>
       ))}
       <li>Which jobs, apps and data it computes, stores or declines, and when.</li>
     </ul>

@@ -18,7 +18,7 @@ import { PrivacyDisclosure } from './privacy-disclosure.tsx';
  */
 export function WelcomePage() {
   const deps = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const otherPrograms = otherProgramsNotice[useIdleDetection()];
   // Known once the kernel runs; donating cannot start before that.
   const limits = useSnapshot(({ resources }) => resources?.value.limits);
@@ -32,7 +32,7 @@ export function WelcomePage() {
         </p>
         <LiveActivity />
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <div className="ways">
         <section className="card stack way" aria-label="Donate time">
           <h2 className="way-title">Donate time</h2>

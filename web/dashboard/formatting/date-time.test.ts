@@ -8,4 +8,4 @@ it.each([
   [new Date(2026, 1, 28, 23, 59), 'yesterday 23:59'],
   [new Date(2026, 1, 27, 8, 0), '27 Feb 08:00'],
   [new Date(2025, 11, 31, 8, 0), '31 Dec 2025'],
-])('formats %s as %s', (at, said) => expect(formatDateTime(at.getTime(), now)).toBe(said));
+])('formats %s as %s', (at, expected) => expect(formatDateTime(at.getTime(), now)).toBe(expected));

@@ -56,13 +56,13 @@ export function JobPage({ id }: { id: string }) {
         </>
       );
     case 'missing':
-      return <MissingJob id={id} sentence={found.sentence} />;
+      return <MissingJob id={id} message={found.message} />;
     case 'found':
       return <FoundJob job={found.job} />;
   }
 }
 
-function MissingJob({ id, sentence: message }: { id: string; sentence: string }) {
+function MissingJob({ id, message }: { id: string; message: string }) {
   const denied = useSnapshot((snapshot) => jobDenialMessage(snapshot.denied, id));
   const { network } = useDeps().profile;
   const isId = jobId.test(id);
@@ -104,7 +104,7 @@ function FoundJob({ job }: { job: Job }) {
   const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
   const manifest = summary?.manifest;
   const overview = useOverview(job);
-  const { standing, idle } = useGroupStatus(job);
+  const { status, idle } = useGroupStatus(job);
   const history = useThroughputHistory(job.id, overview);
   // Shards arrive in bursts, which would show as rates that no donor has.
   const isSharded = summary?.sharding !== undefined;
@@ -188,11 +188,11 @@ function FoundJob({ job }: { job: Job }) {
           }
         />
       ) : null}
-      <StatusNotice job={job} mine={mine} waitsFor={idle ? (standing?.sentence ?? '') : ''} />
+      <StatusNotice job={job} mine={mine} waitsFor={idle ? (status?.sentence ?? '') : ''} />
       {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
       <LongItemsCard
         job={job}
-        standing={standing}
+        status={status}
         mayMove={mine && manifest !== undefined && !isVoted(manifest)}
       />
       {overview === null || manifest === undefined ? null : (
@@ -228,7 +228,7 @@ function FoundJob({ job }: { job: Job }) {
         </RunDetails>
       ) : null}
       {ended || job.state === 'uploading' ? null : (
-        <MembersCard standing={standing} own={own} paused={job.state === 'paused'} />
+        <MembersCard status={status} own={own} paused={job.state === 'paused'} />
       )}
       {job.state === 'uploading' ? null : <StatementCard of={job.id} />}
       <SourceCard job={job} manifest={manifest} />

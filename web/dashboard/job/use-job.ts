@@ -5,7 +5,7 @@ import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
 export type JobLookup =
   | { readonly kind: 'looking' }
   | { readonly kind: 'found'; readonly job: Job }
-  | { readonly kind: 'missing'; readonly sentence: string };
+  | { readonly kind: 'missing'; readonly message: string };
 
 /** Finds a job locally or in the network, and re-renders when it changes. */
 export function useJob(id: string): JobLookup {
@@ -23,7 +23,7 @@ export function useJob(id: string): JobLookup {
       .then((job) => isActive && setFound({ kind: 'found', job }))
       .catch(
         (error: unknown) =>
-          isActive && setFound({ kind: 'missing', sentence: userMessageOf(error) }),
+          isActive && setFound({ kind: 'missing', message: userMessageOf(error) }),
       );
     return () => {
       isActive = false;

@@ -101,7 +101,7 @@ function Submissions() {
   return pending.map(({ key, name, step }) =>
     step.kind === 'failed' ? (
       <Notice key={key} tone="coral">
-        <b>{name}</b> could not be submitted: {step.sentence}{' '}
+        <b>{name}</b> could not be submitted: {step.message}{' '}
         <button type="button" className="link" onClick={() => submissions.dismiss(key)}>
           Dismiss
         </button>

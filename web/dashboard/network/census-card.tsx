@@ -20,7 +20,7 @@ const pageRows = 10;
  * page shows.
  */
 export function CensusCard({ own }: { own: GroupId }) {
-  const { value: census, problem } = usePolled(useDeps().network.census, pollMs);
+  const { value: census, error } = usePolled(useDeps().network.census, pollMs);
   const [chosen, choose] = useState<GroupId | null>(null);
   if (census === null || census.totals.groups < 2) return null;
   const { totals } = census;
@@ -43,9 +43,7 @@ export function CensusCard({ own }: { own: GroupId }) {
             </div>
           ))}
         </dl>
-        {problem === '' ? null : (
-          <p className="sm mute">{problem} These figures may be out of date.</p>
-        )}
+        {error === '' ? null : <p className="sm mute">{error} These figures may be out of date.</p>}
         <GroupTable census={census} own={own} chosen={chosen} onChoose={choose} />
         <p className="sm mute">
           Active jobs are queued or running. Each counts as one group’s own, though other groups may
@@ -150,7 +148,7 @@ function reveal(card: HTMLElement | null): void {
 
 function GroupCard({ group, onClose }: { group: GroupId; onClose: () => void }) {
   const { network } = useDeps();
-  const { value: status, problem } = usePolled(
+  const { value: status, error } = usePolled(
     useCallback(() => network.groupStatus(group), [network, group]),
     pollMs,
   );
@@ -162,8 +160,8 @@ function GroupCard({ group, onClose }: { group: GroupId; onClose: () => void }) 
           Close
         </button>
       </div>
-      {problem !== '' ? (
-        <p role="status">{problem}</p>
+      {error !== '' ? (
+        <p role="status">{error}</p>
       ) : status === null ? (
         <Skeleton lines={4} label="Contacting the group" />
       ) : (

@@ -17,7 +17,7 @@ import type { Connectivity } from './connectivity-messages.ts';
 export interface PeerActivity {
   /** null until the peer has responded. */
   readonly running: readonly Running[] | null;
-  readonly kept: Pick<
+  readonly storageUsage: Pick<
     PublicationOf<typeof blocksContract, 'usage'>,
     'objects' | 'usedBytes'
   > | null;
@@ -75,7 +75,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
     },
     watchPeer(peer, listen) {
       const options = { peer: peerId(peer) };
-      let activity: PeerActivity = { running: null, kept: null };
+      let activity: PeerActivity = { running: null, storageUsage: null };
       const notify = (update: Partial<PeerActivity>) =>
         listen((activity = { ...activity, ...update }));
       const cancels = [
@@ -83,7 +83,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
         bus().watch(
           blocksContract,
           'usage',
-          ({ objects, usedBytes }) => notify({ kept: { objects, usedBytes } }),
+          ({ objects, usedBytes }) => notify({ storageUsage: { objects, usedBytes } }),
           options,
         ),
       ];

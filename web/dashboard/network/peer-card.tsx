@@ -209,12 +209,12 @@ function usePeerActivity(peer: string | null): PeerActivity {
         : network.watchPeer(peer, (activity) => setReported({ peer, activity })),
     [network, peer],
   );
-  return reported?.peer === peer ? reported.activity : { running: null, kept: null };
+  return reported?.peer === peer ? reported.activity : { running: null, storageUsage: null };
 }
 
 function Activity({ activity }: { activity: PeerActivity }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const { kept } = activity;
+  const { storageUsage } = activity;
   const running = activity.running && activeParts(activity.running);
   return (
     <>
@@ -250,12 +250,12 @@ function Activity({ activity }: { activity: PeerActivity }) {
       <div>
         <dt>Stored data</dt>
         <dd>
-          {kept === null ? (
+          {storageUsage === null ? (
             <span className="mute">loading</span>
-          ) : kept.objects === 0 ? (
+          ) : storageUsage.objects === 0 ? (
             'nothing'
           ) : (
-            `${bytes(kept.usedBytes)} of ${plural(kept.objects, 'object')}`
+            `${bytes(storageUsage.usedBytes)} of ${plural(storageUsage.objects, 'object')}`
           )}
         </dd>
       </div>

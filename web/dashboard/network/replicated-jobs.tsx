@@ -150,7 +150,7 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
     async () => clockLines(await network.clockOf(job.id)),
     [network, job.id],
   );
-  const { value: lines, problem } = usePolled(load, 2_000);
+  const { value: lines, error } = usePolled(load, 2_000);
   const events = lines?.reduce((sum, line) => sum + line.events, 0) ?? 0;
   return (
     <div className="stack job-clock" role="group" aria-label={`Clock of ${job.manifest.name}`}>
@@ -173,7 +173,7 @@ function JobClock({ job, neighbours, relations }: JobClockProps) {
           </li>
         ))}
       </ul>
-      {problem === '' ? null : <p role="alert">{problem}</p>}
+      {error === '' ? null : <p role="alert">{error}</p>}
       {lines === null ? null : (
         <>
           <p className="sm">

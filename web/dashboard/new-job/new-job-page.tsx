@@ -31,7 +31,7 @@ export function NewJobPage() {
   const held = useDraft();
   const { draft } = held;
   const guided = useGuided();
-  const { problems, setProblems, message, setMessage, change, fill, fillSample, addFiles } =
+  const { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles } =
     useDraftEditing();
   // A submission continues after the user leaves the page, and is picked up again on return.
   const submission = useSubmissionOf(draft);
@@ -40,7 +40,7 @@ export function NewJobPage() {
 
   const check = (checkedDraft = draft) => {
     const checked = validateDraft(checkedDraft);
-    setProblems(checked.ok ? [] : checked.problems);
+    setErrors(checked.ok ? [] : checked.errors);
     if (!checked.ok)
       requestAnimationFrame(() =>
         form.current?.querySelector<HTMLElement>('[aria-invalid=true], [data-wrong=true]')?.focus(),
@@ -83,8 +83,7 @@ export function NewJobPage() {
     // Do not navigate if the user has left the page or started another draft.
     if (isDone && location.pathname === newJobPath) navigate(`/jobs/${job.id}`);
   };
-  const wrong = (field: DraftField) =>
-    problems.find((problem) => problem.field === field)?.sentence;
+  const wrong = (field: DraftField) => errors.find((error) => error.field === field)?.message;
 
   return (
     <>
@@ -106,7 +105,7 @@ export function NewJobPage() {
         disabled={isSubmitting}
         onFill={(sample) => void fillSample(sample)}
       />
-      <Banner guided={guided} held={held} said={message} />
+      <Banner guided={guided} held={held} message={message} />
       <form ref={form} className="new-job" onSubmit={(event) => void submit(event)} noValidate>
         <CodeCard
           draft={draft}
@@ -118,7 +117,7 @@ export function NewJobPage() {
         </CodeCard>
         <div className="new-job-side">
           <div className="card stack">
-            <InputField draft={draft} problem={wrong('Input')} onChange={change} />
+            <InputField draft={draft} error={wrong('Input')} onChange={change} />
             <PurposeField draft={draft} wrong={wrong} onChange={change} />
             <div className="check">
               <input
@@ -137,7 +136,7 @@ export function NewJobPage() {
             <CheckingField
               draft={draft}
               trial={trial}
-              problem={wrong('Comparison')}
+              error={wrong('Comparison')}
               onChange={change}
             />
             <OptionFields draft={draft} wrong={wrong} onChange={change} />
@@ -167,18 +166,18 @@ export function NewJobPage() {
 function Banner({
   guided,
   held: { draft, before, from, left },
-  said: message,
+  message,
 }: {
   guided: boolean;
   held: DraftState;
-  said: FormMessage | null;
+  message: FormMessage | null;
 }) {
-  if (message?.tone === 'coral') return <Notice tone="coral">{message.sentence}</Notice>;
+  if (message?.tone === 'coral') return <Notice tone="coral">{message.message}</Notice>;
   const mayUndo = from !== '' && before !== null && !isPristine(before);
   if (from !== '' && (!guided || mayUndo || message !== null))
     return (
       <Notice tone={message?.tone ?? 'tide'}>
-        {from} {message?.sentence}{' '}
+        {from} {message?.message}{' '}
         {mayUndo ? (
           <button type="button" className="link" onClick={draftStore.undo}>
             Undo
@@ -186,7 +185,7 @@ function Banner({
         ) : null}
       </Notice>
     );
-  if (message !== null) return <Notice tone={message.tone}>{message.sentence}</Notice>;
+  if (message !== null) return <Notice tone={message.tone}>{message.message}</Notice>;
   if (left === null || !isPristine(draft) || from !== '') return null;
   return (
     <Notice tone="tide">
@@ -204,7 +203,7 @@ function Banner({
 }
 
 function SubmissionProgress({ step }: { step: SubmissionStep }) {
-  if (step.kind === 'failed') return <Notice tone="coral">{step.sentence}</Notice>;
+  if (step.kind === 'failed') return <Notice tone="coral">{step.message}</Notice>;
   const share =
     step.kind === 'uploading' && step.allBytes > 0
       ? step.doneBytes / step.allBytes

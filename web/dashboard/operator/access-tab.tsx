@@ -12,7 +12,13 @@ import {
 import { accessListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { withoutId } from '../donate/moderation/id-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
-import { AddForm, Field, pastedId, Problem, type FormValues } from '../components/form-fields.tsx';
+import {
+  AddForm,
+  Field,
+  pastedId,
+  ErrorMessage,
+  type FormValues,
+} from '../components/form-fields.tsx';
 import { PeerName } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 import type { OperatorSession } from './operator-session.ts';
@@ -42,7 +48,7 @@ export function AccessTab({
 }
 
 function Rules({ list, change }: Props) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const [pendingRight, setPendingRight] = useState<Right>();
   const [contact, setContact] = useState(list.contact);
   const close = () => setPendingRight(undefined);
@@ -77,7 +83,7 @@ function Rules({ list, change }: Props) {
           );
         })}
       </ul>
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <p className="hint">Anybody may donate. Who may call an app is up to its owner.</p>
       {pendingRight === undefined ? null : (
         <ConfirmDialog

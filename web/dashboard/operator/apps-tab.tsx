@@ -8,7 +8,7 @@ import { OwnerButtons, OwnerSections } from '../apps/owner-controls.tsx';
 import { AppTemplateTiles } from '../apps/template-tiles.tsx';
 import type { AppTemplate } from '../apps/templates.ts';
 import { useApps } from '../apps/use-apps.ts';
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
 import { userMessageOf } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
@@ -23,14 +23,18 @@ interface Props {
 
 export function AppsTab({ session, denied }: Props) {
   const [apps, setApps] = useState<Apps>();
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   useEffect(() => {
-    session.apps().then(setApps, (error: unknown) => setProblem(userMessageOf(error)));
+    session.apps().then(setApps, (error: unknown) => setError(userMessageOf(error)));
   }, [session]);
   if (apps !== undefined) return <AppList session={session} denied={denied} apps={apps} />;
   return (
     <div className="card">
-      {problem === '' ? <Skeleton label="Joining as the operator" /> : <Problem>{problem}</Problem>}
+      {error === '' ? (
+        <Skeleton label="Joining as the operator" />
+      ) : (
+        <ErrorMessage>{error}</ErrorMessage>
+      )}
     </div>
   );
 }

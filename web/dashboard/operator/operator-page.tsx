@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { create } from 'zustand';
 import { ChooseFiles } from '../new-job/files/file-list.tsx';
-import { Problem } from '../components/form-fields.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
@@ -91,7 +91,7 @@ const SetUp = () => (
 
 function Unlock({ operator }: { operator: string }) {
   const { openOperator } = useDeps();
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const unlock = async (file: File) =>
     useUnlocked.setState({
       session: await openOperator(await file.slice(0, keyFileBytesMax).text(), operator),
@@ -109,7 +109,7 @@ function Unlock({ operator }: { operator: string }) {
           onFiles={([chosen]) => run(() => unlock(chosen!.file))}
         />
       </div>
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <p className="hint">
         The key is not uploaded and not stored. This page forgets it when you lock, reload or close
         it.

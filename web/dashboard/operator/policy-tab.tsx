@@ -9,7 +9,13 @@ import {
 } from '../../kernel/protocol/operator/code-policy.ts';
 import { codePolicyKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { useApps } from '../apps/use-apps.ts';
-import { AddForm, Field, pastedId, Problem, type FormValues } from '../components/form-fields.tsx';
+import {
+  AddForm,
+  Field,
+  pastedId,
+  ErrorMessage,
+  type FormValues,
+} from '../components/form-fields.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import type { OperatorSession } from './operator-session.ts';
 
@@ -40,7 +46,7 @@ export function PolicyTab({
 }
 
 function Approvals({ policy, change }: Props) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const approve = (entered: FormValues) => {
     // A pasted refusal contains the user's key before the hash.
     const hash = pastedId(entered('hash').replace(/.*its hash is/s, ''), 'A hash');
@@ -74,7 +80,7 @@ function Approvals({ policy, change }: Props) {
           ))}
         </ul>
       )}
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <AddForm action="Approve" add={approve}>
         <Field label="Code hash" name="hash" required />
         <Field
@@ -91,7 +97,7 @@ function Approvals({ policy, change }: Props) {
 function MinimumVersions({ policy, change }: Props) {
   const listId = useId();
   const apps = useApps(useDeps().lull);
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const set = (app: string, version: number) =>
     change((before) => withMinimumVersion(before, app, version));
   return (
@@ -129,7 +135,7 @@ function MinimumVersions({ policy, change }: Props) {
           })}
         </ul>
       )}
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <AddForm
         action="Require"
         add={(entered) => set(pastedId(entered('app'), 'An app’s id'), Number(entered('version')))}

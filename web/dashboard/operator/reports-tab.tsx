@@ -12,7 +12,7 @@ import {
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
-import { AddForm, Field, pastedId, Problem } from '../components/form-fields.tsx';
+import { AddForm, Field, pastedId, ErrorMessage } from '../components/form-fields.tsx';
 import { Pager, clampPage } from '../components/pager.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
 import { useCommand } from '../shell/deps.ts';
@@ -37,7 +37,7 @@ interface Props {
 }
 
 export function ReportsTab({ session, entries }: Props) {
-  const { value, problem } = usePolled(
+  const { value, error } = usePolled(
     useCallback(() => session.reports().then(reportsByJob), [session]),
     pollEveryMs,
   );
@@ -48,8 +48,8 @@ export function ReportsTab({ session, entries }: Props) {
     <>
       <section className="card stack" aria-label="Reports">
         <h2>Reported by donors</h2>
-        <Problem>{problem}</Problem>
-        {value === null && problem === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
+        <ErrorMessage>{error}</ErrorMessage>
+        {value === null && error === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
         {value?.length === 0 ? <p className="mute">No reports.</p> : null}
         {jobs.slice(page * pageRows, (page + 1) * pageRows).map((reports) => (
           <ReportedJob
@@ -111,7 +111,7 @@ function ReportedJob({ session, entries, reports }: Props & { reports: readonly 
 }
 
 function Denials({ session, entries }: Props) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const field = useId();
   const allow = (id: string) =>
     session.change(denyListKind, (list) => ({
@@ -144,7 +144,7 @@ function Denials({ session, entries }: Props) {
           ))}
         </ul>
       )}
-      <Problem>{problem}</Problem>
+      <ErrorMessage>{error}</ErrorMessage>
       <AddForm
         action="Deny"
         add={(entered) =>

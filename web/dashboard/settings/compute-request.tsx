@@ -62,7 +62,7 @@ export function useComputeRequest(asked: boolean): {
 export function ComputeRequestNotice() {
   const { lull, profile } = useDeps();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value);
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   if (resources === undefined || (resources.donating && resources.limits.coresInUse > 0))
     return null;
   const yes = async () => {
@@ -80,7 +80,7 @@ export function ComputeRequestNotice() {
           No
         </button>
       </span>
-      {problem === '' ? null : <span className="sm wrong">{problem}</span>}
+      {error === '' ? null : <span className="sm wrong">{error}</span>}
     </Notice>
   );
 }

@@ -11,7 +11,7 @@ export function DisplayNameField({ identity }: { identity: string }) {
   const id = useId();
   const [saved, setSaved] = useState(() => source.own());
   const [text, setText] = useState(saved);
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const name = sanitizeDisplayName(text);
   const isInvalid = name === '' && text.trim() !== '';
   const submit = (event: FormEvent) => {
@@ -45,9 +45,9 @@ export function DisplayNameField({ identity }: { identity: string }) {
           ? 'This name looks blank or like someone else’s generated name. Choose another.'
           : `Your group and its neighbours see it. Anybody can pick any name, so they can also see that you are ${nameOf(identity)}.`}
       </span>
-      {problem === '' ? null : (
+      {error === '' ? null : (
         <span className="hint wrong" role="alert">
-          {problem}
+          {error}
         </span>
       )}
     </form>

@@ -43,7 +43,7 @@ export function IdentityCard({
         Your jobs belong to a key in this browser. You need that key to change them or to accept
         their results.
       </p>
-      {state.kept ? null : (
+      {state.persistent ? null : (
         <Notice tone="dusk">
           This browser keeps no data, so this identity is lost when the page closes. Save its phrase
           if you submit a job.
@@ -58,7 +58,7 @@ export function IdentityCard({
 function Export({ identity }: { identity: string }) {
   const { profile } = useDeps();
   const [phrase, setPhrase] = useState<readonly string[] | null>(null);
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const show = () => run(async () => setPhrase(phraseOf(await profile.secret())));
   const saveFile = () =>
     run(async () => {
@@ -96,9 +96,9 @@ function Export({ identity }: { identity: string }) {
           ))}
         </ol>
       )}
-      {problem === '' ? null : (
+      {error === '' ? null : (
         <p className="sm wrong" role="alert">
-          {problem}
+          {error}
         </p>
       )}
     </>
@@ -209,7 +209,7 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const id = useId();
   const file = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   const [found, setFound] = useState<{
     readonly seed: Uint8Array;
     readonly identity: string;
@@ -218,27 +218,27 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const offer = async (seed: Uint8Array, claimed?: string) => {
     const identity = await profile.identityOf(seed);
     if (claimed !== undefined && claimed !== identity)
-      setProblem('This file is damaged: its phrase does not match its key.');
+      setError('This file is damaged: its phrase does not match its key.');
     else if (identity === state.identity)
-      setProblem(`You are already using this identity, ${nameOf(identity)}.`);
+      setError(`You are already using this identity, ${nameOf(identity)}.`);
     else setFound({ seed, identity });
   };
   const submit = (event: FormEvent) => {
     event.preventDefault();
     const read = parsePhrase(text);
-    if (!read.ok) setProblem(read.sentence);
-    else offer(read.seed).catch((error: unknown) => setProblem(userMessageOf(error)));
+    if (!read.ok) setError(read.message);
+    else offer(read.seed).catch((error: unknown) => setError(userMessageOf(error)));
   };
   const open = async (chosen: File | undefined) => {
     if (chosen === undefined) return;
-    setProblem('');
+    setError('');
     // Do not read a file that is too large to be an identity: it may be gigabytes.
     const read = readIdentityFile(
       chosen.size > identityFileBytesMax
         ? ' '.repeat(identityFileBytesMax + 1)
         : await chosen.text(),
     );
-    if (!read.ok) setProblem(read.sentence);
+    if (!read.ok) setError(read.message);
     else await offer(read.seed, read.identity);
   };
   return (
@@ -257,16 +257,16 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
           autoComplete="off"
           autoCapitalize="none"
           spellCheck={false}
-          aria-invalid={problem !== ''}
-          aria-describedby={problem === '' ? undefined : `${id}-problem`}
+          aria-invalid={error !== ''}
+          aria-describedby={error === '' ? undefined : `${id}-problem`}
           onChange={(event) => {
             setText(event.target.value);
-            setProblem('');
+            setError('');
           }}
         />
-        {problem === '' ? null : (
+        {error === '' ? null : (
           <span id={`${id}-problem`} className="hint wrong" role="alert">
-            {problem}
+            {error}
           </span>
         )}
         <div className="actions leading">
@@ -284,7 +284,7 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
           hidden
           aria-label="Identity file"
           onChange={({ currentTarget }) => {
-            open(currentTarget.files?.[0]).catch(() => setProblem('The file could not be read.'));
+            open(currentTarget.files?.[0]).catch(() => setError('The file could not be read.'));
             // The same file may be chosen again.
             currentTarget.value = '';
           }}

@@ -34,7 +34,7 @@ export function identityFileOf(
 export function readIdentityFile(
   text: string,
 ): (PhraseParseResult & { readonly ok: false }) | ({ readonly ok: true } & IdentityFile) {
-  const invalid = (sentence: string) => ({ ok: false as const, sentence });
+  const invalid = (message: string) => ({ ok: false as const, message });
   if (text.length > identityFileBytesMax)
     return invalid('This file is too large to be a saved identity.');
   let file: unknown;
@@ -53,5 +53,5 @@ export function readIdentityFile(
   const read = parsePhrase(phrase);
   return read.ok
     ? { ...read, identity }
-    : invalid(`The phrase in this file is damaged. ${read.sentence}`);
+    : invalid(`The phrase in this file is damaged. ${read.message}`);
 }

@@ -17,7 +17,7 @@ export type PendingInvite =
 export interface IdentityState {
   readonly identity: string;
   /** False if the browser stores no data, so that the identity is lost with the page. */
-  readonly kept: boolean;
+  readonly persistent: boolean;
   /** Identities whose secrets are in this browser too. */
   readonly others: readonly string[];
 }

@@ -5,9 +5,9 @@ import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identi
 import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
 
 const seeds = fc.uint8Array({ minLength: 32, maxLength: 32 });
-const sentenceOf = (text: string) => {
+const messageOf = (text: string) => {
   const read = parsePhrase(text);
-  return read.ok ? 'read' : read.sentence;
+  return read.ok ? 'read' : read.message;
 };
 
 /** The vectors of BIP39 for 256 bits. */
@@ -57,8 +57,8 @@ describe('a phrase', () => {
     ['zoo qqqqqq', 'Word 2, “qqqqqq”, is not in the list.'],
     ['zoo <b>', 'Word 2, “<b>”, is not in the list.'],
     ['x'.repeat(3_000), 'This text is much longer than a phrase of 24 words.'],
-  ])('%j: %s', (text, sentence) => {
-    expect(sentenceOf(text)).toBe(sentence);
+  ])('%j: %s', (text, message) => {
+    expect(messageOf(text)).toBe(message);
   });
 
   test('with two words in the wrong order is refused: 255 of 256 are', () => {
@@ -67,10 +67,10 @@ describe('a phrase', () => {
         ...phraseOf(Uint8Array.from({ length: 32 }, (_byte, i) => (i * 37 + n * 101) & 255)),
       ];
       [words[3], words[9]] = [words[9]!, words[3]!];
-      return sentenceOf(words.join(' '));
+      return messageOf(words.join(' '));
     });
-    const refused = swapped.filter((sentence) =>
-      sentence.includes('one word is wrong, or two are in the wrong order'),
+    const refused = swapped.filter((message) =>
+      message.includes('one word is wrong, or two are in the wrong order'),
     );
     expect(refused.length).toBeGreaterThan(190);
     expect(phraseWordCount).toBe(24);
@@ -110,7 +110,7 @@ describe('a file', () => {
       ' '.repeat(identityFileBytesMax + 1),
       'This file is too large to be a saved identity.',
     ],
-  ])('that is %s is rejected with a message', (_, text, sentence) => {
-    expect(readIdentityFile(text)).toEqual({ ok: false, sentence });
+  ])('that is %s is rejected with a message', (_, text, message) => {
+    expect(readIdentityFile(text)).toEqual({ ok: false, message });
   });
 });

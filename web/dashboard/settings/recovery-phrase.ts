@@ -9,8 +9,8 @@ export const phraseCharsMax = 2_000;
 
 export type PhraseParseResult =
   | { readonly ok: true; readonly seed: Uint8Array }
-  | { readonly ok: false; readonly sentence: string };
-const invalid = (sentence: string): PhraseParseResult => ({ ok: false, sentence });
+  | { readonly ok: false; readonly message: string };
+const invalid = (message: string): PhraseParseResult => ({ ok: false, message });
 
 /** @param seed 32 bytes */
 export const phraseOf = (seed: Uint8Array): readonly string[] =>

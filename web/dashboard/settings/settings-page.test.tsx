@@ -24,7 +24,7 @@ async function openSettings(seed: string, state: Partial<ProfileSource> = {}) {
       void asked.push([method, ...args]);
   const profile: ProfileSource = {
     ...publicProfile(tab),
-    identity: async () => ({ identity, kept: true, others: [other] }),
+    identity: async () => ({ identity, persistent: true, others: [other] }),
     secret: async () => ownSeed,
     identityOf: async ([first]) => (first === ownSeed[0] ? identity : other),
     make: async (name) => ({ ...club, name }),

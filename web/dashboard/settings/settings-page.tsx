@@ -13,9 +13,9 @@ import { settingsPageHeading } from './messages.ts';
 export function SettingsPage() {
   const { profile } = useDeps();
   const [state, setState] = useState<IdentityState | null>(null);
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   const read = useCallback(() => {
-    profile.identity().then(setState, (error: unknown) => setProblem(userMessageOf(error)));
+    profile.identity().then(setState, (error: unknown) => setError(userMessageOf(error)));
   }, [profile]);
   useEffect(read, [read]);
   return (
@@ -28,7 +28,7 @@ export function SettingsPage() {
           <p className="mute">All tabs of this browser share one identity and one network.</p>
         </div>
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <div className="settings">
         <div className="job-column">
           <NetworksCard />

@@ -69,7 +69,7 @@ describe('a tab whose server has a newer site', () => {
   it.each<[string, Partial<DashboardSnapshot>]>([
     ['is not donating', { resources: resources({ donating: false }) }],
     ['waits for a job of its own', { jobs: job(me) }],
-    ['has no persistent storage', { storageProblem: 'No room.' }],
+    ['has no persistent storage', { storageError: 'No room.' }],
     [
       'is a second tab, with data in memory only',
       { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) },
@@ -83,7 +83,7 @@ describe('a tab whose server has a newer site', () => {
       ...donor,
       siteOffered: 'new',
       jobs: job('b'.repeat(64)),
-      storageProblem: '',
+      storageError: '',
     });
     await tab.clock.advance(reloadDelayMsMax);
     expect(tab.reloads).toBe(1);

@@ -23,10 +23,10 @@ export const newerSiteVersion = ({
  * would be lost.
  */
 export function isSafeToReload(
-  { self, resources, jobs, storageProblem, storageClosed }: DashboardSnapshot,
+  { self, resources, jobs, storageError, storageClosed }: DashboardSnapshot,
   nowMs: number,
 ): boolean {
-  if (resources === null || jobs === null || storageProblem !== '' || storageClosed !== '')
+  if (resources === null || jobs === null || storageError !== '' || storageClosed !== '')
     return false;
   const { donating, quietMs, reasons } = resources.value;
   const isSecond = reasons.some(({ code }) => code === 'other-tab');

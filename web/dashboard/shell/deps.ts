@@ -81,18 +81,18 @@ export function useNow(everyMs: number, on = true): number {
 export function useCommand(): {
   run: (command: () => Promise<unknown>) => void;
   busy: boolean;
-  problem: string;
+  error: string;
 } {
   const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   const run = (command: () => Promise<unknown>) => {
     setBusy(true);
-    setProblem('');
+    setError('');
     command()
-      .catch((error: unknown) => setProblem(userMessageOf(error)))
+      .catch((error: unknown) => setError(userMessageOf(error)))
       .finally(() => setBusy(false));
   };
-  return { run, busy, problem };
+  return { run, busy, error };
 }
 
 export const userMessageOf = (error: unknown): string =>

@@ -202,10 +202,10 @@ function RelayNotice() {
 }
 
 function StorageNotice() {
-  const problem = useSnapshot((snapshot) => snapshot.storageProblem);
+  const error = useSnapshot((snapshot) => snapshot.storageError);
   const closed = useSnapshot((snapshot) => snapshot.storageClosed);
-  const identityKept = useSnapshot((snapshot) => snapshot.identityKept);
-  if (!identityKept)
+  const identityPersistent = useSnapshot((snapshot) => snapshot.identityPersistent);
+  if (!identityPersistent)
     return (
       <Notice tone="dusk">
         This browser keeps no data for this site, so you get a new identity each time you open it.
@@ -223,9 +223,9 @@ function StorageNotice() {
         </button>
       </Notice>
     );
-  return problem === '' ? null : (
+  return error === '' ? null : (
     <Notice tone="dusk">
-      {problem} This tab works, but it keeps nothing: its data is lost when it closes.
+      {error} This tab works, but it keeps nothing: its data is lost when it closes.
     </Notice>
   );
 }
@@ -235,19 +235,19 @@ function PhaseNotice() {
   const phase = useSnapshot((snapshot) => snapshot.phase);
   const signaling = useSnapshot((snapshot) => snapshot.group?.signaling);
   if (phase.kind === 'failed')
-    return <Notice tone="coral">Lull could not start: {phase.sentence}</Notice>;
+    return <Notice tone="coral">Lull could not start: {phase.message}</Notice>;
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">
-        Could not join a group: {phase.sentence || 'the server refused this tab.'} Jobs still run
+        Could not join a group: {phase.message || 'the server refused this tab.'} Jobs still run
         here, in this tab only.
       </Notice>
     );
   if (phase.kind === 'alone')
     return (
       <Notice tone="dusk">
-        No other tab can be reached{phase.sentence ? ` (${phase.sentence.replace(/\.$/, '')})` : ''}
-        , so this one works on its own. It rejoins automatically when it can.
+        No other tab can be reached{phase.message ? ` (${phase.message.replace(/\.$/, '')})` : ''},
+        so this one works on its own. It rejoins automatically when it can.
       </Notice>
     );
   if (phase.kind === 'joined' && signaling === 'down')

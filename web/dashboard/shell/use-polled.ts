@@ -5,7 +5,7 @@ export interface Polled<T> {
   /** null until the first result; retained when a later poll fails. */
   readonly value: T | null;
   /** The last poll's error; '' if it succeeded. */
-  readonly problem: string;
+  readonly error: string;
 }
 
 /**
@@ -13,7 +13,7 @@ export interface Polled<T> {
  * it). A hidden page does not poll.
  */
 export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T> {
-  const [polled, setPolled] = useState<Polled<T>>({ value: null, problem: '' });
+  const [polled, setPolled] = useState<Polled<T>>({ value: null, error: '' });
   useEffect(() => {
     let active = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -22,9 +22,9 @@ export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T>
       if (document.hidden) return;
       try {
         const value = await load();
-        if (active) setPolled({ value, problem: '' });
+        if (active) setPolled({ value, error: '' });
       } catch (error) {
-        if (active) setPolled((before) => ({ ...before, problem: userMessageOf(error) }));
+        if (active) setPolled((before) => ({ ...before, error: userMessageOf(error) }));
       }
       if (active) timer = setTimeout(() => void poll(), everyMs);
     };

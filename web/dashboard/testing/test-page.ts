@@ -27,7 +27,7 @@ export const publicProfile = ({ lull }: Tab): ProfileSource => ({
   networks: () => [],
   linkOf: () => '',
   invite: { state: () => null, subscribe: noChanges, refuse: () => undefined },
-  identity: () => Promise.resolve({ identity: lull.self.identity, kept: true, others: [] }),
+  identity: () => Promise.resolve({ identity: lull.self.identity, persistent: true, others: [] }),
   make: needsBrowser,
   moveTo: needsBrowser,
   forget: needsBrowser,

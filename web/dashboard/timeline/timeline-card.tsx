@@ -23,7 +23,7 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
     const summary = snapshots.getState().jobs?.find(({ id }) => id === job);
     return summary === undefined ? null : read(summary, viewOf(choice));
   }, [snapshots, read, job, choice]);
-  const { value: timeline, problem } = usePolled(fetchTimeline, refreshMs);
+  const { value: timeline, error } = usePolled(fetchTimeline, refreshMs);
   return (
     <section className="card stack timeline" aria-label="Timeline">
       <div className="between">
@@ -46,9 +46,7 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
           </select>
         )}
       </div>
-      {problem === '' ? null : (
-        <p className="sm wrong">The timeline could not be read: {problem}</p>
-      )}
+      {error === '' ? null : <p className="sm wrong">The timeline could not be read: {error}</p>}
       {timeline === null ? (
         <Skeleton lines={4} />
       ) : (

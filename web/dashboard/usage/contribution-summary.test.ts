@@ -38,7 +38,7 @@ describe('a machine’s contribution', () => {
     expect(machineContributionOf(receipts, 'me')).toEqual({
       jobs: 3,
       helped: 2,
-      people: 2,
+      submitters: 2,
       parts: 6,
       items: 60,
       cpuMs: 15_000,
@@ -75,8 +75,11 @@ describe('a machine’s contribution', () => {
   });
 
   it('is shared without the user’s own jobs', () => {
-    const given = machineContributionOf([receipt({}), receipt({ submitter: 'me' as never })], 'me');
-    expect(formatShareText('quiet-otter', given)).toContain(
+    const contributed = machineContributionOf(
+      [receipt({}), receipt({ submitter: 'me' as never })],
+      'me',
+    );
+    expect(formatShareText('quiet-otter', contributed)).toContain(
       'donated 5.0 s of idle computer time to 1 job of other people: 2 parts',
     );
     expect(

@@ -7,7 +7,7 @@ export interface MachineContribution {
   readonly jobs: number;
   /** How many of the jobs were other people's. */
   readonly helped: number;
-  readonly people: number;
+  readonly submitters: number;
   readonly parts: number;
   readonly items: number;
   readonly cpuMs: number;
@@ -28,7 +28,7 @@ export function machineContributionOf(
   return {
     jobs: receipts.length,
     helped: others.length,
-    people: new Set(others.map(({ submitter }) => submitter)).size,
+    submitters: new Set(others.map(({ submitter }) => submitter)).size,
     parts: sum(({ parts }) => parts),
     items: sum(({ items }) => items),
     cpuMs: sum(({ cpuMs }) => cpuMs),

@@ -46,7 +46,7 @@ export function renderShareImage(
   text(
     contribution.helped === 0
       ? `in ${plural(shown.parts, 'part')}`
-      : `for ${plural(contribution.helped, 'job')} of ${plural(contribution.people, 'person', 'people')}, ${plural(shown.parts, 'part')}`,
+      : `for ${plural(contribution.helped, 'job')} of ${plural(contribution.submitters, 'person', 'people')}, ${plural(shown.parts, 'part')}`,
     80,
     410,
     40,

@@ -71,7 +71,7 @@ function Statement({ of }: { of: string | undefined }) {
       ...whose,
     });
   }, [lull, of, by, month, scope, self, team, teams]);
-  const { value: usage, problem } = usePolled(load, pollEveryMs);
+  const { value: usage, error } = usePolled(load, pollEveryMs);
   const rowChoices = Object.entries(usageRowTitles).filter(
     ([key]) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null),
   );
@@ -96,12 +96,8 @@ function Statement({ of }: { of: string | undefined }) {
           </>
         ) : null}
       </div>
-      {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
-      {usage !== null ? (
-        <UsageTable usage={usage} />
-      ) : problem === '' ? (
-        <Skeleton lines={4} />
-      ) : null}
+      {error === '' ? null : <Notice tone="dusk">{error}</Notice>}
+      {usage !== null ? <UsageTable usage={usage} /> : error === '' ? <Skeleton lines={4} /> : null}
     </div>
   );
 }

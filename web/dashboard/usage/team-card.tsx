@@ -19,7 +19,7 @@ const membersShown = 12;
 export function TeamCard({ self }: { self: string }) {
   const { team: source } = useDeps();
   const { team, left } = useTeam();
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const [inviting, setInviting] = useState(false);
   return (
     <section className="card stack" aria-label="Team">
@@ -72,7 +72,7 @@ export function TeamCard({ self }: { self: string }) {
           ) : null}
         </>
       )}
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </section>
   );
 }
@@ -93,10 +93,10 @@ function CreateTeam() {
 
 function TeamTotals({ team, self }: { team: Team; self: string }) {
   const { team: source } = useDeps();
-  const load = useCallback(() => source.gifts(team), [source, team]);
-  const { value: contributions, problem } = usePolled(load, 5_000);
+  const load = useCallback(() => source.contributions(team), [source, team]);
+  const { value: contributions, error } = usePolled(load, 5_000);
   const [all, setAll] = useState(false);
-  if (problem !== '') return <Notice tone="dusk">{problem}</Notice>;
+  if (error !== '') return <Notice tone="dusk">{error}</Notice>;
   if (contributions === null) return <Skeleton lines={4} />;
   const { members, items, parts, jobs } = teamTotalOf(contributions, self);
   return (

@@ -31,5 +31,5 @@ export interface TeamSource {
   /** Declines the pending invite. */
   refuse(): void;
   /** The members' signed contributions in the team's name, for the jobs known here. */
-  gifts(team: Team): Promise<readonly TeamContribution[]>;
+  contributions(team: Team): Promise<readonly TeamContribution[]>;
 }

@@ -2,12 +2,19 @@ import { expect, test } from 'vitest';
 import type { TeamContribution } from '../../kernel/protocol/contracts/ledger.ts';
 import { teamTotalOf } from './team-totals.ts';
 
-const gift = (identity: string, job: string, items: number, parts: number) =>
+const contribution = (identity: string, job: string, items: number, parts: number) =>
   ({ identity, job, items, parts, team: '' }) as unknown as TeamContribution;
 
 test('totals the members’ contributions, counting a shared job once', () => {
   expect(
-    teamTotalOf([gift('ann', 'a', 10, 1), gift('bob', 'a', 5, 2), gift('bob', 'b', 20, 4)], 'ann'),
+    teamTotalOf(
+      [
+        contribution('ann', 'a', 10, 1),
+        contribution('bob', 'a', 5, 2),
+        contribution('bob', 'b', 20, 4),
+      ],
+      'ann',
+    ),
   ).toEqual({
     members: [
       { identity: 'bob', items: 25, parts: 6, jobs: 2 },

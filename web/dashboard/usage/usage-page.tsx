@@ -36,16 +36,16 @@ const dayName = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'sho
  */
 export function UsagePage() {
   const self = useSnapshot((snapshot) => snapshot.self);
-  const kept = useSnapshot((snapshot) => snapshot.kept);
+  const storageUsage = useSnapshot((snapshot) => snapshot.storageUsage);
   const secondTab = useSnapshot(isSecondTab);
-  const { value: found, problem } = useReceipts();
+  const { value: found, error } = useReceipts();
   if (found === null || self === null)
     return (
       <>
         <div className="page-head">
           <Heading title="Thanks">Your contribution</Heading>
         </div>
-        {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+        {error === '' ? null : <Notice tone="coral">{error}</Notice>}
         <div className="card">
           <Skeleton lines={6} />
         </div>
@@ -68,7 +68,7 @@ export function UsagePage() {
           <Share contribution={contribution} name={nameOf(self.identity)} receipts={receipts} />
         )}
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       {contribution.jobs === 0 ? (
         <section className="card">
           {secondTab ? (
@@ -98,7 +98,7 @@ export function UsagePage() {
               below={
                 contribution.helped === 0
                   ? 'so far only your own'
-                  : `of ${plural(contribution.people, 'person', 'people')}`
+                  : `of ${plural(contribution.submitters, 'person', 'people')}`
               }
             />
             <Tile
@@ -108,8 +108,12 @@ export function UsagePage() {
             />
             <Tile
               label="Data stored here"
-              value={kept === null ? '…' : bytes(kept.usedBytes)}
-              below={kept === null ? 'loading' : `of ${bytes(kept.allowedBytes)} you allow`}
+              value={storageUsage === null ? '…' : bytes(storageUsage.usedBytes)}
+              below={
+                storageUsage === null
+                  ? 'loading'
+                  : `of ${bytes(storageUsage.allowedBytes)} you allow`
+              }
             />
           </dl>
           {daysOf(contribution, at) < 2 ? null : (
@@ -179,9 +183,9 @@ function Share({
   receipts: readonly Receipt[];
 }) {
   const [feedback, setFeedback] = useState('');
-  const sentence = formatShareText(name, contribution);
+  const message = formatShareText(name, contribution);
   const copy = () =>
-    navigator.clipboard.writeText(`${sentence} ${location.origin}`).then(
+    navigator.clipboard.writeText(`${message} ${location.origin}`).then(
       () => setFeedback('Copied.'),
       () => setFeedback('The browser blocked access to the clipboard.'),
     );

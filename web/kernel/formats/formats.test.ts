@@ -48,11 +48,11 @@ test.each(['part', 'batch'])('a shard that was stored with `%s` has its batch', 
 test.each([
   ['Warning: It forked.', { warning: 'It forked.' }],
   ['It is broken.', { problem: 'It is broken.' }],
-])("an app's stored problem %j", (problem, expected) => {
+])("an app's stored problem %j", (error, expected) => {
   const status = { term: 1, index: 1, primary: peer, members: [peer], state: null, asleep: false };
   const history = { number: 1, members: [peer], state: null };
   const app = { manifest: Uint8Array.of(1), signature, history, historySignature: signature };
-  const stored = encodeWire({ app, standing: { ...status, problem } });
+  const stored = encodeWire({ app, standing: { ...status, problem: error } });
   expect(decodeStoredApp(stored)?.standing).toEqual({ ...status, ...expected });
 });
 

@@ -28,9 +28,9 @@ async function groupOf(
   return { group, submitter, donors: peers.slice(1), peers };
 }
 
-const peopleOf = async (group: TestGroup, peer: TestPeer, job: JobId) =>
-  unwrap(await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'people', 'query', { job })))
-    .body.people;
+const donorRecordsOf = async (group: TestGroup, peer: TestPeer, job: JobId) =>
+  unwrap(await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'donors', 'query', { job })))
+    .body.donors;
 
 async function values(group: TestGroup, peer: TestPeer, job: JobId) {
   return (await group.results(peer, job)).map((result) =>
@@ -62,8 +62,10 @@ describe('a job with redundancy', () => {
       }),
     ).body;
     for (const { checked } of spans) expect(checked!.others.length).toBeGreaterThanOrEqual(1);
-    const caught = (await peopleOf(group, submitter, job)).filter((person) => person.caught);
-    expect(caught.map(({ identity }) => identity)).toEqual([donors[2]!.kernel.self.identity]);
+    const convicted = (await donorRecordsOf(group, submitter, job)).filter(
+      (person) => person.convicted,
+    );
+    expect(convicted.map(({ identity }) => identity)).toEqual([donors[2]!.kernel.self.identity]);
     for (const peer of peers) expect(peer.bugs).toEqual([]);
   });
 
@@ -107,12 +109,12 @@ it('an adaptive job catches a donor that lies after a hundred correct results, a
     redundancy: 'adaptive',
   });
   await group.ended(submitter, job, 600_000);
-  const people = await peopleOf(group, submitter, job);
+  const records = await donorRecordsOf(group, submitter, job);
   expect(await values(group, submitter, job)).toEqual(
     Array.from({ length: items }, (_, i) => i * i),
   );
-  const caught = people.filter((person) => person.caught);
-  expect(caught.map(({ identity }) => identity)).toEqual([donors[3]!.kernel.self.identity]);
+  const convicted = records.filter((person) => person.convicted);
+  expect(convicted.map(({ identity }) => identity)).toEqual([donors[3]!.kernel.self.identity]);
   expect(computed / items).toBeLessThan(2);
   for (const peer of peers) expect(peer.bugs).toEqual([]);
 });
@@ -150,13 +152,13 @@ describe('a long item of a stoppable program', () => {
     const end = async () => {
       await group.ended(submitter, job, 300_000);
       expect(await values(group, submitter, job)).toEqual([chainResultOf(work)]);
-      const { people, findings } = unwrap(
-        await submitter.kernel.bus.ask(ledgerContract, 'people', 'query', { job }),
+      const { donors: records, findings } = unwrap(
+        await submitter.kernel.bus.ask(ledgerContract, 'donors', 'query', { job }),
       ).body;
       return {
         ...findings!,
         computed: steps / work.steps,
-        caught: people.filter(({ caught }) => caught).map(({ identity }) => identity),
+        convicted: records.filter(({ convicted }) => convicted).map(({ identity }) => identity),
       };
     };
     const state = async () =>
@@ -176,7 +178,7 @@ describe('a long item of a stoppable program', () => {
 
   it('is not resumed from the false checkpoint of another donor', async () => {
     const { identity, end } = await begun(2, { flips: (step) => step === 5 });
-    expect(await end()).toMatchObject({ caught: [identity], computed: 3 });
+    expect(await end()).toMatchObject({ convicted: [identity], computed: 3 });
   });
 
   it('costs only one extra interval plus the tail when it is checked by intervals', async () => {
@@ -213,7 +215,7 @@ describe('a long item of a stoppable program', () => {
     async (v) => {
       const { identity, end } = await begun('intervals', { flips: (step) => step % 7 === 0 }, v);
       expect(await end()).toMatchObject({
-        caught: [identity],
+        convicted: [identity],
         faults: [{ item: 0, by: identity }],
       });
     },

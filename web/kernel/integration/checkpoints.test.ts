@@ -112,9 +112,9 @@ describe.each([
   it.each(['stays', 'dies'])('is moved without loss, to a donor that %s', async (fate) => {
     const { group, submitter, donor, job, computed } = await longItem('moved', manifest);
     await group.clock.advance(5_000);
-    const heir = await group.start('heir');
-    await group.donate(heir);
-    await group.joined([submitter, donor, heir], 2);
+    const successor = await group.start('heir');
+    await group.donate(successor);
+    await group.joined([submitter, donor, successor], 2);
     const move = (by: TestPeer) =>
       group.clock.finish(
         by.kernel.bus.ask(
@@ -125,11 +125,11 @@ describe.each([
           { peer: donor.kernel.bus.self.peer },
         ),
       );
-    expect(await move(heir)).toMatchObject({ fault: { code: 'refused' } });
+    expect(await move(successor)).toMatchObject({ fault: { code: 'refused' } });
     expect(unwrap(await move(submitter)).body.left).toBe(true);
-    if (fate === 'dies') await group.crash(heir);
+    if (fate === 'dies') await group.crash(successor);
     await group.clock.advance(20_000);
-    expect(await itemsAt(group, fate === 'dies' ? donor : heir, job)).toMatchObject([
+    expect(await itemsAt(group, fate === 'dies' ? donor : successor, job)).toMatchObject([
       { item: 0, moving: false },
     ]);
     expect(await value(group, submitter, job)).toBe(chainResultOf({ steps, seed: 7 }));

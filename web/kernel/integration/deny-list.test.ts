@@ -87,9 +87,9 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
       [0, 0, false],
     );
   }
-  const why = `The operator of this site has denied this job: ${reason}`;
+  const cause = `The operator of this site has denied this job: ${reason}`;
   const denied = (await group.summary(submitter, job))!;
-  expect([denied.state, denied.reason]).toEqual(['failed', why]);
+  expect([denied.state, denied.reason]).toEqual(['failed', cause]);
   const signed = unwrap(
     await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job }),
   ).body;
@@ -98,7 +98,7 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
       peer: donors[0]!.kernel.self.peer,
     }),
   );
-  expect(insisted).toMatchObject({ ok: false, fault: { code: 'refused', message: why } });
+  expect(insisted).toMatchObject({ ok: false, fault: { code: 'refused', message: cause } });
 
   await deny(2, []);
   expect((await group.summary(submitter, job))!.state).toBe('running');
@@ -133,9 +133,9 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   }
   await group.crash(submitter);
   const again = await group.start('submitter', { operator: desk });
-  const why = async () => (await group.summary(again, job))?.reason;
+  const cause = async () => (await group.summary(again, job))?.reason;
   await group.clock.until(
-    async () => (await why())?.includes('denied all work from this submitter') === true,
+    async () => (await cause())?.includes('denied all work from this submitter') === true,
     soonMs,
     'the reason',
   );
@@ -203,7 +203,7 @@ test('a forged or older list is refused and reported, and stored lists survive a
   );
   expect(state()!.refused[0]).toMatchObject({
     by: null,
-    why: 'Version 4 is older than the current version 5.',
+    reason: 'Version 4 is older than the current version 5.',
   });
   desk.list = await signedList(6, [], testSigner('somebody else'));
   await group.clock.until(
@@ -211,7 +211,7 @@ test('a forged or older list is refused and reported, and stored lists survive a
     2 * denyListFetchEveryMs,
     'the forged list refused',
   );
-  expect(state()!.refused[1]!.why).toBe("The list is not signed by this site's operator.");
+  expect(state()!.refused[1]!.reason).toBe("The list is not signed by this site's operator.");
   expect(state()!.entries).toEqual(entries);
 
   await group.crash(peer);
@@ -240,7 +240,7 @@ test('a member with a forged list is queried only once', async () => {
   await group.clock.advance(5 * minute);
   expect(state()).toMatchObject({
     version: 0,
-    refused: [{ by: peers[1]!.kernel.self.peer, why: expect.stringMatching('not signed') }],
+    refused: [{ by: peers[1]!.kernel.self.peer, reason: expect.stringMatching('not signed') }],
   });
   expect(state()!.refused).toHaveLength(1);
 });
@@ -265,7 +265,7 @@ test('a donor never runs a job that it has reported, and the report reaches the 
   const first = unwrap(
     await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report)),
   ).body;
-  expect(first).toEqual({ sent: false, why: 'The server is away.' });
+  expect(first).toEqual({ sent: false, reason: 'The server is away.' });
   const { limits } = unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body;
   expect(limits.never).toEqual([job, submitter.kernel.self.identity]);
   await group.clock.until(

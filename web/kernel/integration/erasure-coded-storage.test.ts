@@ -357,7 +357,7 @@ describe('a re-coding for a larger group', () => {
     );
     expect(manifest.k).toBe(1);
     const ask = { peer: ann!.kernel.self.peer };
-    const given = unwrap(
+    const contributed = unwrap(
       await world.clock.finish(
         liar.kernel.bus.ask(blocksContract, 'manifests', 'get', { id }, ask),
       ),
@@ -373,7 +373,7 @@ describe('a re-coding for a larger group', () => {
             'manifests',
             'insert',
             { manifest: 0 },
-            { ...options, buffers: given.buffers },
+            { ...options, buffers: contributed.buffers },
           ),
         ),
       );

@@ -361,12 +361,12 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
   const stranger = town.peers.find(
     ({ kernel }) => kernel.self.group() !== one.kernel.self.group(),
   )!;
-  const held = async (abroad: boolean) => {
+  const held = async (remote: boolean) => {
     const lookup = stranger.kernel.bus.ask(
       blocksContract,
       'objects',
       'lookup',
-      { id, abroad },
+      { id, abroad: remote },
       { timeoutMs: 20_000 },
     );
     const { k, online } = unwrap(await town.clock.finish(lookup)).body;

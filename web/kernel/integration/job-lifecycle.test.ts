@@ -17,11 +17,11 @@ async function groupOf(
   donors: number,
 ): Promise<{ submitter: TestPeer; donors: TestPeer[] }> {
   const submitter = await group.start('submitter');
-  const givers: TestPeer[] = [];
-  for (let i = 0; i < donors; i++) givers.push(await group.start(`donor ${i}`));
-  for (const donor of givers) await group.donate(donor);
-  await group.joined([submitter, ...givers], donors);
-  return { submitter, donors: givers };
+  const donorPeers: TestPeer[] = [];
+  for (let i = 0; i < donors; i++) donorPeers.push(await group.start(`donor ${i}`));
+  for (const donor of donorPeers) await group.donate(donor);
+  await group.joined([submitter, ...donorPeers], donors);
+  return { submitter, donors: donorPeers };
 }
 
 describe('a group of kernels', () => {

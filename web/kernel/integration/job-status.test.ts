@@ -17,7 +17,7 @@ async function groupAtWork(seed: string) {
   await group.joined(peers, 3);
   const job = await group.submit(peers[3]!, 200);
   await group.clock.advance(6_000);
-  const standing = async (at: TestPeer, of: JobId = job) =>
+  const status = async (at: TestPeer, of: JobId = job) =>
     group.clock.finish(
       at.kernel.bus.ask(
         schedulerContract,
@@ -27,15 +27,15 @@ async function groupAtWork(seed: string) {
         { timeoutMs: 10_000 },
       ),
     );
-  return { group, peers, job, standing };
+  return { group, peers, job, statusOf: status };
 }
 
 describe('the status of a job', () => {
   test('is reported by any member: the ledger state, who runs the job, and why the others do not', async () => {
-    const { peers, standing } = await groupAtWork('standing');
+    const { peers, statusOf } = await groupAtWork('standing');
     for (const at of peers) {
       const { members, state, items, committed, waiting, claimed } = unwrap(
-        await standing(at),
+        await statusOf(at),
       ).body;
       expect({ state, items }).toEqual({ state: 'running', items: 200 });
       expect(committed).toBeGreaterThan(5);
@@ -56,23 +56,23 @@ describe('the status of a job', () => {
         excludedBy: 'not-asked',
       });
     }
-    expect(await standing(peers[0]!, 'f'.repeat(64) as JobId)).toMatchObject({
+    expect(await statusOf(peers[0]!, 'f'.repeat(64) as JobId)).toMatchObject({
       ok: false,
       fault: { code: 'not-found' },
     });
   });
 
   test('lists members that have not responded', async () => {
-    const { group, peers, standing } = await groupAtWork('silent');
+    const { group, peers, statusOf } = await groupAtWork('silent');
     await group.crash(peers[1]!);
-    const { members } = unwrap(await standing(peers[0]!)).body;
+    const { members } = unwrap(await statusOf(peers[0]!)).body;
     const silent = members.filter((member) => member.standing === null).map(({ peer }) => peer);
     expect(silent).toEqual([peers[1]!.kernel.self.peer]);
   });
 });
 
 test('a member that stops computing is deallocated within two heartbeats, and reallocated when it resumes', async () => {
-  const { group, peers, job, standing } = await groupAtWork('let go');
+  const { group, peers, job, statusOf } = await groupAtWork('let go');
   const allocated = async (peer: TestPeer) =>
     unwrap(
       await group.clock.finish(peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job })),
@@ -87,13 +87,13 @@ test('a member that stops computing is deallocated within two heartbeats, and re
   expect(await allocated(peers[0]!)).toBe(false);
   unwrap(await consent(true));
   await group.clock.until(async () => (await allocated(peers[0]!)) === true, 10_000);
-  expect(unwrap(await standing(peers[2]!)).body.state).toBe('running');
+  expect(unwrap(await statusOf(peers[2]!)).body.state).toBe('running');
 });
 
 test('a member whose user declines the job reports that, and others are allocated', async () => {
   const { group, peers, job } = await groupAtWork('declined');
   const submitter = peers[3]!.kernel.self.identity;
-  const standingAt = async (peer: TestPeer, of: JobId) =>
+  const statusAt = async (peer: TestPeer, of: JobId) =>
     unwrap(
       await group.clock.finish(
         peer.kernel.bus.ask(schedulerContract, 'standings', 'get', { job: of }),
@@ -103,10 +103,10 @@ test('a member whose user declines the job reports that, and others are allocate
     group.clock.finish(
       peers[0]!.kernel.bus.ask(resourcesContract, 'limits', 'update', { never: [...list] }),
     );
-  expect((await standingAt(peers[0]!, job)).allocated).toBe(true);
+  expect((await statusAt(peers[0]!, job)).allocated).toBe(true);
   unwrap(await never([submitter]));
   await group.clock.advance(probeEveryMs);
-  expect(await standingAt(peers[0]!, job)).toMatchObject({
+  expect(await statusAt(peers[0]!, job)).toMatchObject({
     allocated: false,
     excludedBy: 'not-chosen',
   });
@@ -115,13 +115,12 @@ test('a member whose user declines the job reports that, and others are allocate
     const next = await group.submit(other, 200);
     await group.clock.advance(4_000);
     const declined = other === peers[3];
-    expect((await standingAt(peers[0]!, next)).allocated).toBe(!declined);
-    for (const peer of peers.slice(1, 3))
-      expect((await standingAt(peer, next)).allocated).toBe(true);
+    expect((await statusAt(peers[0]!, next)).allocated).toBe(!declined);
+    for (const peer of peers.slice(1, 3)) expect((await statusAt(peer, next)).allocated).toBe(true);
   }
   unwrap(await never([]));
   await group.clock.until(
-    async () => (await standingAt(peers[0]!, job)).allocated === true,
+    async () => (await statusAt(peers[0]!, job)).allocated === true,
     declineCooldownMs + 10_000,
   );
 });

@@ -14,36 +14,40 @@ async function groupWithJob(seed: string) {
   await group.donate(keeper);
   await group.joined([submitter, keeper], 1);
   const job = await group.submit(submitter, 100_000);
-  const given = async ({ kernel }: TestPeer) =>
+  const contributed = async ({ kernel }: TestPeer) =>
     unwrap(await group.clock.finish(kernel.bus.ask(schedulerContract, 'state', 'get', {}))).body;
-  return { group, submitter, keeper, job, given };
+  return { group, submitter, keeper, job, contributed };
 }
 
 test('a new donor commits the finished items of its first part early, and every item once', async () => {
-  const { group, submitter, job, given } = await groupWithJob('first part');
+  const { group, submitter, job, contributed } = await groupWithJob('first part');
   // Long enough for parts to grow to one second.
   await group.clock.advance(10_000);
   const donor = await group.start('dan');
   await group.donate(donor);
-  await group.clock.until(async () => (await given(donor)).running > 0, 10_000, 'a part that runs');
+  await group.clock.until(
+    async () => (await contributed(donor)).running > 0,
+    10_000,
+    'a part that runs',
+  );
   const began = group.clock.now();
   await group.clock.until(
-    async () => (await given(donor)).partsDone === 1,
+    async () => (await contributed(donor)).partsDone === 1,
     10_000,
     'something handed in',
   );
   const tookMs = group.clock.now() - began;
-  const early = (await given(donor)).itemsDone;
+  const early = (await contributed(donor)).itemsDone;
   expect(early).toBeGreaterThan(0);
   expect(early * itemMs).toBeLessThan(500);
   expect(tookMs).toBeLessThan(500);
   // The rest of that part does not become a new part, and later parts are committed in full.
   await group.clock.until(
-    async () => (await given(donor)).partsDone === 2,
+    async () => (await contributed(donor)).partsDone === 2,
     10_000,
     'a second part',
   );
-  expect((await given(donor)).itemsDone * itemMs).toBeGreaterThan(1_000);
+  expect((await contributed(donor)).itemsDone * itemMs).toBeGreaterThan(1_000);
   const told = unwrap(
     await group.clock.finish(submitter.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job })),
   ).body;

@@ -62,7 +62,7 @@ export interface HandshakeOptions {
 
 type Refusal = {
   readonly code: ByeCode;
-  readonly sentence: string;
+  readonly message: string;
   /** The remote peer refused, so no bye is sent. */ readonly theirs?: true;
 };
 
@@ -151,17 +151,17 @@ export function handshake(
       resolve(outcome);
       return true;
     };
-    const refuse = ({ code, sentence, theirs }: Refusal) => {
+    const refuse = ({ code, message, theirs }: Refusal) => {
       const kind =
         code === 'malformed' || code === 'too-late' || code === 'overloaded' ? code : 'refused';
-      if (!settle(failure(kind, sentence))) return;
+      if (!settle(failure(kind, message))) return;
       if (theirs) link.close();
-      else sendBye(link, platform, code, sentence);
+      else sendBye(link, platform, code, message);
     };
     const flooded = () =>
       refuse({
         code: 'overloaded',
-        sentence: 'The other tab sent too much data before the handshake completed.',
+        message: 'The other tab sent too much data before the handshake completed.',
       });
     const onFirstMessage = (message: Uint8Array) => {
       verifyHello(message, link, platform, self, options).then(
@@ -180,7 +180,7 @@ export function handshake(
         },
         (error: unknown) => {
           platform.report('bug', 'the handshake threw', error);
-          refuse({ code: 'refused', sentence: 'The handshake failed with an internal error.' });
+          refuse({ code: 'refused', message: 'The handshake failed with an internal error.' });
         },
       );
     };
@@ -194,7 +194,7 @@ export function handshake(
     const cancelTimer = platform.clock.after(handshakeTimeoutMs, () =>
       refuse({
         code: 'too-late',
-        sentence: 'The other tab did not complete the handshake in time.',
+        message: 'The other tab did not complete the handshake in time.',
       }),
     );
     const ending = new CloseNotifier(() =>
@@ -208,7 +208,7 @@ export function handshake(
       },
       (error: unknown) => {
         platform.report('bug', 'the hello could not be signed', error);
-        refuse({ code: 'refused', sentence: 'This tab could not sign its handshake.' });
+        refuse({ code: 'refused', message: 'This tab could not sign its handshake.' });
       },
     );
   });
@@ -245,9 +245,9 @@ async function signHello(
 type HelloVerdict =
   | { readonly ok: true; readonly proven: Omit<AuthenticatedLink, 'listen'> }
   | { readonly ok: false; readonly refusal: Refusal };
-const refused = (code: ByeCode, sentence: string): HelloVerdict => ({
+const refused = (code: ByeCode, message: string): HelloVerdict => ({
   ok: false,
-  refusal: { code, sentence },
+  refusal: { code, message },
 });
 const protocolViolation = (reason: string) =>
   refused('malformed', `The other tab does not speak Lull's protocol: ${reason}.`);
@@ -266,7 +266,7 @@ async function verifyHello(
     if (bye.success)
       return {
         ok: false,
-        refusal: { code: bye.output.code, sentence: formatByeReason(bye.output), theirs: true },
+        refusal: { code: bye.output.code, message: formatByeReason(bye.output), theirs: true },
       };
     return protocolViolation('its first message is not a hello');
   }
@@ -313,8 +313,8 @@ async function verifyHello(
   const bytes = proofBytes(link.binding, role, hello.peer, self.peer, signed.output.hello);
   if (!(await platform.signer.verify(hello.identity, bytes, signed.output.proof)))
     return refused('identity', 'The other tab could not prove its identity.');
-  const why = options.admits(hello.identity);
-  if (why !== undefined) return refused('refused', why);
+  const reason = options.admits(hello.identity);
+  if (reason !== undefined) return refused('refused', reason);
   const binding = link.dialled
     ? chooseBinding(options.bindings, hello.bindings)
     : chooseBinding(hello.bindings, options.bindings);
@@ -330,10 +330,10 @@ const formatVersions = (oldest: number, newest: number) =>
   oldest === newest ? `${newest}` : `${oldest} to ${newest}`;
 
 const asSingleFragment = (bytes: Uint8Array) => {
-  const piece = new Uint8Array(1 + bytes.length);
-  piece[0] = fragmentLast;
-  piece.set(bytes, 1);
-  return piece;
+  const fragment = new Uint8Array(1 + bytes.length);
+  fragment[0] = fragmentLast;
+  fragment.set(bytes, 1);
+  return fragment;
 };
 
 /**
@@ -363,11 +363,9 @@ export function formatByeReason(bye: Bye): string {
 }
 
 /** Sends the reason, and closes the link after a grace period. */
-export function sendBye(link: Link, platform: Platform, code: ByeCode, sentence: string): void {
+export function sendBye(link: Link, platform: Platform, code: ByeCode, message: string): void {
   link.control.send(
-    asSingleFragment(
-      encodeWire({ t: 'bye', code, sentence: sentence.slice(0, 300) } satisfies Bye),
-    ),
+    asSingleFragment(encodeWire({ t: 'bye', code, sentence: message.slice(0, 300) } satisfies Bye)),
   );
   platform.clock.after(byeGraceMs, () => link.close());
 }

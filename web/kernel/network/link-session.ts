@@ -67,7 +67,7 @@ export interface LinkSessionHost {
   readonly calls: RpcCalls;
   readonly budget: InboundBudget;
   readonly rate: InboundRate;
-  closed(session: LinkSession, why: LinkEnd): void;
+  closed(session: LinkSession, reason: LinkEnd): void;
   /** A relay frame and its buffers have arrived. */
   relay(session: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): void;
   unrelayed(session: LinkSession, counter: number, fault: Fault): void;
@@ -274,10 +274,10 @@ export class LinkSession implements FrameCarrier {
   }
 
   /** Sends a bye with the reason and closes the link. */
-  close(code: ByeCode, sentence: string): void {
+  close(code: ByeCode, message: string): void {
     if (this.#state === 'closed') return;
-    this.send({ t: 'bye', code, sentence: sentence.slice(0, 300) });
-    this.#end(code === 'malformed' || code === 'overloaded' ? { broken: sentence } : {});
+    this.send({ t: 'bye', code, sentence: message.slice(0, 300) });
+    this.#end(code === 'malformed' || code === 'overloaded' ? { broken: message } : {});
     this.host.platform.clock.after(byeGraceMs, () => this.link.close());
   }
 
@@ -315,7 +315,7 @@ export class LinkSession implements FrameCarrier {
     this.close('malformed', `Protocol error: ${reason}.`);
   }
 
-  #end(why: LinkEnd): void {
+  #end(reason: LinkEnd): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#outboundData?.close();
@@ -323,7 +323,7 @@ export class LinkSession implements FrameCarrier {
     const broken = failure('unreachable', 'The link closed before the buffers arrived.').fault;
     for (const incoming of this.#incoming.values()) incoming.failed(broken);
     this.#incoming.clear();
-    this.host.closed(this, why);
+    this.host.closed(this, reason);
   }
 
   #receive(payload: Uint8Array): void {

@@ -38,7 +38,7 @@ async function setUp() {
   return { clock, ada, bob, mallory, linksOfAda, honestWorks };
 }
 
-const piece = (tree: unknown) => Uint8Array.from([fragmentLast, ...encodeWire(tree)]);
+const fragment = (tree: unknown) => Uint8Array.from([fragmentLast, ...encodeWire(tree)]);
 
 const number = fc.oneof(
   fc.integer({ min: 0, max: 10 }),
@@ -97,7 +97,7 @@ const encodable = nearly.filter((tree) => {
 });
 const controlMessage = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
-  encodable.map(piece),
+  encodable.map(fragment),
   fc
     .tuple(fc.constantFrom(fragmentMore, fragmentLast), fc.uint8Array({ maxLength: 50 }))
     .map(([kind, rest]) => Uint8Array.from([kind, ...rest])),

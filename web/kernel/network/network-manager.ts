@@ -83,7 +83,7 @@ const preferRelayMs = 300_000;
 
 /** The reply to a one-way message. */
 const oneWayReply = Promise.resolve(success({ body: undefined, buffers: [] }));
-const unreachableFault = (why: string) => failure('unreachable', why);
+const unreachableFault = (reason: string) => failure('unreachable', reason);
 
 export class NetworkManager implements RemoteSender {
   readonly #calls: RpcCalls;
@@ -123,7 +123,7 @@ export class NetworkManager implements RemoteSender {
       calls: this.#calls,
       budget: new InboundBudget(inboundBytesMax),
       rate: this.#inboundRate,
-      closed: (session, why) => this.#closed(session, why),
+      closed: (session, reason) => this.#closed(session, reason),
       relay: (session, frame, buffers) => this.#relay.receive(session, frame, buffers),
       unrelayed: (session, counter, fault) => this.#relay.unrelayed(session, counter, fault),
     };
@@ -456,7 +456,7 @@ export class NetworkManager implements RemoteSender {
     return session;
   }
 
-  #closed(session: LinkSession, why: LinkEnd): void {
+  #closed(session: LinkSession, cause: LinkEnd): void {
     this.#all.delete(session);
     if (this.#sessions.get(session.peer) === session) {
       this.#sessions.delete(session.peer);
@@ -469,12 +469,13 @@ export class NetworkManager implements RemoteSender {
     this.#calls.failCallsOn(
       (carrier) => carrier === session || ('via' in carrier && carrier.via === session),
     );
-    const expected = why.bye?.code === 'leaving' || why.bye?.code === 'duplicate';
+    const expected = cause.bye?.code === 'leaving' || cause.bye?.code === 'duplicate';
     const reason =
-      why.broken ?? (why.bye === undefined || expected ? undefined : formatByeReason(why.bye));
+      cause.broken ??
+      (cause.bye === undefined || expected ? undefined : formatByeReason(cause.bye));
     if (reason !== undefined)
       this.options.platform.report('warning', `The link to ${session.peer} was closed: ${reason}`);
-    const failed = why.lost === true || reason !== undefined;
+    const failed = cause.lost === true || reason !== undefined;
     if (!this.#sessions.has(session.peer))
       this.#flapDamping.onClosed(session.peer, session.openedAt, failed);
     this.#changed();

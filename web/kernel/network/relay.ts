@@ -199,8 +199,8 @@ export class Relay {
   }
 
   async #open(via: LinkSession, frame: RelayFrame, buffers: readonly Uint8Array[]): Promise<void> {
-    const drop = (why: string) =>
-      this.platform.report('warning', `A relayed message was dropped: ${why}.`);
+    const drop = (reason: string) =>
+      this.platform.report('warning', `A relayed message was dropped: ${reason}.`);
     if (frame.from === this.self.peer || !peerBelongsTo(frame.from, frame.identity))
       return drop('its sender is not who it claims to be');
     if (

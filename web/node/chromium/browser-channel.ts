@@ -71,10 +71,10 @@ export async function openBrowserChannel(
     return { port, close };
   } catch (error) {
     await close();
-    const [why] = (error instanceof Error ? error.message : String(error)).split('\n');
+    const [reason] = (error instanceof Error ? error.message : String(error)).split('\n');
     throw new LullError(
       'unreachable',
-      `${cause}, so a browser is needed, but none could be started: ${why}`,
+      `${cause}, so a browser is needed, but none could be started: ${reason}`,
     );
   }
 }

@@ -45,13 +45,13 @@ export function runWithStops(
     fd_write(fd: number, list: number, count: number, written: number): number {
       let total = 0;
       for (let at = list; at < list + 8 * count; at += 8) {
-        const piece = new Uint8Array(
+        const chunk = new Uint8Array(
           now.memory.buffer,
           view().getUint32(at, true),
           view().getUint32(at + 4, true),
         );
-        if (fd === 1) output += new TextDecoder().decode(piece);
-        total += piece.length;
+        if (fd === 1) output += new TextDecoder().decode(chunk);
+        total += chunk.length;
       }
       view().setUint32(written, total, true);
       return 0;

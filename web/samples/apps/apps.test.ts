@@ -4,7 +4,7 @@ import { sql } from './sql.ts';
 import { sqliteLibrary, sqliteWasm } from './sqlite-files.ts';
 import { whiteboard } from './whiteboard.ts';
 
-type Exported = (...given: unknown[]) => unknown;
+type Exported = (...args: unknown[]) => unknown;
 
 /** One replica of an app, with its own globals. */
 function copyOf(code: string, saved?: unknown) {

@@ -137,14 +137,14 @@ test('a stranger cannot make a returning member discard its log', async () => {
   await closeAll(world);
   const [member, stranger] = [await start(donors[0]!.name), await start('stranger')];
   await clock.advance(2_000);
-  const standing = {
+  const status = {
     ...told.standing!,
     term: 99,
     primary: stranger.peer,
     members: [stranger.peer],
   };
   const { peer } = member;
-  for (const claim of [standing, { ...standing, index: 100, state: null }])
+  for (const claim of [status, { ...status, index: 100, state: null }])
     unwrap(
       await done(
         stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing: claim }, { peer }),
@@ -153,7 +153,7 @@ test('a stranger cannot make a returning member discard its log', async () => {
   const message = {
     t: 'base',
     term: 99,
-    base: { term: 99, index: 99, members: standing.members, state: null },
+    base: { term: 99, index: 99, members: status.members, state: null },
   } as const;
   stranger.bus.tell(
     appsContract,

@@ -232,11 +232,17 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
     await done(stranger.bus.ask(appsContract, 'apps', 'get', { app: app.id })),
   ).body;
   const [term, members] = [99, [stranger.peer]];
-  const standing = { ...told.standing!, term, primary: stranger.peer, members };
+  const status = { ...told.standing!, term, primary: stranger.peer, members };
   for (const to of [owner.peer, peer])
     unwrap(
       await done(
-        stranger.bus.ask(appsContract, 'apps', 'update', { ...told, standing }, { peer: to }),
+        stranger.bus.ask(
+          appsContract,
+          'apps',
+          'update',
+          { ...told, standing: status },
+          { peer: to },
+        ),
       ),
     );
   const message = { t: 'base', term, base: { term, index: 99, members, state: null } } as const;

@@ -1,6 +1,6 @@
 // Validates an app's options, stores its code and files, and builds its manifest. Throws LullError.
 import { appSettings, restartOptions } from '../../api/app-spec.ts';
-import { optionsProblem } from '../../api/option.ts';
+import { optionsError } from '../../api/option.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../values/wasi/command-line-parser.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
@@ -67,24 +67,24 @@ export async function createAppManifest(
 }
 
 /** Validates the options of `app.restart()`. */
-export function checkedRestartOptions(given: RestartOptions = {}): RestartOptions {
-  checkOptions(given);
-  const problem = optionsProblem(restartOptions, given);
-  if (problem !== undefined) throw badInput(problem);
-  if (given.fromSnapshot === true && given.history !== undefined)
+export function checkedRestartOptions(options: RestartOptions = {}): RestartOptions {
+  checkOptions(options);
+  const error = optionsError(restartOptions, options);
+  if (error !== undefined) throw badInput(error);
+  if (options.fromSnapshot === true && options.history !== undefined)
     throw badInput('A restart takes "fromSnapshot" or "history", not both.');
-  return given;
+  return options;
 }
 
 export function checkedAppSettings(
-  given: AppSettings = {},
+  raw: AppSettings = {},
 ): Partial<Pick<AppManifest, keyof AppSettings>> {
-  checkOptions(given);
+  checkOptions(raw);
   for (const [setting, option] of Object.entries(appSettings)) {
-    const value: unknown = Reflect.get(given, setting);
+    const value: unknown = Reflect.get(raw, setting);
     if (value !== undefined) checkValue(setting, option, value);
   }
-  const { name = '', replicas, callMs, memoryMiB, args, access } = given;
+  const { name = '', replicas, callMs, memoryMiB, args, access } = raw;
   return {
     ...(name.trim() !== '' && { name: name.trim().slice(0, 200) }),
     ...(replicas !== undefined && { replicas }),
@@ -123,7 +123,7 @@ export async function storeAppVersion(
   const retained = (app.shared ?? []).filter(
     ({ role }) => (role === 'data' ? shared : programs) === undefined,
   );
-  const given = listSharedFiles({ programs: programs ?? {}, shared: shared ?? {} });
+  const sharedFiles = listSharedFiles({ programs: programs ?? {}, shared: shared ?? {} });
   const retainedPrograms = retained
     .filter(({ role }) => role !== 'data')
     .map(({ path, object }) => [path, { object } as ObjectRef] as const);
@@ -142,11 +142,11 @@ export async function storeAppVersion(
     const rewritten = await host.rewrite?.(...args);
     if (rewritten?.ok) return rewritten;
     throw badInput(
-      `The program ${rewritten?.problem ?? 'cannot be prepared here.'} It cannot run as an app.`,
+      `The program ${rewritten?.error ?? 'cannot be prepared here.'} It cannot run as an app.`,
     );
   };
   const prepared = await withStoppablePrograms(
-    given,
+    sharedFiles,
     { checkpoints: true },
     { rewrite, read, onStatus, signal },
   );

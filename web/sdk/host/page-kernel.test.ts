@@ -13,12 +13,12 @@ const kernel = (stopped: () => void) =>
 
 function pageKernel() {
   const clock = new VirtualClock();
-  const problems: string[] = [];
+  const errors: string[] = [];
   return {
     clock,
-    problems,
-    page: new PageKernel(clock, seededRandom('page'), {} as never, (sentence) =>
-      problems.push(sentence),
+    errors,
+    page: new PageKernel(clock, seededRandom('page'), {} as never, (message) =>
+      errors.push(message),
     ),
   };
 }
@@ -81,24 +81,24 @@ describe('PageKernel', () => {
   });
 
   it('retries a start that times out, a limited number of times', async () => {
-    const { problems, page } = pageKernel();
+    const { errors, page } = pageKernel();
     let starts = 0;
     const slow = (times: number) => async () =>
       starts++ < times
         ? failure('too-late', 'The service "blocks" did not start within 20 s.')
         : success(kernel(() => undefined));
     await page.run(slow(2));
-    expect([starts, problems]).toEqual([3, []]);
+    expect([starts, errors]).toEqual([3, []]);
     expect(page.bus()).toBeDefined();
     starts = 0;
     await page.run(slow(99));
-    expect([starts, problems]).toEqual([4, ['The service "blocks" did not start within 20 s.']]);
+    expect([starts, errors]).toEqual([4, ['The service "blocks" did not start within 20 s.']]);
   });
 
   it('reports an exception during start, and can start again afterwards', async () => {
-    const { problems, page } = pageKernel();
+    const { errors, page } = pageKernel();
     expect(await page.run(() => Promise.reject(new Error('no IndexedDB')))).toBe(false);
-    expect(problems).toEqual(['Lull could not start: no IndexedDB']);
+    expect(errors).toEqual(['Lull could not start: no IndexedDB']);
     await expect(page.started).rejects.toMatchObject({ code: 'internal' });
     expect(await page.run(async () => success(kernel(() => undefined)))).toBe(true);
     expect(page.bus()).toBeDefined();

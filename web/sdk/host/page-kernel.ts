@@ -36,7 +36,7 @@ export class PageKernel implements KernelHost {
     readonly random: Random,
     readonly codec: InputCodec,
     /** Called with a user-facing message when a kernel fails to start. */
-    private readonly onProblem: (message: string) => void,
+    private readonly onError: (message: string) => void,
   ) {
     this.started.catch(() => undefined);
   }
@@ -87,7 +87,7 @@ export class PageKernel implements KernelHost {
 
   /** Reports that no kernel can be started, and rejects `lull.ready`. */
   failed({ code, message }: Fault): void {
-    this.onProblem(message);
+    this.onError(message);
     this.#started.reject(new LullError(code, message));
   }
 

@@ -75,7 +75,7 @@ export interface InputCodec {
         readonly notes: readonly string[];
         readonly pages: readonly PackedPage[];
       }
-    | { readonly sentence: string }
+    | { readonly message: string }
   >;
 }
 
@@ -157,7 +157,7 @@ async function uploadTable(
     getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
   );
   const packed = await upload.codec.packTable(source, options, segmentBytes, itemBytesMax);
-  if ('sentence' in packed) throw badInput(packed.sentence);
+  if ('message' in packed) throw badInput(packed.message);
   const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
   const uploaded = await uploadPages(upload, pages, rows);

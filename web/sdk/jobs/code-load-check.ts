@@ -35,7 +35,7 @@ export class CodeLoadCheck {
     // If the check or the report fails, for example because other trials are running, a later call
     // retries.
     this.#confirming = await (
-      runsCode ? loadOrReport(bus, summary) : report(bus, summary, detail.value.body.unloadableWhy)
+      runsCode ? loadOrReport(bus, summary) : report(bus, summary, detail.value.body.loadError)
     ).catch(() => false);
   }
 }

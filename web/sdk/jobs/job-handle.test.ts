@@ -14,7 +14,7 @@ class World extends FakeResults {
   readonly handle: JobHandle;
   readonly settings: unknown[] = [];
   readonly unloadable: string[] = [];
-  unloadableSaid = 0;
+  unloadableReports = 0;
   /** Whether the ledger refuses events. */
   refuses = false;
   /** The outcome of loading the code in this tab. */
@@ -49,8 +49,8 @@ class World extends FakeResults {
               body: {
                 settingVersion: 0,
                 round: 0,
-                unloadable: this.unloadableSaid,
-                unloadableWhy: 'Theirs: no',
+                unloadable: this.unloadableReports,
+                loadError: 'Theirs: no',
               },
               buffers: [],
             });
@@ -231,7 +231,7 @@ describe('JobHandle', () => {
   });
 
   it('reports unloadable code only if a donor reported it and it fails to load here too', async () => {
-    for (const [said, trial, message] of [
+    for (const [reports, trial, message] of [
       [0, 'The code cannot be loaded. SyntaxError: no', undefined],
       [2, 'It took longer than 0.1 s.', undefined],
       [2, 'The code cannot be loaded. SyntaxError: no', 'SyntaxError: no'],
@@ -239,7 +239,7 @@ describe('JobHandle', () => {
       const world = new World(1);
       Object.assign(world.manifest, { code: world.object(new Uint8Array(1)) });
       world.state('queued');
-      world.unloadableSaid = said;
+      world.unloadableReports = reports;
       world.trial = trial;
       await world.handle.confirmUnloadable();
       await world.handle.confirmUnloadable();
@@ -248,13 +248,13 @@ describe('JobHandle', () => {
   });
 
   it('accepts repeated reports of unloadable code if this page cannot run code', async () => {
-    for (const [said, message] of [
+    for (const [reports, message] of [
       [2, undefined],
       [3, 'Theirs: no'],
     ] as const) {
       const world = new World(1, {}, false);
       world.state('queued');
-      world.unloadableSaid = said;
+      world.unloadableReports = reports;
       await world.handle.confirmUnloadable();
       await world.handle.confirmUnloadable();
       expect(world.unloadable).toEqual(message === undefined ? [] : [message]);
@@ -266,7 +266,7 @@ describe('JobHandle', () => {
       const world = new World(1, {}, runsCode);
       Object.assign(world.manifest, { code: world.object(new Uint8Array(1)) });
       world.state('queued');
-      world.unloadableSaid = 3;
+      world.unloadableReports = 3;
       world.trial = 'The code cannot be loaded. SyntaxError: no';
       world.refuses = true;
       await world.handle.confirmUnloadable();

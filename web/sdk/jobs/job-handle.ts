@@ -405,13 +405,13 @@ export class JobHandle implements Job {
     return moveItem(this.host.bus(), this.#id(), index);
   }
 
-  async setLayers(given: readonly LayerSpec[]): Promise<void> {
-    checkValue('layers', jobOptions.layers, given);
+  async setLayers(specs: readonly LayerSpec[]): Promise<void> {
+    checkValue('layers', jobOptions.layers, specs);
     if (this.#summary?.layers === undefined)
       throw badInput(
         'The job was submitted without layers, so they cannot be changed. Submit it with layers: [].',
       );
-    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
+    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, specs);
     await this.#writeSetting({ layers });
     await this.#waitUntil((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
   }

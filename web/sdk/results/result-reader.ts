@@ -260,7 +260,7 @@ export class ResultReader {
         message: 'The item returns a different result on each run.',
         stack: '',
       };
-      const { name, message, stack } = span.checked?.unsteady
+      const { name, message, stack } = span.checked?.nondeterministic
         ? unsteady
         : (error ?? { name: 'Error', message: 'The item failed.', stack: '' });
       return {
@@ -298,7 +298,7 @@ export class ResultReader {
     const { result, resultHash, checked, shard } = span;
     if (shard?.problem !== undefined)
       throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
-    if (checked === undefined || checked.unsteady) return this.#blob(result);
+    if (checked === undefined || checked.nondeterministic) return this.#blob(result);
     const { close } = this.manifest;
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
@@ -383,7 +383,7 @@ export class ResultReader {
   #mayChange({ checked, shard }: DecidedSpan): boolean {
     if (shard !== undefined || checked === undefined) return false;
     // In older jobs, accepting the event would accept its value.
-    if (checked.unsteady) return !votesByItem(this.manifest);
+    if (checked.nondeterministic) return !votesByItem(this.manifest);
     // The span may have been replaced, and the job have ended, while its blob was fetched.
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
@@ -412,7 +412,7 @@ export class ResultReader {
         spans: some.map(({ range, event, checked, shard }) => ({
           range,
           event,
-          ...(checked?.unsteady && !shard && { unsteady: true as const }),
+          ...(checked?.nondeterministic && !shard && { unsteady: true as const }),
         })),
       };
       const outcome = await bus.ask(ledgerContract, 'events', 'create', { job: this.job, body });
@@ -423,7 +423,7 @@ export class ResultReader {
 
 function checkOf({ checked, accepted }: DecidedSpan): Pick<Result, 'checked'> {
   if (checked === undefined) return {};
-  if (checked.unsteady) return { checked: 'disputed' };
+  if (checked.nondeterministic) return { checked: 'disputed' };
   if (checked.provisional && !accepted) return { checked: 'pending' };
   return { checked: checked.how === 'alone' ? 'trusted' : checked.how };
 }

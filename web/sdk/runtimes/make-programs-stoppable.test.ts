@@ -22,24 +22,24 @@ const program = (path: string, data: SharedFileInput['data']): SharedFileInput =
 async function sent(
   files: readonly SharedFileInput[],
   options: Pick<JobSpec, 'checkpoints' | 'limits'>,
-  problems: Readonly<Record<number, string>> = {},
+  errors: Readonly<Record<number, string>> = {},
 ) {
-  const said: string[] = [];
+  const messages: string[] = [];
   let rewritten = 0;
   const rewrite: ProgramRewriter = (_program, told) => {
-    const problem = problems[rewritten++];
+    const error = errors[rewritten++];
     told(0.5);
     return Promise.resolve(
-      problem === undefined ? { ok: true, program: stoppable } : { ok: false, problem },
+      error === undefined ? { ok: true, program: stoppable } : { ok: false, error },
     );
   };
   const answer = await withStoppablePrograms(files, options, {
     rewrite,
     read: () => Promise.resolve(plain),
-    onStatus: (sentence) => said.push(sentence),
+    onStatus: (message) => messages.push(message),
     signal: new AbortController().signal,
   });
-  return { roles: answer.map(({ role, path }) => `${path} ${role}`), rewritten, said };
+  return { roles: answer.map(({ role, path }) => `${path} ${role}`), rewritten, messages };
 }
 
 test('programs are made stoppable if items may run long, or on request', async () => {
@@ -51,7 +51,7 @@ test('programs are made stoppable if items may run long, or on request', async (
   expect(await sent(two, {})).toEqual({
     roles: ['a program', 'b program', 'c data'],
     rewritten: 0,
-    said: [],
+    messages: [],
   });
   expect(await sent(two, { limits: { itemMs: 3_600_000 }, checkpoints: false })).toMatchObject({
     rewritten: 0,
@@ -59,19 +59,19 @@ test('programs are made stoppable if items may run long, or on request', async (
   const both = { roles: ['a stoppable', 'b stoppable', 'c data'], rewritten: 2 };
   const long = await sent(two, { limits: { itemMs: 3_600_000 } });
   expect(long).toMatchObject(both);
-  expect(long.said[1]).toMatch(/^Preparing a .* 50 %/);
-  expect(long.said.at(-1)).toBe('');
+  expect(long.messages[1]).toMatch(/^Preparing a .* 50 %/);
+  expect(long.messages.at(-1)).toBe('');
   expect(await sent(two, { checkpoints: true })).toMatchObject(both);
 });
 
 test('all programs of a job become stoppable or none does, with a reason', async () => {
-  const { roles, said } = await sent(
+  const { roles, messages } = await sent(
     [program('a', plain), program('b', plain)],
     { checkpoints: true },
     { 1: 'uses tail calls.' },
   );
   expect(roles).toEqual(['a program', 'b program']);
-  expect(said.at(-1)).toBe(
+  expect(messages.at(-1)).toBe(
     'b uses tail calls. It runs without checkpoints, so an interrupted item restarts on another donor.',
   );
 });

@@ -12,7 +12,7 @@ import { isObjectRef, type SharedFileInput } from '../inputs/list-shared-files.t
 import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
 
 /**
- * Makes a program stoppable. `onProgress` receives a fraction from 0 to 1. `problem` continues a
+ * Makes a program stoppable. `onProgress` receives a fraction from 0 to 1. `error` continues a
  * sentence that starts with the program's name.
  */
 export type ProgramRewriter = (
@@ -21,7 +21,7 @@ export type ProgramRewriter = (
   signal: AbortSignal,
 ) => Promise<
   | { readonly ok: true; readonly program: Uint8Array }
-  | { readonly ok: false; readonly problem: string }
+  | { readonly ok: false; readonly error: string }
 >;
 
 export interface PreparationContext {
@@ -75,11 +75,11 @@ export async function withStoppablePrograms(
     if (rewritten.ok) stoppable.set(file, { role: 'stoppable', path, data: rewritten.program });
     else if (threaded !== undefined)
       throw badInput(
-        `${path} ${rewritten.problem} ${threaded.path} uses threads, so it cannot run without checkpoint support.`,
+        `${path} ${rewritten.error} ${threaded.path} uses threads, so it cannot run without checkpoint support.`,
       );
     else {
       onStatus(
-        `${path} ${rewritten.problem} It runs without checkpoints, so an interrupted item restarts on another donor.`,
+        `${path} ${rewritten.error} It runs without checkpoints, so an interrupted item restarts on another donor.`,
       );
       return files;
     }

@@ -1,7 +1,7 @@
 // Validates a command line and its programs before anything is uploaded. The New job page and the
 // CLI share the checks, which are in `values/wasi/command-line-check.ts` and do not depend on
 // the SDK.
-import { commandProblem } from '../../values/wasi/command-line-check.ts';
+import { commandError } from '../../values/wasi/command-line-check.ts';
 import { badInput } from '../errors.ts';
 import type { JobSpec } from '../types.ts';
 
@@ -21,6 +21,6 @@ export async function checkPrograms({
       return [name, data instanceof Uint8Array ? data : null] as const;
     }),
   );
-  const problem = commandProblem(code, Object.fromEntries(read));
-  if (problem !== undefined) throw badInput(problem);
+  const error = commandError(code, Object.fromEntries(read));
+  if (error !== undefined) throw badInput(error);
 }

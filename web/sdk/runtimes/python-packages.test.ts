@@ -94,14 +94,14 @@ describe('packages of a script', () => {
       ...['python-dateutil', 'pytz', 'six', 'pandas'].map((name) => lock.packages[name]!.file_name),
     ];
     const found = await pythonPackages('import pandas as pd', [], {}, folderWith(...wanted));
-    expect(found.problems).toEqual([]);
+    expect(found.errors).toEqual([]);
     expect(names(found.packages).toSorted()).toEqual(wanted.toSorted());
   });
 
   test('are reported with the file to add if the site lacks them', async () => {
     const address = `https://cdn.jsdelivr.net/pyodide/v${version}/full/${numpy}`;
-    const { problems } = await pythonPackages('import numpy', [], {}, folderWith());
-    expect(problems).toEqual([
+    const { errors } = await pythonPackages('import numpy', [], {}, folderWith());
+    expect(errors).toEqual([
       `The code imports numpy, and this site does not have it. Download ${address} and add it to the job's packages.`,
     ]);
     expect(readFileSync(new URL('../../../docs/operating.md', import.meta.url), 'utf8')).toContain(
@@ -118,19 +118,19 @@ describe('packages of a script', () => {
     const offline = siteThat(() =>
       Response.json({ problem: 'the mirror stopped responding' }, { status: 502 }),
     );
-    const { problems } = await pythonPackages(
+    const { errors } = await pythonPackages(
       'import model',
       [],
       { 'model.py': new Blob(['import numpy']) },
       offline,
     );
-    expect(problems).toEqual([
+    expect(errors).toEqual([
       expect.stringMatching(
         /^model.py imports numpy, and this site could not download it: the mirror stopped responding\..*PYTHON_MIRROR/,
       ),
     ]);
     const proxy = siteThat(() => new Response('<h1>Service Unavailable</h1>', { status: 503 }));
-    expect((await pythonPackages('import numpy', [], {}, proxy)).problems).toHaveLength(1);
+    expect((await pythonPackages('import numpy', [], {}, proxy)).errors).toHaveLength(1);
   });
 
   test('are inspected if stored, since a wheel may be named unlike its module and import other packages', async () => {
@@ -150,7 +150,7 @@ describe('packages of a script', () => {
       { 'model.py': ofModel! },
       { ...folderWith(numpy, six), read },
     );
-    expect([found.problems, names(found.packages)]).toEqual([[], [wheel.name, numpy, six]]);
+    expect([found.errors, names(found.packages)]).toEqual([[], [wheel.name, numpy, six]]);
   });
 
   test('may be supplied as wheels, alongside own and standard modules', async () => {
@@ -164,7 +164,7 @@ describe('packages of a script', () => {
       { 'mine.py': '', 'lib/x.py': '' },
       folderWith(),
     );
-    expect(found).toEqual({ packages: given, problems: [] });
+    expect(found).toEqual({ packages: given, errors: [] });
   });
 
   test.each([
@@ -176,8 +176,8 @@ describe('packages of a script', () => {
     ['old-1.0-py2-none-any.whl', 'was built for another version of Python (py2)'],
     ['numpy-2.4.6.tar.gz', 'is not a wheel'],
   ])('%s is refused', async (name, words) => {
-    const { problems, packages } = await pythonPackages('', [new File([], name)], {}, folderWith());
-    expect(problems).toEqual([expect.stringContaining(words)]);
+    const { errors, packages } = await pythonPackages('', [new File([], name)], {}, folderWith());
+    expect(errors).toEqual([expect.stringContaining(words)]);
     expect(packages).toEqual([]);
   });
 
@@ -191,8 +191,8 @@ describe('packages of a script', () => {
       [await wheel.slice(0, 60).arrayBuffer()],
       'broken-1.0-py3-none-any.whl',
     );
-    const { problems } = await pythonPackages('import what', [wheel, broken], {}, folderWith());
-    expect(problems).toEqual([
+    const { errors } = await pythonPackages('import what', [wheel, broken], {}, folderWith());
+    expect(errors).toEqual([
       'broken-1.0-py3-none-any.whl is damaged or is not a wheel. Download it again.',
       expect.stringContaining('The code imports what, which is not part of Python.'),
       expect.stringContaining('a-1.0-py3-none-any.whl needs the package b.'),
@@ -212,13 +212,13 @@ test.each([
 });
 
 test('a package that only values need is not blamed on the code', async () => {
-  const { problems } = await pythonPackages(
+  const { errors } = await pythonPackages(
     "import numpy  # for the job's values",
     [],
     {},
     folderWith(),
   );
-  expect(problems).toEqual([expect.stringMatching(/^The items or variables hold numpy values/)]);
+  expect(errors).toEqual([expect.stringMatching(/^The items or variables hold numpy values/)]);
 });
 
 test('a site offers a package only if it has all its dependencies', async () => {

@@ -12,7 +12,7 @@ export interface PythonPackages {
   /** For `JobSpec.packages`: the submitter's valid wheels, and those that the site adds. */
   readonly packages: readonly (File | ObjectRef)[];
   /** One message, with its remedy, for each problem that keeps the script from running. */
-  readonly problems: readonly string[];
+  readonly errors: readonly string[];
 }
 
 export interface PackageSources {
@@ -23,23 +23,23 @@ export interface PackageSources {
 
 /**
  * `shared` may contain the submitter's own modules. Invalid or missing packages are returned as
- * `problems`, never thrown.
+ * `errors`, never thrown.
  */
 export async function pythonPackages(
   code: string,
-  given: readonly (File | ObjectRef)[],
+  ownWheels: readonly (File | ObjectRef)[],
   shared: Readonly<Record<string, SharedData>>,
   { request, read }: PackageSources,
 ): Promise<PythonPackages> {
   const { imports } = await importsOf(code, ownFilesIn(shared, read));
   // Most scripts need none, and then nothing is fetched.
-  if (imports.length === 0 && given.length === 0) return { packages: [], problems: [] };
+  if (imports.length === 0 && ownWheels.length === 0) return { packages: [], errors: [] };
 
   const site = await SitePackages.open(request);
-  const problems: string[] = [];
+  const errors: string[] = [];
   const packages: (File | ObjectRef)[] = [];
   const wheels: (Wheel & { readonly hasOptionalRequirements?: boolean })[] = [];
-  for (const one of given) {
+  for (const one of ownWheels) {
     try {
       wheels.push(
         one instanceof Blob
@@ -49,38 +49,41 @@ export async function pythonPackages(
       packages.push(one);
     } catch (error) {
       if (!(error instanceof WheelError)) throw error;
-      problems.push(error.message);
+      errors.push(error.message);
     }
   }
 
   const has = new Set(wheels.map(({ name }) => name));
   /** The packages to fetch from the site, each with the reason. */
-  const required = new Map<LockedPackage, { readonly why: string; readonly optional: boolean }>();
-  const addRequired = (spelling: string, why: string, optional: boolean): boolean => {
+  const required = new Map<
+    LockedPackage,
+    { readonly reason: string; readonly optional: boolean }
+  >();
+  const addRequired = (spelling: string, reason: string, optional: boolean): boolean => {
     const name = packageName(spelling);
     if (has.has(name)) return true;
     const locked = site.named(name);
     if (locked === undefined) return false;
     const before = required.get(locked)?.optional;
     if (before === false || before === optional) return true;
-    required.set(locked, { why, optional });
+    required.set(locked, { reason, optional });
     for (const needed of locked.depends) addRequired(needed, `${name} needs ${needed}`, optional);
     return true;
   };
   for (const { module, optional, by = 'The code' } of imports) {
     if (wheels.some(({ modules }) => modules.includes(module))) continue;
     const name = site.providing(module)?.name;
-    const why = isForValues(code, module)
+    const reason = isForValues(code, module)
       ? `The items or variables hold ${module} values (.tolist() converts them), so the job needs ${module}`
       : `${by} imports ${module}`;
     // Any folder can be imported as a namespace package.
     const isFolder = Object.keys(shared).some((path) => path.startsWith(`${module}/`));
     if (
-      (name === undefined || !addRequired(name, why, optional || isFolder)) &&
+      (name === undefined || !addRequired(name, reason, optional || isFolder)) &&
       !optional &&
       !isFolder
     )
-      problems.push(
+      errors.push(
         `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file if it is pure Python; a compiled package must be built for Pyodide. If it is your own module, add ${module}.py to the shared files.`,
       );
   }
@@ -90,31 +93,31 @@ export async function pythonPackages(
         !addRequired(name, `${fileName} needs ${name}`, hasOptionalRequirements) &&
         !hasOptionalRequirements
       )
-        problems.push(
+        errors.push(
           `${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`,
         );
   }
 
   const files = await Promise.all([...required.keys()].map((locked) => site.file(locked)));
-  for (const [index, [locked, { why, optional }]] of [...required].entries()) {
+  for (const [index, [locked, { reason, optional }]] of [...required].entries()) {
     const file = files[index]!;
     if (file instanceof File) packages.push(file);
-    else if (!optional) problems.push(`${why}, ${remedyFor(locked, file)}`);
+    else if (!optional) errors.push(`${reason}, ${remedyFor(locked, file)}`);
   }
-  return { packages, problems };
+  return { packages, errors };
 }
 
 /** @throws LullError 'bad-input' that lists every problem */
 export async function withPythonPackages(spec: JobSpec, sources: PackageSources): Promise<JobSpec> {
   // A reduce step may need packages of its own. Code that is already stored is not scanned.
   const code = [spec.code, spec.reduce].filter((text) => typeof text === 'string').join('\n');
-  const { packages, problems } = await pythonPackages(
+  const { packages, errors } = await pythonPackages(
     code,
     spec.packages ?? [],
     spec.shared ?? {},
     sources,
   );
-  if (problems.length > 0) throw badInput(problems.join('\n'));
+  if (errors.length > 0) throw badInput(errors.join('\n'));
   return packages.length === 0 ? spec : { ...spec, packages };
 }
 

@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 120_000 });
 type Flaky = (index: number, chance: () => number) => Scripted;
 
 const offByOne: Flaky = (index, chance) => ({ ms: 40, value: 3 * index + Number(chance() < 0.01) });
-const oneUnsteady: Flaky = (index, chance) => ({
+const oneNondeterministic: Flaky = (index, chance) => ({
   ms: 5,
   value: index === 700 ? chance() : 3 * index,
 });
@@ -52,7 +52,7 @@ test.each([
 test.each([2, 4])(
   'one unsteady item fails alone, with %i donors, and stays failed once it is read',
   async (donors) => {
-    const { net, job } = await submit(oneUnsteady, donors, 1_000);
+    const { net, job } = await submit(oneNondeterministic, donors, 1_000);
     for (let reading = 0; reading < 2; reading++)
       expect(failedIn(await net.settle(job.results(), 120_000))).toMatchObject([
         { index: 700, checked: 'disputed' },

@@ -13,10 +13,10 @@ export function itemHistoriesOf(
   return items.map((item) => {
     const all = checkpoints.filter((one) => one.item === item);
     const round = Math.max(...all.map((one) => one.round));
-    const stretches = computeTimeByDonor(all.filter((one) => one.round === round));
+    const runs = computeTimeByDonor(all.filter((one) => one.round === round));
     return {
       item,
-      stretches: stretches.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })),
+      stretches: runs.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })),
     };
   });
 }

@@ -30,7 +30,7 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
     job,
     range: [0, jobItemsMax],
   });
-  const journeys = await withLiveProgress(
+  const histories = await withLiveProgress(
     bus,
     job,
     itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []),
@@ -44,7 +44,7 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
     waiting,
     claimed,
     lentItems,
-    ...(journeys.length > 0 && { journeys }),
+    ...(histories.length > 0 && { journeys: histories }),
   };
 }
 
@@ -52,12 +52,12 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
 async function withLiveProgress(
   bus: Bus,
   job: JobId,
-  journeys: readonly Journey[],
+  histories: readonly Journey[],
   members: readonly MemberReply[],
 ): Promise<Journey[]> {
   const present = new Map<number, Journey['now']>();
   const working =
-    journeys.length === 0
+    histories.length === 0
       ? []
       : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
   await Promise.all(
@@ -73,9 +73,9 @@ async function withLiveProgress(
         present.set(item, { name: nameOf(identity), ...now });
     }),
   );
-  return journeys.map((journey) => {
-    const now = present.get(journey.item);
-    return { ...journey, ...(now && { now }) };
+  return histories.map((history) => {
+    const now = present.get(history.item);
+    return { ...history, ...(now && { now }) };
   });
 }
 

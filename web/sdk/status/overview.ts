@@ -44,7 +44,7 @@ export async function overviewOf(
     { job, waitMs },
     { timeoutMs: 60_000 },
   );
-  const { contributors, authors, caught, checks, unread } = valueOf(
+  const { contributors, authors, convicted, checks, unread } = valueOf(
     reply,
     'The ledger did not respond',
   ).body;
@@ -75,8 +75,8 @@ export async function overviewOf(
     by: '',
   }));
   return {
-    ...(caught.length > 0 && {
-      caught: caught.map(({ identity, again }) => ({
+    ...(convicted.length > 0 && {
+      caught: convicted.map(({ identity, again }) => ({
         identity,
         name: nameOf(identity),
         items: again,

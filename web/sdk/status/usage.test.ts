@@ -37,21 +37,21 @@ const rates = {
 
 async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptions = {}) {
   const group = new TestGroup({ seed, script: () => ({ ms: 1_000, value: 'result' }) });
-  const [taker, ann, bob] = [
+  const [submitter, ann, bob] = [
     await group.start('taker', ofAll),
     await group.start('ann', ofAll),
     await group.start('bob', { ...ofAll, ...ofBob }),
   ];
   for (const donor of [ann, bob]) await group.donate(donor);
-  await group.joined([taker, ann, bob], 2);
+  await group.joined([submitter, ann, bob], 2);
   const usage = (peer: TestPeer, options: UsageOptions = {}) =>
     group.clock.finish(usageOf(peer.kernel.bus, rates, options));
   const run = async (items: number, changes: Parameters<TestGroup['submit']>[4] = {}) => {
-    const job = await group.submit(taker, items, undefined, true, changes);
-    for (const peer of [taker, ann, bob]) await group.ended(peer, job, 120_000);
+    const job = await group.submit(submitter, items, undefined, true, changes);
+    for (const peer of [submitter, ann, bob]) await group.ended(peer, job, 120_000);
     return job;
   };
-  return { group, taker, ann, bob, usage, run };
+  return { group, taker: submitter, ann, bob, usage, run };
 }
 
 test('donors, the submitter and a newcomer read the same statement, however it is grouped', async () => {
@@ -72,13 +72,15 @@ test('donors, the submitter and a newcomer read the same statement, however it i
   });
   for (const by of ['giver', 'taker', 'month'] as const)
     expect(await usage(ann, { by })).toEqual(await usage(taker, { by }));
-  const given = await usage(ann, { giver: ann.kernel.self.identity });
+  const contributed = await usage(ann, { giver: ann.kernel.self.identity });
   const { rows } = await usage(taker, {
     by: 'team',
     teams: [`https://site/usage${teamFragment(team)}`],
   });
-  expect(rows).toContainEqual({ id: '0', name: 'Lab', ...given.total });
-  expect(rows).toContainEqual(expect.objectContaining({ id: '', calls: 10 - given.total.calls! }));
+  expect(rows).toContainEqual({ id: '0', name: 'Lab', ...contributed.total });
+  expect(rows).toContainEqual(
+    expect.objectContaining({ id: '', calls: 10 - contributed.total.calls! }),
+  );
   expect((await usage(taker, { month: '1999-01' })).rows).toEqual([]);
   const newcomer = await group.start('newcomer');
   await group.joined([newcomer, taker], 1);
@@ -169,7 +171,7 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     seed: 'moved',
     script: () => ({ steps: 30, stepMs: 1_000, seed: 7 }),
   });
-  const taker = await group.start('taker');
+  const submitter = await group.start('taker');
   const donors: TestPeer[] = [];
   let job: JobId | undefined;
   for (const [name, ms] of [
@@ -179,9 +181,9 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     ['dan', 20_000],
   ] as const) {
     const donor = await group.start(name);
-    await group.joined([taker, ...donors, donor], 0);
+    await group.joined([submitter, ...donors, donor], 0);
     await group.donate(donor);
-    job ??= await group.submit(taker, 1, [[0, 1]], true, {
+    job ??= await group.submit(submitter, 1, [[0, 1]], true, {
       v: 2,
       checkpoints: true,
       itemMs: 600_000,
@@ -197,10 +199,10 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
     await group.clock.advance(1_000);
     donors.push(donor);
   }
-  await group.ended(taker, job!, 10_000);
+  await group.ended(submitter, job!, 10_000);
   const usage = (peer: TestPeer, options: UsageOptions) =>
     group.clock.finish(usageOf(peer.kernel.bus, null, { of: job!, ...options }));
-  const { rows, total } = await usage(taker, {});
+  const { rows, total } = await usage(submitter, {});
   const taken = donors.map(({ kernel }) => rows.find(({ id }) => id === kernel.self.identity)!);
   expect(taken.map(({ cpuMs, calls }) => [Math.round(cpuMs! / 1_000), calls])).toEqual([
     [5, 0],
@@ -238,7 +240,7 @@ test("after a cancel all peers have the submitter's statement, and only the subm
   await group.joined([back, ann], 1);
   await group.ended(back, of, 30_000);
   await group.clock.advance(11_000);
-  for (const giver of [ann, back]) expect(await usage(giver, { of })).toEqual(taken);
+  for (const donor of [ann, back]) expect(await usage(donor, { of })).toEqual(taken);
 
   const { bus } = back.kernel;
   const { peer } = ann.kernel.self;
@@ -298,13 +300,13 @@ test('an app has a line for each caller, and its owner keeps the statement when 
     await clock.finish(each.call(1));
   const usage = (peer: TestPeer) =>
     clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'taker' }));
-  const given = await usage(keeper);
-  expect(given).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
-  expect(given.rows).toContainEqual(
+  const contributed = await usage(keeper);
+  expect(contributed).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
+  expect(contributed.rows).toContainEqual(
     expect.objectContaining({ id: owner.kernel.self.identity, calls: 2 }),
   );
   await clock.finish(app.end());
-  expect(await usage(owner)).toEqual(given);
+  expect(await usage(owner)).toEqual(contributed);
 });
 
 test('an item that hangs is named while it runs', async () => {

@@ -1,6 +1,6 @@
 // Validates a job's options before anything is stored.
-import { jobSpecProblem } from '../../api/job-spec.ts';
-import { valueProblem, type OptionDomain } from '../../api/option.ts';
+import { jobSpecError } from '../../api/job-spec.ts';
+import { valueError, type OptionDomain } from '../../api/option.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, LullError } from '../errors.ts';
 import { listSharedFiles } from '../inputs/list-shared-files.ts';
@@ -16,7 +16,7 @@ export function checkSpec(spec: JobSpec): void {
       'not-built',
       'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.',
     );
-  const problem = jobSpecProblem(spec);
+  const problem = jobSpecError(spec);
   if (problem !== undefined) throw badInput(problem);
   checkOptions(spec);
   listSharedFiles(spec);
@@ -24,6 +24,6 @@ export function checkSpec(spec: JobSpec): void {
 
 /** @throws LullError 'bad-input' */
 export function checkValue(name: string, domain: OptionDomain, value: unknown): void {
-  const problem = valueProblem(`"${name}"`, domain, value);
+  const problem = valueError(`"${name}"`, domain, value);
   if (problem !== undefined) throw badInput(problem);
 }

@@ -24,9 +24,9 @@ it.each([
 });
 
 it('finds a planted bug: a vote is counted twice', () => {
-  const { campsOf } = answers;
-  vi.spyOn(answers, 'campsOf').mockImplementation((part, all) =>
-    campsOf(part, [...all, ...all.slice(0, 1).map((first) => ({ ...first }))]),
+  const { agreeingSetsOf } = answers;
+  vi.spyOn(answers, 'agreeingSetsOf').mockImplementation((part, all) =>
+    agreeingSetsOf(part, [...all, ...all.slice(0, 1).map((first) => ({ ...first }))]),
   );
   expect(run(half).wrong).toBeGreaterThan(0);
 });
@@ -34,7 +34,7 @@ it('finds a planted bug: a vote is counted twice', () => {
 it('finds a planted bug: a liar keeps its reputation', () => {
   const nobody = new Set<never>();
   vi.spyOn(Convictions.prototype, 'judge').mockReturnValue({
-    caught: nobody,
+    convicted: nobody,
     suspected: nobody,
     distrusted: nobody,
   });

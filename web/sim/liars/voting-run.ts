@@ -150,7 +150,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const takePart = (donor: SimDonor): boolean => {
     const open = fold.undecided(0, parts, 4 * count);
     const mine: { part: number; said: PartVotes | undefined }[] = [];
-    for (const { range, said } of open) {
+    for (const { range, votes: said } of open) {
       const taken =
         said?.answered.includes(donor.identity) === true ||
         sealedByPart.get(range[0])?.some(({ identity }) => identity === donor.identity) === true;
@@ -193,7 +193,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   while (!fold.ended && idle < 50 * count) {
     const donor = people[Math.floor(nextRandom() * people.length)]!;
     idle = takePart(donor) ? 0 : idle + 1;
-    const gone = new Set<string>(fold.votes!.caught);
+    const gone = new Set<string>(fold.votes!.convicted);
     people = people.flatMap((each) => {
       if (!gone.has(each.identity)) return [each];
       if (each.liar === undefined) innocent++;

@@ -1,5 +1,5 @@
 // The shape of a command definition (help, flags and parser), and helpers for parsing flags.
-import { valueProblem, type Option, type Options } from '../../api/option.ts';
+import { valueError, type Option, type Options } from '../../api/option.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import type { Environment } from '../../node/folders.ts';
 
@@ -17,7 +17,7 @@ export interface Invocation {
   readonly lists: readonly string[];
   readonly env: Environment;
   /** Reports that these flags, if any were given, have no effect. */
-  readonly ignore: (names: readonly string[], why: string) => void;
+  readonly ignore: (names: readonly string[], reason: string) => void;
 }
 
 export interface CommandDefinition<Command> {
@@ -129,7 +129,7 @@ function parseOptionFlag(option: Option, flags: Flags): unknown {
     flag;
   try {
     const value = parse(text);
-    if (valueProblem(name, option, value) === undefined) return value;
+    if (valueError(name, option, value) === undefined) return value;
   } catch {
     // Text that cannot be parsed gets the same error.
   }

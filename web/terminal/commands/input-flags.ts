@@ -42,14 +42,14 @@ export const tableFlags = {
   '--type <column=type>': 'Read a column as text, number or boolean. Repeatable.',
 };
 
-export function parseMapInput(given: readonly string[], invocation: Invocation): InputSpec {
+export function parseMapInput(raw: readonly string[], invocation: Invocation): InputSpec {
   const { flags, ignore } = invocation;
-  const [file, more] = given;
+  const [file, more] = raw;
   if (flags.has('files')) {
     if (file === undefined)
       throw new UsageError('--files needs at least one file: lull map job.mjs --files data/*.txt');
     ignore(['lines', 'range', 'table', ...Object.keys(tableFlags).map(flagName)], 'with --files');
-    return { files: given };
+    return { files: raw };
   }
   if (more !== undefined)
     throw new UsageError(
@@ -100,7 +100,7 @@ function rangeOf(text: string): [number, number] {
 }
 
 function tableOptions(flags: Flags): TableOptions {
-  const [given, sheet, encoding, decimal, header, skip] = [
+  const [raw, sheet, encoding, decimal, header, skip] = [
     'separator',
     'sheet',
     'encoding',
@@ -108,9 +108,9 @@ function tableOptions(flags: Flags): TableOptions {
     'header',
     'skip',
   ].map((name) => flags.last(name));
-  const separator = separators.find((each) => each === given || separatorNames[each] === given);
-  if (given !== undefined && separator === undefined)
-    throw new UsageError(`--separator must be "," ";" "|" tab, space or none, not "${given}".`);
+  const separator = separators.find((each) => each === raw || separatorNames[each] === raw);
+  if (raw !== undefined && separator === undefined)
+    throw new UsageError(`--separator must be "," ";" "|" tab, space or none, not "${raw}".`);
   if (decimal !== undefined && decimal !== '.' && decimal !== ',')
     throw new UsageError(`--decimal must be "." or ",", not "${decimal}".`);
   const types = flags.all('type').map((text) => {

@@ -70,7 +70,7 @@ async function* chunksOf(
   onRead?: (items: number) => void,
 ): AsyncGenerator<ResultChunk> {
   signal.addEventListener('abort', () => resultStream.stop(), { once: true });
-  for await (const { pieces, ranges } of resultStream) {
+  for await (const { chunks: pieces, ranges } of resultStream) {
     for (const [first, end] of ranges) onRead?.(end - first);
     yield* pieces;
   }

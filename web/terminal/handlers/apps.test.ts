@@ -27,19 +27,19 @@ async function lull(words: string[], input = '') {
     }),
     close: () => undefined,
   };
-  const said = { out: '', err: '' };
+  const output = { out: '', err: '' };
   const code = await runAppCommand(
     parseArguments(words, { XDG_CONFIG_HOME: folder }) as AppCommand,
     {
       stdin: Readable.from([Buffer.from(input)]),
-      stdout: { isTerminal: true, write: (text: string) => (said.out += text) },
-      stderr: { write: (text: string) => (said.err += text) },
+      stdout: { isTerminal: true, write: (text: string) => (output.out += text) },
+      stderr: { write: (text: string) => (output.err += text) },
       env: {},
       signal: new AbortController().signal,
       connect: () => net,
     } as unknown as CommandContext,
   );
-  return { code, ...said };
+  return { code, ...output };
 }
 
 test('a link sets the site, app and credential, and keeps a private network of the same site', () => {

@@ -21,9 +21,9 @@ export async function runDonors(
   const locked = await import('../../node/chromium/donor-folders.ts')
     .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
     .catch((error: Error) => {
-      const [why] = error.message.split('\n');
+      const [reason] = error.message.split('\n');
       stderrReporter(context)(
-        `Cannot use ${parent}: ${why}. Results that only these donors hold will be lost when they stop; see --directory.`,
+        `Cannot use ${parent}: ${reason}. Results that only these donors hold will be lost when they stop; see --directory.`,
       );
       return undefined;
     });

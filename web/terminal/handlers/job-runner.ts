@@ -162,7 +162,7 @@ class JobRunner {
     return this.#unlessInterrupted(async () => {
       const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
       this.context.signal.throwIfAborted();
-      const job = (this.#job = this.net.map(spec.code, inputsOf(first.given, parse), {
+      const job = (this.#job = this.net.map(spec.code, inputsOf(first.inputs, parse), {
         ...spec,
         ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
         ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
@@ -242,19 +242,19 @@ class JobRunner {
   ) {
     if (crossCheck === undefined || this.context.signal.aborted) return true;
     const cases = await crossCheckSample(job, crossCheck);
-    const problems = await python!
+    const errors = await python!
       .crossCheck(file, program.code, argsJson, cases)
       .catch((error: unknown) => {
         if (error instanceof LocalPythonError)
           return [`The cross-check could not run: ${error.message}`];
         throw error;
       });
-    for (const problem of problems) this.#report(problem);
-    if (problems.length === 0 && !quiet)
+    for (const error of errors) this.#report(error);
+    if (errors.length === 0 && !quiet)
       this.#report(
         `The cross-check found no difference in ${cases.length} of ${job.progress.items} items.`,
       );
-    return problems.length === 0;
+    return errors.length === 0;
   }
 
   /** Waits until the job can continue without this process. */
@@ -289,13 +289,13 @@ class JobRunner {
     const began = performance.now();
     for (let isOver = false; !isOver;) {
       const settled = sleep(batchIntervalMs(performance.now() - began), undefined, { ref: false });
-      const { given, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
+      const { inputs, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
         // A job must not complete with only part of its input.
         if (!this.context.signal.aborted) await succeedsWithin(finalCallMsMax, job.cancel());
         throw error;
       });
       if (this.context.signal.aborted) return;
-      if (!isEmpty) await job.append(inputsOf(given, parse));
+      if (!isEmpty) await job.append(inputsOf(inputs, parse));
       isOver = last;
     }
     await job.close();
@@ -337,8 +337,8 @@ class JobRunner {
       }),
     };
     const written = out === undefined ? undefined : new OutputFileWriter(out, names);
-    const given = submission?.first.given;
-    const columns = given && 'table' in given ? given.columns : undefined;
+    const inputs = submission?.first.inputs;
+    const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
       formulaGuard,
@@ -346,10 +346,10 @@ class JobRunner {
       stopWaiting: this.#stopWaiting.signal,
     });
     for await (const output of results) {
-      const { pieces, failures, files } = output;
+      const { chunks, failures, files } = output;
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
       if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
-        for (const chunk of pieces)
+        for (const chunk of chunks)
           await this.#write(
             form === 'full' && submission
               ? withSourceLocations(chunk, failures, submission.program)

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
-import { isStoppable, programProblem } from '../../values/wasi/program-check.ts';
+import { isStoppable, programError } from '../../values/wasi/program-check.ts';
 import { NotStoppable } from '../../rewriter/instruction-reader.ts';
 import { rewriteWith, type BinaryenPasses } from '../../rewriter/pipeline.ts';
 import { UsageError } from '../commands/definition.ts';
@@ -34,9 +34,9 @@ export async function prepareProgram(
   report: (line: string) => void,
 ): Promise<void> {
   const program = await readFile(from).catch((error: unknown) => throwReadError(error, from));
-  const problem =
-    programProblem(program) ?? (isStoppable(program) ? 'is already prepared.' : undefined);
-  if (problem !== undefined) throw new UsageError(`${from} ${problem}`);
+  const error =
+    programError(program) ?? (isStoppable(program) ? 'is already prepared.' : undefined);
+  if (error !== undefined) throw new UsageError(`${from} ${error}`);
   const unwritable = (error: Error) =>
     Promise.reject(new UsageError(`${to} cannot be written: ${error.message}`));
   await mkdir(dirname(to), { recursive: true }).catch(unwritable);

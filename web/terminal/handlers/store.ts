@@ -19,10 +19,10 @@ export async function runStore(
   const address = parseSiteUrl(url);
   const folder = resolve(directory ?? networkFolder('stores', address, context.env));
   const { StoreNode } = await import('../../node/store/store-node.ts').catch((error: Error) => {
-    const [why] = error.message.split('\n');
+    const [reason] = error.message.split('\n');
     throw new LullError(
       'refused',
-      `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${why}`,
+      `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${reason}`,
     );
   });
   const store = new StoreNode(folder, stderrReporter(context));

@@ -102,10 +102,10 @@ export function throwReadError(error: unknown, file = 'The input'): never {
   if (error instanceof UsageError) throw error;
   if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);
   const { code = '', path = file } = error as NodeJS.ErrnoException;
-  const why = readErrorReasons[code];
+  const reason = readErrorReasons[code];
   throw new UsageError(
-    why !== undefined
-      ? `${path} cannot be read: ${why}.`
+    reason !== undefined
+      ? `${path} cannot be read: ${reason}.`
       : error instanceof Error
         ? error.message
         : String(error),

@@ -20,25 +20,25 @@ afterAll(() => rm(folder, { recursive: true }));
 const fileNamed = (name: string) => expect.objectContaining({ name, size: 8 });
 const never = new Promise<void>(() => undefined);
 
-async function given(argv: readonly string[], stdin = '') {
+async function inputs(argv: readonly string[], stdin = '') {
   const { input } = parseArguments(['run', 'cat {}', ...argv], {}) as SubmitCommand;
   const files = new InputFiles();
-  const said: string[] = [];
+  const messages: string[] = [];
   const source = await openItemSource(
     input,
     Readable.from([Buffer.from(stdin)]),
     files,
-    (sentence) => said.push(sentence),
+    (message) => messages.push(message),
   );
   const batch = await source.take(never);
-  return { batch, source, said };
+  return { batch, source, messages };
 }
 
 test('an argument that names a file is that file, and any other is a string', async () => {
   const [a, tree] = [join(folder, 'ä 漢字.fa'), join(folder, 'tree')];
-  const { batch, source } = await given([':::', a, '-nt', '--full', '0.5', tree, a]);
+  const { batch, source } = await inputs([':::', a, '-nt', '--full', '0.5', tree, a]);
   expect(batch).toEqual({
-    given: {
+    inputs: {
       items: [fileNamed('ä 漢字.fa'), '-nt', '--full', '0.5', tree, fileNamed('ä 漢字.fa')],
     },
     isEmpty: false,
@@ -50,22 +50,22 @@ test('an argument that names a file is that file, and any other is a string', as
 test('several lists are combined, the last one changing fastest, and :::: reads a list from a file', async () => {
   const list = join(folder, 'rates.txt');
   await writeFile(list, '0.1\r\n0.2\r\n');
-  const { batch, source } = await given([':::', 'x', 'y', '::::', list]);
+  const { batch, source } = await inputs([':::', 'x', 'y', '::::', list]);
   const rows = [
     ['x', '0.1'],
     ['x', '0.2'],
     ['y', '0.1'],
     ['y', '0.2'],
   ];
-  expect(batch.given).toEqual({ items: rows.map(([first, second]) => ({ 1: first, 2: second })) });
+  expect(batch.inputs).toEqual({ items: rows.map(([first, second]) => ({ 1: first, 2: second })) });
   expect(source.nameOf(2)).toBe('y 0.1');
 });
 
 test('without a list, the lines of standard input are the arguments', async () => {
   const b = join(folder, 'b.fa');
-  const { batch } = await given([], `${b}\nno file\n`);
+  const { batch } = await inputs([], `${b}\nno file\n`);
   expect(batch).toEqual({
-    given: { items: [fileNamed('b.fa'), 'no file'] },
+    inputs: { items: [fileNamed('b.fa'), 'no file'] },
     isEmpty: false,
     last: true,
   });

@@ -23,7 +23,7 @@ export type RawInputs =
   | { readonly items: readonly (Argument | Readonly<Record<string, Argument>>)[] };
 
 export interface ItemBatch {
-  readonly given: RawInputs;
+  readonly inputs: RawInputs;
   readonly isEmpty: boolean;
   /** The input has ended. */
   readonly last: boolean;
@@ -89,20 +89,24 @@ export async function openItemSource(
         .take(settled)
         .catch((error: unknown) => throwReadError(error));
       const isEmpty = taken.length === 0;
-      if (are !== 'arguments') return { given: { lines: taken, are }, isEmpty, last };
+      if (are !== 'arguments') return { inputs: { lines: taken, are }, isEmpty, last };
       names.push(...taken);
       const items = await argumentsIn(
         taken.map((line) => [line]),
         files,
       );
-      return { given: { items }, isEmpty, last };
+      return { inputs: { items }, isEmpty, last };
     },
     nameOf: (index) => names[index],
   };
 }
 
-const singleBatch = (given: RawInputs, names: readonly string[] = []): ItemSource => ({
-  take: async () => ({ given, isEmpty: 'items' in given && given.items.length === 0, last: true }),
+const singleBatch = (inputs: RawInputs, names: readonly string[] = []): ItemSource => ({
+  take: async () => ({
+    inputs,
+    isEmpty: 'items' in inputs && inputs.items.length === 0,
+    last: true,
+  }),
   nameOf: (index) => names[index],
 });
 

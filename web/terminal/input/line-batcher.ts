@@ -80,9 +80,9 @@ export class LineBatcher {
       try {
         JSON.parse(line);
       } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
+        const reason = error instanceof Error ? error.message : String(error);
         throw new UsageError(
-          `Line ${this.#lineCount} is not valid JSON (${why}). Use --lines for plain text, or --table for a CSV.`,
+          `Line ${this.#lineCount} is not valid JSON (${reason}). Use --lines for plain text, or --table for a CSV.`,
         );
       }
     }

@@ -23,7 +23,7 @@ export async function parseTableInput(
   }
 }
 
-function formatAmbiguity({ option, sentence, choices }: TableQuestion): string {
+function formatAmbiguity({ option, message, choices }: TableQuestion): string {
   const argument = (value: (typeof choices)[number]['value']) => {
     if (option === 'separator') return separatorNames[value as Separator];
     if (typeof value === 'object') return value.join(',') || 'none';
@@ -32,7 +32,7 @@ function formatAmbiguity({ option, sentence, choices }: TableQuestion): string {
   const flags = choices.map(
     ({ value, words }) => `--${option} ${argument(value)}${words === value ? '' : ` (${words})`}`,
   );
-  return `${sentence} Use ${flags.join(', or ')}.`;
+  return `${message} Use ${flags.join(', or ')}.`;
 }
 
 const shellQuoted = (word: string) =>

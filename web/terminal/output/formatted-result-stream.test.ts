@@ -23,7 +23,7 @@ async function printed(form: ResultFormat, input: unknown, value: unknown, withF
   let text = '';
   for await (const output of reading) {
     report.add(output);
-    text += output.pieces.filter((piece) => typeof piece === 'string').join('');
+    text += output.chunks.filter((chunk) => typeof chunk === 'string').join('');
   }
   return { text, notices };
 }

@@ -41,7 +41,7 @@ export interface ItemOutputFile {
 export type ResultChunk = string | Uint8Array;
 
 export interface ResultBatch {
-  readonly pieces: readonly ResultChunk[];
+  readonly chunks: readonly ResultChunk[];
   readonly failures: readonly FailedItem[];
   readonly files: readonly ItemOutputFile[];
   /** The logs of successful items; in the format 'logs', of failed ones too. */
@@ -123,7 +123,7 @@ export class FormattedResultStream {
       await new Promise<void>((resolve) => (this.#onData = resolve));
     if (this.#error !== undefined) throw this.#error;
     const output = {
-      pieces: this.#chunks,
+      chunks: this.#chunks,
       failures: this.#failures,
       files: this.#files,
       logs: this.#logs,

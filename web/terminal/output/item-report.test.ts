@@ -10,7 +10,7 @@ function reported(output: Partial<ResultBatch>, items = 0): string[] {
     program: undefined,
     countsOnly: false,
   });
-  report.add({ pieces: [], failures: [], files: [], logs: [], ranges: [], over: true, ...output });
+  report.add({ chunks: [], failures: [], files: [], logs: [], ranges: [], over: true, ...output });
   report.finish('ID', items);
   return lines;
 }

@@ -39,9 +39,9 @@ export class StdoutWriter {
       else await promisify(writeFile)(stream.fd, text);
     } catch (error) {
       const { code, errno, message } = error as NodeJS.ErrnoException;
-      const [, why = message] = getSystemErrorMap().get(errno ?? 0) ?? [];
+      const [, reason = message] = getSystemErrorMap().get(errno ?? 0) ?? [];
       throw new OutputError(
-        `Standard output cannot be written: ${why}.`,
+        `Standard output cannot be written: ${reason}.`,
         code === 'EPIPE' || code === 'ERR_STREAM_DESTROYED',
       );
     }

@@ -11,7 +11,7 @@ import {
   type Runtime,
   type SourceRuntime,
 } from '../../api/runtimes.ts';
-import { commandProblem } from '../../values/wasi/command-line-check.ts';
+import { commandError } from '../../values/wasi/command-line-check.ts';
 import {
   CommandLineError,
   parseCommandLine,
@@ -155,11 +155,11 @@ export const loadModule = async (file: string): Promise<BundledModule> =>
  * locally.
  */
 async function loadSharedFiles(
-  given: readonly string[],
+  raw: readonly string[],
   files: InputFiles,
 ): Promise<Record<string, File>> {
   const shared: Record<string, File> = {};
-  for (const text of given) {
+  for (const text of raw) {
     const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
     const own = relative('', path);
     const name =
@@ -182,7 +182,7 @@ async function loadSharedFiles(
  * gives their paths.
  */
 async function resolvePrograms(
-  given: string,
+  raw: string,
   programFlags: readonly string[],
   path: string,
   files: InputFiles,
@@ -193,7 +193,7 @@ async function resolvePrograms(
     places[name] = file;
   }
   const missing: string[] = [];
-  for (const called of programsIn(given)) {
+  for (const called of programsIn(raw)) {
     if (Object.hasOwn(places, called)) continue;
     // In the sandbox a program has a name but no folder.
     const name = basename(called);
@@ -217,7 +217,7 @@ async function resolvePrograms(
       `Cannot find ${files} in the working folder or on the PATH. Specify the location: ${options}`,
     );
   }
-  const line = withProgramNames(given, (called) =>
+  const line = withProgramNames(raw, (called) =>
     Object.hasOwn(places, called) ? called : basename(called),
   );
   const bytes = await Promise.all(
@@ -229,8 +229,8 @@ async function resolvePrograms(
         ] as const,
     ),
   );
-  const problem = commandProblem(line, Object.fromEntries(bytes));
-  if (problem !== undefined) throw new UsageError(problem);
+  const error = commandError(line, Object.fromEntries(bytes));
+  if (error !== undefined) throw new UsageError(error);
   const programs: Record<string, File> = {};
   for (const [name, file] of Object.entries(places)) programs[name] = await files.add(file);
   return { line, programs };

@@ -42,16 +42,19 @@ export class LocalPython {
   }
 
   /**
-   * Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `given`: the
-   * names of the job's other wheels.
+   * Wheels of the pure-Python packages that provide `modules`, if the site lacks them. `ownWheels`:
+   * the names of the job's other wheels.
    */
   async wheels(
     modules: readonly string[],
-    given: readonly string[],
+    ownWheels: readonly string[],
     siteHas: (name: string) => Promise<boolean>,
   ): Promise<File[]> {
     const folder = await this.files.folder();
-    const names = await this.#request({ command: 'pack', modules, given, folder }, siteHas);
+    const names = await this.#request(
+      { command: 'pack', modules, given: ownWheels, folder },
+      siteHas,
+    );
     return Promise.all(names.map((name) => this.files.add(join(folder, name))));
   }
 

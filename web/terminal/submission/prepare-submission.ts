@@ -1,7 +1,7 @@
 // Reads a job from the user's files, and validates it before any site is contacted.
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jobSpecProblem } from '../../api/job-spec.ts';
+import { jobSpecError } from '../../api/job-spec.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
@@ -55,8 +55,8 @@ export async function prepareSubmission(
       `${pythonReduceRefusal} Leave out --reduce, or add --detach and open the job on the site.`,
     );
   const spec = await specOf(command, program);
-  const problem = jobSpecProblem({ ...spec, inputs: { items: [] } });
-  if (problem !== undefined) throw new UsageError(problem);
+  const error = jobSpecError({ ...spec, inputs: { items: [] } });
+  if (error !== undefined) throw new UsageError(error);
   const python = await pythonFor(command, program, files, context);
   const warn = stderrReporter(context);
   const source = await openItemSource(
@@ -93,12 +93,12 @@ async function pythonFor(
 }
 
 async function specOf(
-  { kind, code: given, options, compare }: SubmitCommand,
+  { kind, code: raw, options, compare }: SubmitCommand,
   program: JobProgram,
 ): Promise<PreparedSubmission['spec']> {
   const { runtime, code, reduce, shared, packages, programs } = program;
   return {
-    name: (kind === 'run' ? given : basename(given)).slice(0, jobNameCharsMax),
+    name: (kind === 'run' ? raw : basename(raw)).slice(0, jobNameCharsMax),
     ...options,
     runtime,
     code,
@@ -118,8 +118,8 @@ export type JsonParser = (json: string) => unknown;
 export const jsonParserFor = ({ runtime }: JobProgram, encodedValues = false): JsonParser =>
   descriptorOf(runtime).values === 'python' && encodedValues ? parseJsonForPython : parseJson;
 
-export function inputsOf(given: RawInputs, parse: JsonParser): Inputs {
-  if ('lines' in given)
-    return { items: given.are === 'json' ? given.lines.map((line) => parse(line)) : given.lines };
-  return 'table' in given ? { table: given.table, ...given.options } : given;
+export function inputsOf(raw: RawInputs, parse: JsonParser): Inputs {
+  if ('lines' in raw)
+    return { items: raw.are === 'json' ? raw.lines.map((line) => parse(line)) : raw.lines };
+  return 'table' in raw ? { table: raw.table, ...raw.options } : raw;
 }

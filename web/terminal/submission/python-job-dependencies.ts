@@ -21,7 +21,7 @@ export async function pythonImportsOf(
   file: string,
   code: string,
   shared: Readonly<Record<string, File>>,
-  given: InputFiles,
+  inputFiles: InputFiles,
 ): Promise<PythonImports> {
   const onDisk = (path: string) => join(dirname(file), path);
   const { imports, files } = await importsOf(code, {
@@ -29,7 +29,9 @@ export async function pythonImportsOf(
     text: async (path) => shared[path]?.text() ?? readFile(onDisk(path), 'utf8'),
   });
   const added = await Promise.all(
-    files.map(async (path) => [path, shared[path] ?? (await given.add(onDisk(path)))] as const),
+    files.map(
+      async (path) => [path, shared[path] ?? (await inputFiles.add(onDisk(path)))] as const,
+    ),
   );
   return { files: Object.fromEntries(added), libraries: imports.map(({ module }) => module) };
 }
@@ -41,10 +43,10 @@ export async function pythonImportsOf(
 export async function localWheels(
   python: LocalPython | undefined,
   libraries: readonly string[],
-  given: readonly File[],
+  ownWheels: readonly File[],
   net: Pick<NodeNet, 'hasPythonPackage'>,
 ): Promise<File[]> {
-  const names = given.map(({ name }) => name);
+  const names = ownWheels.map(({ name }) => name);
   try {
     return (await python?.wheels(libraries, names, (name) => net.hasPythonPackage(name))) ?? [];
   } catch (error) {

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { resultsTable } from './results-table.ts';
 
 const failed = (message: string) => ({ error: { message } });
-const csv = (...given: Parameters<typeof resultsTable>) =>
-  [...resultsTable(...given)].join('').replaceAll('\r\n', '\n');
+const csv = (...args: Parameters<typeof resultsTable>) =>
+  [...resultsTable(...args)].join('').replaceAll('\r\n', '\n');
 
 it('has the columns of the rows first, then a single value as `result`', () => {
   expect(

@@ -46,7 +46,7 @@ function unlessUnsupported(error: unknown): undefined {
 }
 
 /**
- * CSV in pieces: the rows' columns, then an object's keys or `result`, then `error`. `outcomes[i]`
+ * CSV in chunks: the rows' columns, then an object's keys or `result`, then `error`. `outcomes[i]`
  * belongs to `rows[i]`. A result that only repeats a column, as `{ ...row, sum }` does, is not
  * written twice.
  * @param columns the order of the rows' columns, where it is not that of their keys

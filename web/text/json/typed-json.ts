@@ -6,8 +6,8 @@ import { fileBytes, isFile, makeFile } from '../../kernel/lib/encoding/file-valu
 import { base64Of, plainJsonReplacer } from './plain-json.ts';
 
 /** A `JSON.stringify` replacer. Files must have been read beforehand. */
-export function typedJsonReplacer(this: unknown, key: string, given: unknown): unknown {
-  // For a Date, `toJSON` has already turned `given` into a string, so read the original.
+export function typedJsonReplacer(this: unknown, key: string, raw: unknown): unknown {
+  // For a Date, `toJSON` has already turned `raw` into a string, so read the original.
   const value = (this as Readonly<Record<string, unknown>>)[key];
   if (value instanceof Date)
     return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
@@ -23,7 +23,7 @@ export function typedJsonReplacer(this: unknown, key: string, given: unknown): u
   // Escape objects that a reader would mistake for a tagged value.
   if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$')))
     return { $map: Object.entries(value) };
-  return plainJsonReplacer(key, given);
+  return plainJsonReplacer(key, raw);
 }
 
 /** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */

@@ -50,7 +50,7 @@ export function openText(source: Uint8Array | string, options: TableOptions): Op
   const separator = options.separator ?? detected.separator;
   const whichEncoding: TableQuestion = {
     option: 'encoding',
-    sentence: 'The encoding of the file is unknown. Which words look right?',
+    message: 'The encoding of the file is unknown. Which words look right?',
     choices: readings.map(({ encoding: value, words }) => ({ value, words })),
   };
   return {

@@ -82,9 +82,9 @@ export function tableText(source: Uint8Array | string, encoding: string | undefi
   }
 }
 
-/** @param linesBefore lines of the file that precede `given` @throws TableError */
-export function parseGrid(given: string, separator: Separator, linesBefore: number): Grid {
-  const { text, data, wrong } = parsed(given, separator);
+/** @param linesBefore lines of the file that precede `raw` @throws TableError */
+export function parseGrid(raw: string, separator: Separator, linesBefore: number): Grid {
+  const { text, data, wrong } = parsed(raw, separator);
   if (wrong !== undefined) {
     const line = text.slice(0, wrong.index).split('\n').length + linesBefore;
     throw new TableError(
@@ -108,8 +108,8 @@ export function normalized(row: readonly string[]): readonly string[] {
   return cells.every((cell, i) => cell === row[i]) ? row : cells;
 }
 
-function parsed(given: string, separator: Separator, preview = 0) {
-  const text = withoutAlignment(separator === '|' ? quoteEscapedBars(given) : given, separator);
+function parsed(raw: string, separator: Separator, preview = 0) {
+  const text = withoutAlignment(separator === '|' ? quoteEscapedBars(raw) : raw, separator);
   const parse = (escapeChar: string) => {
     const delimiter = separator === 'none' ? '\0' : separator;
     const { data, errors } = Papa.parse<string[]>(text, {

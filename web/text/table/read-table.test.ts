@@ -7,11 +7,11 @@ import { readText } from '../testing/read-text.ts';
 
 const latin = (text: string) => Buffer.from(text, 'latin1');
 const lines = (...rows: string[]) => rows.join('\n');
-const said = (table: Table) =>
-  table.questions.flatMap(({ sentence, answered }) => (answered ? [] : [sentence]));
+const notesOf = (table: Table) =>
+  table.questions.flatMap(({ message, answered }) => (answered ? [] : [message]));
 const rowsOf = (source: Uint8Array | string, options?: TableOptions) => {
   const table = readText(source, options);
-  expect(said(table)).toEqual([]);
+  expect(notesOf(table)).toEqual([]);
   return table.rows;
 };
 
@@ -187,7 +187,7 @@ describe('ambiguities become questions:', () => {
       {
         option: 'decimal',
         answered: false,
-        sentence: 'Row 3 has "5,678" in the column "x". Which is the decimal sign?',
+        message: 'Row 3 has "5,678" in the column "x". Which is the decimal sign?',
         choices: [
           { value: '.', words: 'A point: "5,678" is 5678' },
           { value: ',', words: 'A comma: "5,678" is 5.678' },
@@ -211,7 +211,7 @@ describe('ambiguities become questions:', () => {
   });
 
   it('a comma in one column and a point in another', () => {
-    expect(said(readText(lines('x;y', '1,5;2.5')))).toEqual([
+    expect(notesOf(readText(lines('x;y', '1,5;2.5')))).toEqual([
       'Row 2 has "2.5" in the column "y", row 2 has "1,5" in "x". Which is the decimal sign?',
     ]);
   });
@@ -273,13 +273,13 @@ describe('no row is dropped on a guess:', () => {
     ['a ruled line', 'a,b\n---,---\nATG,---\nATG,TTT', 2],
     ['a repeated header', 'from,to\na,b\nfrom,to\nc,d', 3],
   ])('what may be %s becomes a question', (what, text, row) => {
-    expect(said(readText(text))).toEqual([expect.stringContaining(`may be ${what}.`)]);
+    expect(notesOf(readText(text))).toEqual([expect.stringContaining(`may be ${what}.`)]);
     expect(rowsOf(text, { skip: [] })).toHaveLength(3);
     expect(readText(text, { skip: [row] }).lines).toEqual([2, 3, 4].filter((line) => line !== row));
   });
 
   it('a single column of decimal commas becomes a question', () => {
-    expect(said(readText('dose\n0,5\n1,5'))).toEqual(['Is "dose" the name of the only column?']);
+    expect(notesOf(readText('dose\n0,5\n1,5'))).toEqual(['Is "dose" the name of the only column?']);
     expect(rowsOf('dose\n0,5\n1,5', { separator: 'none' })).toEqual([{ dose: 0.5 }, { dose: 1.5 }]);
   });
 
@@ -452,9 +452,9 @@ describe('unreadable tables', () => {
       Buffer.concat([Buffer.from('a,b\nZoë,é\n'), latin('José,1')]),
       'Line 3 is not valid UTF-8',
     ],
-  ])('%s: the message names the cause', (_, source, sentence) => {
+  ])('%s: the message names the cause', (_, source, message) => {
     const bytes = typeof source === 'string' ? Buffer.from(source) : source;
     expect(() => readText(bytes)).toThrow(TableError);
-    expect(() => readText(bytes)).toThrow(sentence);
+    expect(() => readText(bytes)).toThrow(message);
   });
 });

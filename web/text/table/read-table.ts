@@ -150,7 +150,7 @@ export async function readUnambiguousTable(
 ): Promise<Table> {
   const table = readTable(await openTable(source, options), options);
   const question = table.questions.find(({ answered }) => !answered);
-  if (question !== undefined) throw new TableError(question.sentence, question);
+  if (question !== undefined) throw new TableError(question.message, question);
   return table;
 }
 

@@ -32,7 +32,7 @@ const firstRows = 5;
 const lastRows = 2;
 
 export interface UnreadableTable {
-  readonly sentence: string;
+  readonly message: string;
   readonly question?: TableQuestion;
 }
 
@@ -58,7 +58,7 @@ export function summarizeText(
 
 function unreadable(error: unknown): UnreadableTable {
   if (!(error instanceof TableError)) throw error;
-  return { sentence: error.message, ...(error.question && { question: error.question }) };
+  return { message: error.message, ...(error.question && { question: error.question }) };
 }
 
 function summaryOf(table: Table): TableSummary {

@@ -3,7 +3,7 @@ import type { TableOptions } from './options.ts';
 /** An ambiguity in the table. `choices[0]` applies until the user answers. */
 export interface TableQuestion {
   readonly option: Exclude<keyof TableOptions, 'types'>;
-  readonly sentence: string;
+  readonly message: string;
   readonly choices: readonly {
     readonly value: string | number | readonly number[];
     readonly words: string;

@@ -27,12 +27,12 @@ export async function openWorkbook(
     );
   const whichSheet: TableQuestion = {
     option: 'sheet',
-    sentence: 'The workbook has several sheets. Which one is the table?',
+    message: 'The workbook has several sheets. Which one is the table?',
     choices: offered.map((each) => ({ value: each.name, words: each.name })),
   };
   // Nothing that is wrong with the first sheet may stand in the way of choosing another.
   if (name === undefined && offered.length > 1)
-    throw new TableError(whichSheet.sentence, whichSheet);
+    throw new TableError(whichSheet.message, whichSheet);
 
   const written = sheet.rows.map((values, row) =>
     values.map((value, column) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { commandProblem } from './command-line-check.ts';
-import { isThreaded, programProblem, wasiFunctionNames } from './program-check.ts';
+import { commandError } from './command-line-check.ts';
+import { isThreaded, programError, wasiFunctionNames } from './program-check.ts';
 
 const encoder = new TextEncoder();
 const text = (value: string) => [value.length, ...encoder.encode(value)];
@@ -36,9 +36,9 @@ function made({
 }
 
 test('accepts a program that imports all of WASI preview 1 and nothing else', () => {
-  expect(programProblem(made())).toBeUndefined();
+  expect(programError(made())).toBeUndefined();
   expect(
-    programProblem(
+    programError(
       made({ imports: wasiFunctionNames.map((name) => ['wasi_snapshot_preview1', name]) }),
     ),
   ).toBeUndefined();
@@ -57,7 +57,7 @@ test('accepts and detects a threaded program', () => {
     isThreaded(made()),
     isThreaded(encoder.encode('not a program')),
   ]).toEqual([true, false, false]);
-  expect(programProblem(threads)).toBeUndefined();
+  expect(programError(threads)).toBeUndefined();
 });
 
 test.each<readonly [string, Made]>([
@@ -73,40 +73,38 @@ test.each<readonly [string, Made]>([
   ['component', { version: [13, 0, 1, 0] }],
   ['library', { exports: ['memory', 'add'] }],
   ['does not export its memory', { exports: ['_start'] }],
-])('rejects an unsupported module with a message containing: %s', (why, module) => {
-  expect(programProblem(made(module))).toContain(why);
+])('rejects an unsupported module with a message containing: %s', (reason, module) => {
+  expect(programError(made(module))).toContain(reason);
 });
 
 test('rejects files that are not modules, or are truncated', () => {
-  expect(programProblem(new Uint8Array(0))).toContain('not a WebAssembly module');
-  expect(programProblem(encoder.encode('\x7FELF and so on'))).toContain('Linux');
-  expect(programProblem(made().slice(0, -3))).toContain('truncated');
+  expect(programError(new Uint8Array(0))).toContain('not a WebAssembly module');
+  expect(programError(encoder.encode('\x7FELF and so on'))).toContain('Linux');
+  expect(programError(made().slice(0, -3))).toContain('truncated');
 });
 
 test('checks the programs, output file and columns of a command line', () => {
   const tree = made();
-  expect(commandProblem('tree {}', { tree })).toBeUndefined();
-  expect(commandProblem('tree {}', { tree: null })).toBeUndefined();
-  expect(commandProblem('tree {} | tree > out/{}', { tree })).toBeUndefined();
-  expect(commandProblem('tree {} > result.txt', { tree })).toContain('write to out/result.txt');
-  expect(commandProblem('tree {} | sort | tail', { tree })).toBe(
+  expect(commandError('tree {}', { tree })).toBeUndefined();
+  expect(commandError('tree {}', { tree: null })).toBeUndefined();
+  expect(commandError('tree {} | tree > out/{}', { tree })).toBeUndefined();
+  expect(commandError('tree {} > result.txt', { tree })).toContain('write to out/result.txt');
+  expect(commandError('tree {} | sort | tail', { tree })).toBe(
     'The command runs "sort" and "tail", but the only programs provided are: tree.',
   );
-  expect(commandProblem('tree {}; tree', { tree })).toContain('Only "|" joins programs');
-  expect(commandProblem('treee {}', { tree })).toBe(
+  expect(commandError('tree {}; tree', { tree })).toContain('Only "|" joins programs');
+  expect(commandError('treee {}', { tree })).toBe(
     'The command runs "treee", but the only programs provided are: tree.',
   );
-  expect(commandProblem('tree {}', {})).toBe(
-    'The command runs "tree", but no program was provided.',
-  );
-  expect(commandProblem('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(
+  expect(commandError('tree {}', {})).toBe('The command runs "tree", but no program was provided.');
+  expect(commandError('tree {}', { tree: encoder.encode('#!/bin/sh') })).toMatch(
     /^tree is not a WebAssembly module/,
   );
-  expect(commandProblem('tree {beta}', { tree }, ['alpha', 'beta'])).toBeUndefined();
-  expect(commandProblem('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain(
+  expect(commandError('tree {beta}', { tree }, ['alpha', 'beta'])).toBeUndefined();
+  expect(commandError('tree | tree > {bta}', { tree }, ['alpha', 'beta'])).toContain(
     '{bta}, but the columns are alpha, beta',
   );
-  expect(commandProblem('tree {bta}', { tree }, ['alpha', 'beta'])).toContain(
+  expect(commandError('tree {bta}', { tree }, ['alpha', 'beta'])).toContain(
     '{bta}, but the columns are alpha, beta',
   );
 });

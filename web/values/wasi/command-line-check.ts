@@ -6,14 +6,14 @@ import {
   parseCommandLine,
   type CommandLine,
 } from './command-line-parser.ts';
-import { programProblem } from './program-check.ts';
+import { programError } from './program-check.ts';
 
 /**
  * Returns an error message, or undefined if the command can run.
  * @param programs by name; null if the bytes are not available
  * @param columns of the input table, if known
  */
-export function commandProblem(
+export function commandError(
   line: string,
   programs: Readonly<Record<string, Uint8Array | null>>,
   columns?: readonly string[],
@@ -37,8 +37,8 @@ export function commandProblem(
     return `The command runs ${[...missing].map((program) => `"${program.slice(0, 100)}"`).join(' and ')}, but ${available}.`;
   }
   for (const [name, bytes] of Object.entries(programs)) {
-    const problem = bytes === null ? undefined : programProblem(bytes);
-    if (problem !== undefined) return `${name} ${problem}`;
+    const error = bytes === null ? undefined : programError(bytes);
+    if (error !== undefined) return `${name} ${error}`;
   }
   const [to] = command.to?.file ?? [];
   if (typeof to === 'string' && !/^(?:\.?\/)?(?:out|dev)(?:\/|$)/.test(to))

@@ -85,8 +85,8 @@ test.each([
   ['', 'names no program'],
   ['A=1', 'names no program'],
   ['{} a', 'The first word must be a program name'],
-])('rejects %s with a specific message', (line, why) => {
-  expect(() => parseCommandLine(line)).toThrow(why);
+])('rejects %s with a specific message', (line, reason) => {
+  expect(() => parseCommandLine(line)).toThrow(reason);
 });
 
 test('detects the placeholders that a command uses', () => {

@@ -39,36 +39,44 @@ const quoteHint = 'Use single quotes for literal text.';
  */
 const unsupportedSyntax: readonly {
   readonly sign: RegExp;
-  readonly why: string;
+  readonly reason: string;
   readonly always?: true;
 }[] = [
   {
     sign: /^(?:\$\(|`)/,
-    why: `Command substitution is not supported, because there is no shell. ${quoteHint}`,
+    reason: `Command substitution is not supported, because there is no shell. ${quoteHint}`,
     always: true,
   },
-  { sign: /^\$[\w{@*#?!$-]/, why: `Shell variables are not supported. ${quoteHint}`, always: true },
+  {
+    sign: /^\$[\w{@*#?!$-]/,
+    reason: `Shell variables are not supported. ${quoteHint}`,
+    always: true,
+  },
   {
     sign: /^(?:\|\||&|;)/,
-    why: '"||", "&" and ";" are not supported. Only "|" joins programs, piping the output of one into the next.',
+    reason:
+      '"||", "&" and ";" are not supported. Only "|" joins programs, piping the output of one into the next.',
   },
   {
     sign: /^\n/,
-    why: 'The command must be on one line. End a line with "\\" to continue on the next.',
+    reason: 'The command must be on one line. End a line with "\\" to continue on the next.',
   },
   {
     sign: /^(?:<[<>&(]|>[&|(]|>>[>&|(])/,
-    why: '"<", ">" and ">>" must be followed by the name of a file. Other redirections are not supported.',
+    reason:
+      '"<", ">" and ">>" must be followed by the name of a file. Other redirections are not supported.',
   },
-  { sign: /^[()]/, why: `Parentheses (subshells) are not supported. ${quoteHint}` },
-  { sign: /^[*?[]/, why: `Wildcards ("*", "?" and "[") are not supported. ${quoteHint}` },
+  { sign: /^[()]/, reason: `Parentheses (subshells) are not supported. ${quoteHint}` },
+  { sign: /^[*?[]/, reason: `Wildcards ("*", "?" and "[") are not supported. ${quoteHint}` },
   {
     sign: /^[“”„‘’]/,
-    why: 'The command contains curly quotes, probably from a word processor. Use straight quotes.',
+    reason:
+      'The command contains curly quotes, probably from a word processor. Use straight quotes.',
   },
   {
     sign: /^[–—]/,
-    why: 'The command contains a long dash, probably from a word processor. Options begin with - or --.',
+    reason:
+      'The command contains a long dash, probably from a word processor. Options begin with - or --.',
   },
 ];
 const numberedRedirectMessage =
@@ -107,7 +115,7 @@ export function parseCommandLine(line: string): CommandLine {
     return commandOf(words, parts.length > 1);
   });
   const takesItem = wordsIn({ commands, from, to }).some((word) =>
-    word.some((piece) => typeof piece !== 'string'),
+    word.some((part) => typeof part !== 'string'),
   );
   return { commands, from, to, takesItem };
 }
@@ -145,11 +153,11 @@ function tokensOf(line: string): Token[] {
   let word: WordPart[] | undefined;
   let start = 0;
   let at = 0;
-  const add = (piece: WordPart) => {
+  const add = (part: WordPart) => {
     word ??= [];
     const last = word.at(-1);
-    if (typeof piece === 'string' && typeof last === 'string') word[word.length - 1] = last + piece;
-    else word.push(piece);
+    if (typeof part === 'string' && typeof last === 'string') word[word.length - 1] = last + part;
+    else word.push(part);
   };
   const endWord = (end: number) => {
     if (word !== undefined) tokens.push({ word, start, end });
@@ -165,7 +173,7 @@ function tokensOf(line: string): Token[] {
     const [text] = (!quoted && /^'[^']*'/.exec(rest)) || [];
     const [place] = /^\{[^{}]*\}/.exec(rest) ?? [];
     const [sign] = (!quoted && /^(?:\||<|>>?)/.exec(rest)) || [];
-    const problem = unsupportedSyntax.find(
+    const error = unsupportedSyntax.find(
       (each) => (!quoted || each.always === true) && each.sign.test(rest),
     );
     at += (escaped ?? text ?? place ?? sign ?? letter).length;
@@ -177,7 +185,7 @@ function tokensOf(line: string): Token[] {
     else if (letter === '"') {
       quoted = !quoted;
       add('');
-    } else if (problem !== undefined) throw new CommandLineError(problem.why);
+    } else if (error !== undefined) throw new CommandLineError(error.reason);
     else if (word === undefined && !quoted && /^\d+[<>]/.test(rest))
       throw new CommandLineError(numberedRedirectMessage);
     else if (place !== undefined) add({ column: place === '{}' ? null : place.slice(1, -1) });
@@ -206,7 +214,7 @@ export function withProgramNames(line: string, nameOf: (program: string) => stri
 
 /** Substitutes every placeholder in the word. */
 export const expandWord = (word: ShellWord, valueOf: (column: string | null) => string): string =>
-  word.map((piece) => (typeof piece === 'string' ? piece : valueOf(piece.column))).join('');
+  word.map((part) => (typeof part === 'string' ? part : valueOf(part.column))).join('');
 
 export const wordsIn = ({
   commands,
@@ -222,4 +230,4 @@ export const wordsIn = ({
 export const columnsIn = (line: CommandLine): string[] =>
   wordsIn(line)
     .flat()
-    .flatMap((piece) => (typeof piece === 'string' || piece.column === null ? [] : [piece.column]));
+    .flatMap((part) => (typeof part === 'string' || part.column === null ? [] : [part.column]));

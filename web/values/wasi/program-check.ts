@@ -69,7 +69,7 @@ const buildHint =
 /**
  * Recognises the toolchain from the `module.name` of an unsupported import. The first match wins.
  */
-const toolchainProblems: readonly (readonly [RegExp, string])[] = [
+const toolchainErrors: readonly (readonly [RegExp, string])[] = [
   [
     /^(?:wasix_.*|wasi_snapshot_preview1)\.sock_/,
     'needs the network, which is not available in the sandbox.',
@@ -97,7 +97,7 @@ const toolchainProblems: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** An error message that follows the program's name; undefined if donors can run it. */
-export function programProblem(bytes: Uint8Array): string | undefined {
+export function programError(bytes: Uint8Array): string | undefined {
   const read = new Reader(bytes);
   if (read.u32() !== 0x6d_73_61_00)
     return `is not a WebAssembly module. Programs for Linux, macOS or Windows do not run in a browser. ${buildHint}`;
@@ -110,10 +110,10 @@ export function programProblem(bytes: Uint8Array): string | undefined {
     const end = read.leb() + read.at;
     if (!(end <= bytes.length)) return 'is truncated: the file is incomplete.';
     if (section === 2) {
-      const problem = importsIn(read)
-        .map(problemOf)
+      const error = importsIn(read)
+        .map(errorOf)
         .find((one) => one !== undefined);
-      if (problem !== undefined) return problem;
+      if (error !== undefined) return error;
     }
     if (section === 7)
       for (let left = read.leb(); left > 0; left--) exported.add(exportedName(read));
@@ -182,15 +182,15 @@ function importsIn(read: Reader): Import[] {
   return imports;
 }
 
-function problemOf({ name, kind, shared }: Import): string | undefined {
+function errorOf({ name, kind, shared }: Import): string | undefined {
   if (
     shared ||
     (kind === functionKind && (supportedImports.has(name) || name.startsWith(`${machineModule}.`)))
   )
     return undefined;
-  const [, problem] = toolchainProblems.find(([form]) => form.test(name)) ?? [];
+  const [, error] = toolchainErrors.find(([form]) => form.test(name)) ?? [];
   return (
-    problem ?? `imports "${name.slice(0, 80)}", which the sandbox does not provide. ${buildHint}`
+    error ?? `imports "${name.slice(0, 80)}", which the sandbox does not provide. ${buildHint}`
   );
 }
 

@@ -44,10 +44,10 @@ export const removeShims = installShims();
 
 /** Runs `load`, which can fetch these files under `filesUrl` and nothing else. */
 export async function withShimmedFetch<T>(
-  given: Readonly<Record<string, Uint8Array<ArrayBuffer>>>,
+  sharedFiles: Readonly<Record<string, Uint8Array<ArrayBuffer>>>,
   load: () => Promise<T>,
 ): Promise<T> {
-  for (const [name, bytes] of Object.entries(given)) files.set(name, bytes);
+  for (const [name, bytes] of Object.entries(sharedFiles)) files.set(name, bytes);
   const uninstall = installShims();
   try {
     return await load();

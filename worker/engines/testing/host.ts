@@ -21,7 +21,7 @@ let saved: Uint8Array | undefined;
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
 const jobs = {
-  async open({ code, shared, args: given, assets, semantics, prestart }: TestEngineJob) {
+  async open({ code, shared, args: payload, assets, semantics, prestart }: TestEngineJob) {
     const loaded = (await import(/* @vite-ignore */ engine)) as { readonly default: Engine };
     saved = undefined;
     seed = semantics?.seed ?? '5'.repeat(64);
@@ -43,7 +43,7 @@ const jobs = {
       pause: async () => undefined,
       ...semantics,
     });
-    args = given === undefined ? undefined : (program.decode ?? decodeValue)(given);
+    args = payload === undefined ? undefined : (program.decode ?? decodeValue)(payload);
     return undefined;
   },
   async run({ index, item }: { readonly index: number; readonly item: Uint8Array }) {
@@ -61,12 +61,12 @@ const jobs = {
   },
 };
 
-port.on('message', ({ id, name, given }: EngineRequest) => {
+port.on('message', ({ id, name, payload }: EngineRequest) => {
   const answer = (message: object) => {
     port.postMessage({ id, logs, ...message });
     logs = [];
   };
-  (jobs[name] as (given: unknown) => Promise<Uint8Array | undefined>)(given).then(
+  (jobs[name] as (payload: unknown) => Promise<Uint8Array | undefined>)(payload).then(
     (value) => answer({ value }),
     (thrown: { name: string; message: string; stack: string }) =>
       answer({ thrown: { name: thrown.name, message: thrown.message, stack: thrown.stack } }),

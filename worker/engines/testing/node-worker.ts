@@ -22,7 +22,7 @@ export interface TestEngineJob {
 export interface EngineRequest {
   readonly id: number;
   readonly name: 'open' | 'run';
-  readonly given: unknown;
+  readonly payload: unknown;
 }
 export interface HostPort {
   on(event: 'message', listen: (message: EngineRequest) => void): void;
@@ -91,11 +91,11 @@ export class EngineInNode {
     await this.#worker.terminate();
   }
 
-  async #request(name: EngineRequest['name'], given: unknown): Promise<Uint8Array | undefined> {
+  async #request(name: EngineRequest['name'], payload: unknown): Promise<Uint8Array | undefined> {
     const id = this.#nextId++;
     const response = await new Promise<EngineResponse>((resolve) => {
       this.#waiting.set(id, resolve);
-      this.#worker.postMessage({ id, name, given });
+      this.#worker.postMessage({ id, name, payload });
     });
     this.#waiting.delete(id);
     this.logs = response.logs;

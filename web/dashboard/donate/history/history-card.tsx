@@ -16,7 +16,7 @@ const rowsShown = 6;
 
 export function HistoryCard() {
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
-  const { value, problem } = useReceipts();
+  const { value, error } = useReceipts();
   const receipts = value?.receipts ?? null;
   const [all, setAll] = useState(false);
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
@@ -40,7 +40,7 @@ export function HistoryCard() {
           </span>
         )}
       </div>
-      {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="dusk">{error}</Notice>}
       {receipts === null ? (
         <Skeleton lines={3} label="Loading receipts" />
       ) : receipts.length === 0 ? (

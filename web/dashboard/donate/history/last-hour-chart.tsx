@@ -28,7 +28,9 @@ export function LastHourChart({ cores }: { cores: number }) {
       >
         {activityBoxesOf(hour).map((box) => {
           const barHeight =
-            box.why === '' ? Math.max(idleHeight + 3, (box.cores / coresMax) * height) : idleHeight;
+            box.reason === ''
+              ? Math.max(idleHeight + 3, (box.cores / coresMax) * height)
+              : idleHeight;
           return (
             <rect
               key={box.first}

@@ -13,7 +13,7 @@ const state = (code: string, donating = true) =>
   ({ donating, reason: { code, sentence: '' } }) as never;
 
 it('totals the last hour by activity and by reason for idling', () => {
-  const said = [
+  const samples = [
     activitySample(1.5, state('')),
     activitySample(0, state('in-use')),
     activitySample(0.001, state('cooling')),
@@ -22,7 +22,7 @@ it('totals the last hour by activity and by reason for idling', () => {
     activitySample(0, state('', false)),
   ];
   expect(
-    activityTotalsOf(said).map(({ label, tone, ms }) => [label, tone, ms / activitySampleMs]),
+    activityTotalsOf(samples).map(({ label, tone, ms }) => [label, tone, ms / activitySampleMs]),
   ).toEqual([
     ['in use by you', 'dusk', 2],
     ['computing', 'tide', 1],
@@ -37,7 +37,7 @@ it('holds one hour of samples, the newest last', () => {
   for (let i = 0; i < samplesPerHour + 5; i++)
     hour = withActivitySample(hour, {
       cores: i > samplesPerHour ? 1 : 0,
-      why: i > samplesPerHour ? '' : 'ready',
+      reason: i > samplesPerHour ? '' : 'ready',
     });
   expect(hour).toHaveLength(samplesPerHour);
   expect(activityBoxesOf(hour).map(({ first, end }) => [first, end])).toEqual([
@@ -45,6 +45,6 @@ it('holds one hour of samples, the newest last', () => {
     [samplesPerHour - 4, samplesPerHour],
   ]);
   expect(activityBoxesOf(hour.slice(-2))).toEqual([
-    { cores: 1, why: '', first: samplesPerHour - 2, end: samplesPerHour },
+    { cores: 1, reason: '', first: samplesPerHour - 2, end: samplesPerHour },
   ]);
 });

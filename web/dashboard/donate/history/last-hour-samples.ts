@@ -11,15 +11,18 @@ export interface ActivitySample {
   /** Mean busy cores; 0 if nothing computed. */
   readonly cores: number;
   /** Why nothing computed: a reason code, 'ready' if there was no work, 'off' if not donating. */
-  readonly why: string;
+  readonly reason: string;
 }
 
 export function activitySample(
   cores: number,
   resources: Pick<ResourceState, 'donating' | 'reason'> | undefined,
 ): ActivitySample {
-  if (cores >= coresMin) return { cores, why: '' };
-  return { cores: 0, why: resources?.donating !== true ? 'off' : resources.reason.code || 'ready' };
+  if (cores >= coresMin) return { cores, reason: '' };
+  return {
+    cores: 0,
+    reason: resources?.donating !== true ? 'off' : resources.reason.code || 'ready',
+  };
 }
 
 export const withActivitySample = (
@@ -28,15 +31,15 @@ export const withActivitySample = (
 ): readonly ActivitySample[] => [...hour.slice(1 - samplesMax), latest];
 
 export type ActivityTone = 'tide' | 'dusk' | 'mute' | 'none';
-export const activityToneOf = ({ why }: ActivitySample): ActivityTone =>
-  why === '' ? 'tide' : why === 'ready' ? 'mute' : why === 'off' ? 'none' : 'dusk';
+export const activityToneOf = ({ reason }: ActivitySample): ActivityTone =>
+  reason === '' ? 'tide' : reason === 'ready' ? 'mute' : reason === 'off' ? 'none' : 'dusk';
 
 /** The label for a reason, addressed to the machine's user. */
-function labelOf(why: string): string {
-  if (why === '') return 'computing';
-  if (why === 'ready') return 'no work';
-  if (why === 'off') return 'not donating';
-  return reasonLabel(why).replace('their owner', 'you').replace('their', 'your');
+function labelOf(reason: string): string {
+  if (reason === '') return 'computing';
+  if (reason === 'ready') return 'no work';
+  if (reason === 'off') return 'not donating';
+  return reasonLabel(reason).replace('their owner', 'you').replace('their', 'your');
 }
 
 export interface ActivityTotal {
@@ -49,7 +52,7 @@ export interface ActivityTotal {
 export function activityTotalsOf(hour: readonly ActivitySample[]): ActivityTotal[] {
   const found = new Map<string, ActivityTotal>();
   for (const each of hour) {
-    const label = labelOf(each.why);
+    const label = labelOf(each.reason);
     found.set(label, {
       label,
       tone: activityToneOf(each),
@@ -68,11 +71,11 @@ export function activityBoxesOf(
 ): (ActivitySample & { readonly first: number; readonly end: number })[] {
   const boxes: (ActivitySample & { readonly first: number; end: number })[] = [];
   const begin = samplesMax - hour.length;
-  hour.forEach(({ cores, why }, i) => {
+  hour.forEach(({ cores, reason }, i) => {
     const last = boxes.at(-1);
     const rounded = Math.round(cores * 10) / 10;
-    if (last?.why === why && last.cores === rounded) last.end++;
-    else boxes.push({ cores: rounded, why, first: begin + i, end: begin + i + 1 });
+    if (last?.reason === reason && last.cores === rounded) last.end++;
+    else boxes.push({ cores: rounded, reason, first: begin + i, end: begin + i + 1 });
   });
   return boxes;
 }

@@ -22,7 +22,7 @@ const nearest = (steps: readonly number[], value: number) =>
 
 export function LimitsCard({ resources }: { resources: ResourceState }) {
   const { donor } = useDeps();
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const { limits, coresOfMachine, today } = resources;
   const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
   const stepped = (
@@ -138,7 +138,7 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
           <ScheduleField schedule={limits.schedule} onChange={(schedule) => change({ schedule })} />
         </div>
       </details>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </section>
   );
 }

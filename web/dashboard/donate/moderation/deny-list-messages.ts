@@ -31,11 +31,11 @@ export function formatRefusedDenyList({ refused }: Pick<DeniedState, 'refused'>)
   const last = refused.at(-1);
   return last === undefined
     ? ''
-    : `A deny list from ${last.by === null ? 'the server' : `the tab ${last.by.slice(0, 8)}`} was refused. ${last.why}`;
+    : `A deny list from ${last.by === null ? 'the server' : `the tab ${last.by.slice(0, 8)}`} was refused. ${last.reason}`;
 }
 
 /** Why the job cannot be shown; undefined if the operator has not denied it. */
 export const jobDenialMessage = (denied: DeniedState | null, id: string): string | undefined =>
   denied === null || !isHex64(id)
     ? undefined
-    : new Denied(denied.entries).whyJob({ id, codeHash: '', submitter: '' });
+    : new Denied(denied.entries).jobDenial({ id, codeHash: '', submitter: '' });

@@ -15,7 +15,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   const ref = useRef<HTMLDialogElement>(null);
   const title = useId();
   const { donor } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const limits = useSnapshot((snapshot) => snapshot.resources?.value.limits);
   /** null until it is known. */
@@ -71,7 +71,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
           ) : (
             <p className="mute sm">{code.text}</p>
           )}
-          {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+          {error === '' ? null : <Notice tone="coral">{error}</Notice>}
           {takesReports === false && submitter !== own ? (
             <p className="mute sm">
               This site does not accept reports. You can still block a job from running here.

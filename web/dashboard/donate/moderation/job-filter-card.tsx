@@ -10,7 +10,7 @@ import { formatDenyListSummary, formatRefusedDenyList } from './deny-list-messag
 
 export function JobFilterCard({ resources }: { resources: ResourceState }) {
   const { donor, lull } = useDeps();
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const { limits } = resources;
   const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
@@ -61,7 +61,7 @@ export function JobFilterCard({ resources }: { resources: ResourceState }) {
           remove={(id) => change({ never: withoutId(limits.never, id) })}
         />
         <DenyListSummary />
-        {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+        {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       </div>
     </details>
   );

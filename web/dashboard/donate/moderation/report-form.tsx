@@ -23,7 +23,7 @@ export function ReportForm({
   onClose: () => void;
 }) {
   const { donor } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const [reason, setReason] = useState<ReportReason | null>(null);
   const [words, setWords] = useState('');
   const [blockSubmitter, setBlockSubmitter] = useState(false);
@@ -58,7 +58,7 @@ export function ReportForm({
     <form className="stack" onSubmit={submit}>
       <fieldset className="whose">
         <legend className="h2">What is wrong with this job?</legend>
-        {reasons.map(([value, said]) => (
+        {reasons.map(([value, text]) => (
           <label className="tick" key={value}>
             <input
               type="radio"
@@ -67,7 +67,7 @@ export function ReportForm({
               checked={reason === value}
               onChange={() => setReason(value)}
             />{' '}
-            {said}
+            {text}
           </label>
         ))}
       </fieldset>
@@ -92,7 +92,7 @@ export function ReportForm({
         The operator of this site receives the job, its code’s fingerprint, who submitted it, and
         your public key. The job stops here immediately.
       </p>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <div className="actions">
         <button type="button" className="btn ghost" onClick={onBack}>
           Back

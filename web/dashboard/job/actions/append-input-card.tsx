@@ -12,7 +12,7 @@ import { bytes, plural } from '../../../text/format.ts';
 export function AppendInputCard({ job }: { job: Job }) {
   const { lull, objects, trials } = useDeps();
   const [draft, setDraft] = useState(emptyInput);
-  const [problem, setProblem] = useState<string>();
+  const [error, setError] = useState<string>();
   const [step, setStep] = useState<SubmissionStep | null>(null);
   const [appended, setAppended] = useState('');
   const closing = useCommand();
@@ -22,8 +22,8 @@ export function AppendInputCard({ job }: { job: Job }) {
 
   const append = async () => {
     const inputs = validateInput(draft, runtime);
-    if ('sentence' in inputs) {
-      setProblem(inputs.sentence);
+    if ('message' in inputs) {
+      setError(inputs.message);
       return;
     }
     setAppended('');
@@ -47,7 +47,7 @@ export function AppendInputCard({ job }: { job: Job }) {
       setAppended(`${items === null ? 'File' : plural(items, 'item')} appended.`);
       setStep(null);
     } catch (error) {
-      setStep({ kind: 'failed', sentence: userMessageOf(error) });
+      setStep({ kind: 'failed', message: userMessageOf(error) });
     }
   };
 
@@ -78,10 +78,10 @@ export function AppendInputCard({ job }: { job: Job }) {
         <InputField
           draft={draft}
           rows={3}
-          problem={problem}
+          error={error}
           onChange={(change) => {
             setDraft((before) => ({ ...before, ...change }));
-            setProblem(undefined);
+            setError(undefined);
             setAppended('');
             setStep((now) => (now?.kind === 'failed' ? null : now));
           }}
@@ -95,8 +95,8 @@ export function AppendInputCard({ job }: { job: Job }) {
           </button>
         </div>
       </form>
-      {step?.kind === 'failed' ? <Notice tone="coral">{step.sentence}</Notice> : null}
-      {closing.problem === '' ? null : <Notice tone="coral">{closing.problem}</Notice>}
+      {step?.kind === 'failed' ? <Notice tone="coral">{step.message}</Notice> : null}
+      {closing.error === '' ? null : <Notice tone="coral">{closing.error}</Notice>}
     </section>
   );
 }

@@ -13,7 +13,7 @@ export function ComputeAnywayButton({
   label?: string;
 }) {
   const { donor } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   return (
     <>
       <button
@@ -24,7 +24,7 @@ export function ComputeAnywayButton({
       >
         {label}
       </button>
-      {problem === '' ? null : <span className="wrong"> {problem}</span>}
+      {error === '' ? null : <span className="wrong"> {error}</span>}
     </>
   );
 }
@@ -32,7 +32,7 @@ export function ComputeAnywayButton({
 /** Reports that "Compute anyway" is on, with a button to turn it off. */
 export function ComputeAnywayNotice({ name }: { name: string }) {
   const { donor } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   return (
     <>
       This tab computes {name} until it ends, even while you use the machine.{' '}
@@ -44,7 +44,7 @@ export function ComputeAnywayNotice({ name }: { name: string }) {
       >
         Only while I am away
       </button>
-      {problem === '' ? null : <span className="wrong"> {problem}</span>}
+      {error === '' ? null : <span className="wrong"> {error}</span>}
     </>
   );
 }

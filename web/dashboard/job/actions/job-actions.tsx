@@ -12,7 +12,7 @@ import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ShareJob } from './share-job.tsx';
 
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const { committed, failed } = job.progress;
   const usual = useSnapshot((snapshot) =>
     defaultDownloadKind(snapshot.jobs?.find(({ id }) => id === job.id)?.manifest),
@@ -83,7 +83,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           </button>
         ))}
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </div>
   );
 }
@@ -137,7 +137,7 @@ function MoreMenu({
   const priority = useSnapshot(
     (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.priority ?? 0,
   );
-  const { run, problem } = useCommand();
+  const { run, error } = useCommand();
   const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
   useEffect(() => {
     const close = (event: Event) => {
@@ -216,7 +216,7 @@ function MoreMenu({
             </select>
           </label>
         ) : null}
-        {problem === '' ? null : <p className="sm wrong">{problem}</p>}
+        {error === '' ? null : <p className="sm wrong">{error}</p>}
       </div>
     </details>
   );

@@ -26,7 +26,7 @@ export function FailuresCard({
 }) {
   const { failed } = job.progress;
   const found = useFailed(job, failedRanges(overview.spans, examinedMax));
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   if (failed === 0) return null;
   const groups = failureGroups(found);
   const mayRetry = mine && job.state !== 'cancelled';
@@ -48,7 +48,7 @@ export function FailuresCard({
           </button>
         ) : null}
       </div>
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <ul className="failures">
         {groups.slice(0, 20).map((group) => (
           <Group

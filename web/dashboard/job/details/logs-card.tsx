@@ -25,11 +25,11 @@ const perRead = 500;
 export function LogsCard({ job, overview }: { job: Job; overview: Overview | null }) {
   const [lines, setLines] = useState<readonly Line[] | null>(null);
   const [busy, setBusy] = useState(false);
-  const [problem, setProblem] = useState('');
+  const [error, setError] = useState('');
   const [filter, setFilter] = useState('');
   const read = async () => {
     setBusy(true);
-    setProblem('');
+    setError('');
     const found: Line[] = [];
     try {
       for (const [first, end] of decidedRanges(overview?.spans ?? [])) {
@@ -42,7 +42,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
       }
       setLines(found);
     } catch (error) {
-      setProblem(userMessageOf(error));
+      setError(userMessageOf(error));
     } finally {
       setBusy(false);
     }
@@ -66,7 +66,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
         Logs <span className="mute">warnings, standard error and printed output of the items</span>
       </summary>
       <div className="stack">
-        {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+        {error === '' ? null : <Notice tone="coral">{error}</Notice>}
         {lines === null && !busy ? (
           <p className="mute sm">No logs yet: they arrive with the results.</p>
         ) : lines === null || lines.length === 0 ? (
@@ -98,7 +98,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
                 type="button"
                 className="btn ghost small"
                 onClick={() =>
-                  void downloadLogs(job).catch((error: unknown) => setProblem(userMessageOf(error)))
+                  void downloadLogs(job).catch((error: unknown) => setError(userMessageOf(error)))
                 }
               >
                 Download all logs

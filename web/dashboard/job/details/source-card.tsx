@@ -15,7 +15,7 @@ import { bytes, formatMultiline } from '../../../text/format.ts';
 
 type Source =
   | { readonly code: string; readonly reduce: string | null }
-  | { readonly sentence: string };
+  | { readonly message: string };
 
 const summaries: Readonly<Record<Runtime, string>> = {
   js: 'Code and arguments',
@@ -35,8 +35,8 @@ const roles: readonly (readonly [SharedFile['role'], string])[] = [
 export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest | undefined }) {
   const [source, setSource] = useState<Source | null>(null);
   const read = () => {
-    if (source !== null && !('sentence' in source)) return;
-    job.source().then(setSource, (error: unknown) => setSource({ sentence: userMessageOf(error) }));
+    if (source !== null && !('message' in source)) return;
+    job.source().then(setSource, (error: unknown) => setSource({ message: userMessageOf(error) }));
   };
   const { args } = job;
   const comparator = manifest && manifest.comparator;
@@ -45,8 +45,8 @@ export function SourceCard({ job, manifest }: { job: Job; manifest: JobManifest 
       <summary>{summaries[manifest?.runtime ?? defaultRuntime]}</summary>
       {source === null ? (
         <Skeleton lines={5} label="The code is being fetched" />
-      ) : 'sentence' in source ? (
-        <Notice tone="coral">{source.sentence}</Notice>
+      ) : 'message' in source ? (
+        <Notice tone="coral">{source.message}</Notice>
       ) : (
         <div className="stack">
           <pre tabIndex={0} aria-label="Code">

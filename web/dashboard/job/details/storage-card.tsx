@@ -24,11 +24,11 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   );
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
-  const { value, problem } = usePolled(fetchHealth, 6_000);
+  const { value, error } = usePolled(fetchHealth, 6_000);
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
   const weakest = value?.weakest ?? null;
-  const standing = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
+  const status = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
   return (
     <section className="card keeping" aria-label="Result storage">
       <div>
@@ -42,8 +42,8 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
       </div>
       <div>
         <h2>Health</h2>
-        {problem === '' ? null : <p className="sm wrong">The health check failed: {problem}</p>}
-        {value === null || standing === null || weakest === null ? (
+        {error === '' ? null : <p className="sm wrong">The health check failed: {error}</p>}
+        {value === null || status === null || weakest === null ? (
           <p className="sm mute">Checking where the results are stored …</p>
         ) : (
           <>
@@ -54,19 +54,15 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
                 {value.objects === 1 ? '' : 'Weakest object: '}
                 <span
                   className={
-                    standing.tone === 'tide'
-                      ? undefined
-                      : standing.tone === 'dusk'
-                        ? 'waits'
-                        : 'wrong'
+                    status.tone === 'tide' ? undefined : status.tone === 'dusk' ? 'waits' : 'wrong'
                   }
                 >
-                  {standing.sentence}
+                  {status.message}
                 </span>
-                {standing.tone === 'tide' ? null : (
+                {status.tone === 'tide' ? null : (
                   <span className="mute" title={riskExplanation}>
                     {' '}
-                    Risk: {formatRisk(standing, weakest.lossEstimate)}.
+                    Risk: {formatRisk(status, weakest.lossEstimate)}.
                   </span>
                 )}
               </span>

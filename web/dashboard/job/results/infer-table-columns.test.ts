@@ -9,11 +9,11 @@ const rows = (...pairs: [input: unknown, value: unknown][]) =>
 
 describe('the columns of the results table', () => {
   it.each([
-    ['numbers from a range', rows([0, 1], [1, 2]), { given: 'none', result: null }],
+    ['numbers from a range', rows([0, 1], [1, 2]), { inputColumns: 'none', result: null }],
     [
       'lines that give records',
       rows(['a', { n: 1, m: 2 }]),
-      { given: 'whole', result: ['n', 'm'] },
+      { inputColumns: 'whole', result: ['n', 'm'] },
     ],
     [
       'rows that give records, without what is repeated',
@@ -21,20 +21,24 @@ describe('the columns of the results table', () => {
         { x: 1, y: 2 },
         { x: 1, sum: 3 },
       ]),
-      { given: ['y'], result: ['x', 'sum'] },
+      { inputColumns: ['y'], result: ['x', 'sum'] },
     ],
     [
       'rows that come back longer',
       rows([{ x: 1 }, { x: 1, sum: 3 }]),
-      { given: 'none', result: ['x', 'sum'] },
+      { inputColumns: 'none', result: ['x', 'sum'] },
     ],
-    ['records with more in them', rows(['a', { list: [1] }]), { given: 'whole', result: null }],
+    [
+      'records with more in them',
+      rows(['a', { list: [1] }]),
+      { inputColumns: 'whole', result: null },
+    ],
     [
       'records with too many keys',
       rows(['a', Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`k${i}`, 1]))]),
-      { given: 'whole', result: null },
+      { inputColumns: 'whole', result: null },
     ],
-  ])('%s', (_, given, shape) => expect(tableShape(given)).toMatchObject(shape));
+  ])('%s', (_, inputColumns, shape) => expect(tableShape(inputColumns)).toMatchObject(shape));
 
   it('are not inferred from failures', () => {
     const error = { name: 'Error', message: 'odd', stack: '' };

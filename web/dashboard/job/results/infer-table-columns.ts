@@ -10,14 +10,14 @@ export interface TableShape {
    * The input's columns: one ('whole'), one per field of a table row, or 'none' if the input only
    * repeats the item index.
    */
-  readonly given: 'none' | 'whole' | readonly string[];
+  readonly inputColumns: 'none' | 'whole' | readonly string[];
   /** null if a result is shown in a single column. */
   readonly result: readonly string[] | null;
   /** The numeric, and therefore sortable, columns of `result`. */
   readonly numbers: readonly string[];
 }
 
-export const plainShape: TableShape = { given: 'whole', result: null, numbers: [] };
+export const plainShape: TableShape = { inputColumns: 'whole', result: null, numbers: [] };
 
 /** undefined until there is a successful result. */
 export function tableShape(
@@ -32,12 +32,12 @@ export function tableShape(
     ) ?? [];
   const inputs = rows.map(([, { input }]) => input);
   if (rows.every(([index, { input }]) => input === index))
-    return { given: 'none', result, numbers };
+    return { inputColumns: 'none', result, numbers };
   const inputColumns = keysOf(inputs)?.filter((key) => result?.includes(key) !== true);
   const fits =
     inputColumns !== undefined && inputColumns.length + (result?.length ?? 1) <= columnsMax;
   return {
-    given: fits ? (inputColumns.length === 0 ? 'none' : inputColumns) : 'whole',
+    inputColumns: fits ? (inputColumns.length === 0 ? 'none' : inputColumns) : 'whole',
     result,
     numbers,
   };

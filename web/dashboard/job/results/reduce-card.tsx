@@ -19,7 +19,7 @@ import { decidedRanges } from '../../../api/decided-ranges.ts';
 type ReduceState =
   | { readonly kind: 'working'; readonly read: number; readonly of: number }
   | { readonly kind: 'there'; readonly value: unknown }
-  | { readonly kind: 'wrong'; readonly sentence: string };
+  | { readonly kind: 'wrong'; readonly message: string };
 
 /** The size of the tiled picture; null if the results are not tiles, or none has arrived. */
 export function usePictureSize(
@@ -67,7 +67,7 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
       .then((value) => isActive && setReduced({ kind: 'there', value }))
       .catch(
         (error: unknown) =>
-          isActive && setReduced({ kind: 'wrong', sentence: userMessageOf(error) }),
+          isActive && setReduced({ kind: 'wrong', message: userMessageOf(error) }),
       );
     return () => {
       isActive = false;
@@ -92,7 +92,7 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
         <ReduceProgress {...reduced} items={job.progress.items} />
       ) : reduced.kind === 'wrong' ? (
         <>
-          <Notice tone="coral">{reduced.sentence}</Notice>
+          <Notice tone="coral">{reduced.message}</Notice>
           <div>
             <button
               type="button"

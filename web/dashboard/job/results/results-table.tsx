@@ -135,7 +135,12 @@ export function ResultsTable({
   const valueKey =
     sorting.key !== null && sorting.key !== tookKey ? sorting.key : (keys[0] ?? null);
   const shape = phone ? plainShape : cache.shape;
-  const given = shape.given === 'none' ? [] : shape.given === 'whole' ? ['Input'] : shape.given;
+  const inputColumns =
+    shape.inputColumns === 'none'
+      ? []
+      : shape.inputColumns === 'whole'
+        ? ['Input']
+        : shape.inputColumns;
   return (
     <div>
       <div
@@ -143,12 +148,12 @@ export function ResultsTable({
         role="table"
         aria-label="Results"
         aria-rowcount={total + 1}
-        style={{ '--columns': gridColumnsOf(given.length, shape) } as CSSProperties}
+        style={{ '--columns': gridColumnsOf(inputColumns.length, shape) } as CSSProperties}
       >
         <div role="rowgroup">
           <div role="row" className="rows-head" aria-rowindex={1}>
             {head('#', null, 'row-index')}
-            {given.map((name) => (
+            {inputColumns.map((name) => (
               <span key={name} role="columnheader">
                 {name}
               </span>
@@ -268,8 +273,8 @@ function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
 }
 
 /** The last two columns, donor and duration, are narrow. */
-const gridColumnsOf = (given: number, { result }: TableShape) =>
-  `64px ${given === 0 ? '' : `repeat(${given}, minmax(0, ${given > 1 ? 1 : 0.8}fr)) `}${result === null ? 'minmax(0, 1.4fr)' : `repeat(${result.length}, minmax(0, 1fr))`} 150px 72px`;
+const gridColumnsOf = (inputColumns: number, { result }: TableShape) =>
+  `64px ${inputColumns === 0 ? '' : `repeat(${inputColumns}, minmax(0, ${inputColumns > 1 ? 1 : 0.8}fr)) `}${result === null ? 'minmax(0, 1.4fr)' : `repeat(${result.length}, minmax(0, 1fr))`} 150px 72px`;
 
 /** Rounds numbers to six digits for comparison; the item's detail view shows them in full. */
 const cellText = (value: unknown) =>
@@ -289,16 +294,22 @@ function Cells({
   shape: TableShape;
 }) {
   const failed = 'error' in result;
-  const given = failed ? (result.error.input ?? input) : input;
+  const shownInput = failed ? (result.error.input ?? input) : input;
   const inputs =
-    shape.given === 'none' ? [] : shape.given === 'whole' ? [given] : valuesOf(given, shape.given);
+    shape.inputColumns === 'none'
+      ? []
+      : shape.inputColumns === 'whole'
+        ? [shownInput]
+        : valuesOf(shownInput, shape.inputColumns);
   const numbers = new Map(
     cellsOf(input)?.flatMap(({ column, value, text }) =>
       typeof value === 'number' ? [[column, text] as const] : [],
     ),
   );
   const written =
-    typeof shape.given === 'string' ? [] : shape.given.map((column) => numbers.get(column));
+    typeof shape.inputColumns === 'string'
+      ? []
+      : shape.inputColumns.map((column) => numbers.get(column));
   const values = failed || shape.result === null ? null : valuesOf(result.value, shape.result);
   return (
     <>

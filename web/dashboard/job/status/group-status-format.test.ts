@@ -20,7 +20,7 @@ const member: MemberStanding = {
   runs: [],
   why: 'It works on other jobs.',
 };
-const standing: Standing = {
+const status: Standing = {
   members: [member],
   constraints: [],
   sentence: '',
@@ -51,18 +51,18 @@ it('describes a member that is running parts, holding parts, idle or silent', ()
 });
 
 it('summarises the queue', () => {
-  expect(formatQueueStatus(standing)).toBe(
+  expect(formatQueueStatus(status)).toBe(
     "No member is working on the job. 3 parts wait in this group's queue, 0 are claimed.",
   );
-  expect(formatQueueStatus({ ...standing, claimed: 2 })).toMatch(
+  expect(formatQueueStatus({ ...status, claimed: 2 })).toMatch(
     /^The members that hold parts are not responding\./,
   );
-  expect(formatQueueStatus({ ...standing, lentItems: 7 })).toMatch(
+  expect(formatQueueStatus({ ...status, lentItems: 7 })).toMatch(
     /^No member of this group is working on the job\./,
   );
   expect(
     formatQueueStatus({
-      ...standing,
+      ...status,
       members: [{ ...member, claimed: 2 }, member],
       waiting: 1,
       claimed: 1,
@@ -74,11 +74,11 @@ it('summarises the queue', () => {
 });
 
 it('a job has no workers only if nothing is claimed or leased', () => {
-  expect(hasNoWorkers(standing)).toBe(true);
-  expect(hasNoWorkers({ ...standing, claimed: 1 })).toBe(false);
-  expect(hasNoWorkers({ ...standing, lentItems: 5 })).toBe(false);
-  expect(hasNoWorkers({ ...standing, homeGroup: 'Elm' })).toBe(false);
-  expect(hasNoWorkers({ ...standing, members: [{ ...member, claimed: 1 }] })).toBe(false);
+  expect(hasNoWorkers(status)).toBe(true);
+  expect(hasNoWorkers({ ...status, claimed: 1 })).toBe(false);
+  expect(hasNoWorkers({ ...status, lentItems: 5 })).toBe(false);
+  expect(hasNoWorkers({ ...status, homeGroup: 'Elm' })).toBe(false);
+  expect(hasNoWorkers({ ...status, members: [{ ...member, claimed: 1 }] })).toBe(false);
 });
 
 it('lists the donors of a long item', () => {

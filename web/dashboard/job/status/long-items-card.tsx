@@ -14,18 +14,18 @@ const computedMs = ({ stretches }: Journey) => stretches.reduce((sum, { ms }) =>
  */
 export function LongItemsCard({
   job,
-  standing,
+  status,
   mayMove,
 }: {
   job: Job;
-  standing: Standing | null;
+  status: Standing | null;
   mayMove: boolean;
 }) {
-  const { run, busy, problem } = useCommand();
-  const journeys = (standing?.journeys ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
-  if (journeys.length === 0) return null;
+  const { run, busy, error } = useCommand();
+  const histories = (status?.journeys ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
+  if (histories.length === 0) return null;
   // Sorted by index, so that rows do not swap under the pointer.
-  const shown = journeys.slice(0, shownMax).toSorted((a, b) => a.item - b.item);
+  const shown = histories.slice(0, shownMax).toSorted((a, b) => a.item - b.item);
   const move = async (item: number) => {
     if (!(await job.move(item)))
       throw new Error(`Item ${item} was not moved: it has just ended, or its donor has left.`);
@@ -33,30 +33,30 @@ export function LongItemsCard({
   return (
     <section className="card stack" aria-label="Long items">
       <h2>Long items</h2>
-      {shown.map((journey) => (
-        <div className="between" key={journey.item}>
+      {shown.map((history) => (
+        <div className="between" key={history.item}>
           <div>
-            <p className="sm">{formatItemHistory(journey)}</p>
-            <p className="sm mute">{formatCurrentRun(journey)}</p>
+            <p className="sm">{formatItemHistory(history)}</p>
+            <p className="sm mute">{formatCurrentRun(history)}</p>
           </div>
-          {mayMove && journey.now !== undefined ? (
+          {mayMove && history.now !== undefined ? (
             <button
               type="button"
               className="btn ghost small"
-              aria-label={`Move item ${journey.item}`}
+              aria-label={`Move item ${history.item}`}
               title="Moves the item to the fastest donor with a free core, if there is one. No work is lost."
-              disabled={busy || journey.now.moving}
-              onClick={() => run(() => move(journey.item))}
+              disabled={busy || history.now.moving}
+              onClick={() => run(() => move(history.item))}
             >
               Move
             </button>
           ) : null}
         </div>
       ))}
-      {journeys.length > shownMax ? (
-        <p className="sm mute">And {plural(journeys.length - shownMax, 'shorter one')}.</p>
+      {histories.length > shownMax ? (
+        <p className="sm mute">And {plural(histories.length - shownMax, 'shorter one')}.</p>
       ) : null}
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </section>
   );
 }

@@ -4,26 +4,26 @@ import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 
 /** What each member of the group reports doing for the job, or why it is idle. */
 export function MembersCard({
-  standing,
+  status,
   own,
   paused,
 }: {
-  standing: Standing | null;
+  status: Standing | null;
   own: string | undefined;
   paused: boolean;
 }) {
   return (
     <section className="card stack" aria-label="Member activity">
       <h2>Member activity</h2>
-      {standing === null ? (
+      {status === null ? (
         <Skeleton lines={4} />
       ) : (
         <>
           <p className="sm">
             {paused ? 'The job is paused: no new parts start. ' : null}
-            {formatQueueStatus(standing)}
-            {paused || standing.sentence === '' ? null : (
-              <span className="mute"> {standing.sentence}</span>
+            {formatQueueStatus(status)}
+            {paused || status.sentence === '' ? null : (
+              <span className="mute"> {status.sentence}</span>
             )}
           </p>
           <div className="scroll">
@@ -42,7 +42,7 @@ export function MembersCard({
                 </tr>
               </thead>
               <tbody>
-                {standing.members.map((member) => (
+                {status.members.map((member) => (
                   <MemberRow key={member.peer} member={member} own={own} />
                 ))}
               </tbody>

@@ -34,7 +34,7 @@ export function StatusNotice({
       job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false),
   );
   const { lull, durable } = useDeps();
-  const { run, busy, problem } = useCommand();
+  const { run, busy, error } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
   const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
   // This group's donors say nothing about a job that other groups compute.
@@ -120,7 +120,7 @@ export function StatusNotice({
           ) : null}
         </Notice>
       )}
-      {problem === '' ? null : <Notice tone="coral">{problem}</Notice>}
+      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </>
   );
 }

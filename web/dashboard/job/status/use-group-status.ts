@@ -9,20 +9,20 @@ const pollMs = 2_500;
 
 export interface PolledGroupStatus {
   /** null until first loaded, and for an ended job. */
-  readonly standing: Standing | null;
+  readonly status: Standing | null;
   /** No workers in the last two polls. One poll could just fall between two parts. */
   readonly idle: boolean;
 }
 
-const none: PolledGroupStatus = { standing: null, idle: false };
+const none: PolledGroupStatus = { status: null, idle: false };
 
 /** Fetches the job's status and counts consecutive polls without workers. */
 function createPoller(job: Job): () => Promise<PolledGroupStatus> {
   let idlePolls = 0;
   return async () => {
-    const standing = await job.standing();
-    idlePolls = hasNoWorkers(standing) ? idlePolls + 1 : 0;
-    return { standing, idle: idlePolls >= 2 };
+    const status = await job.standing();
+    idlePolls = hasNoWorkers(status) ? idlePolls + 1 : 0;
+    return { status, idle: idlePolls >= 2 };
   };
 }
 

@@ -10,7 +10,7 @@ import {
 
 export interface CheckingForecast {
   /** Current donors, counted by identity. `known` of them have a good record with the submitter. */
-  readonly people: number;
+  readonly donors: number;
   readonly known: number;
   /** 0 if unknown. */
   readonly items: number;
@@ -33,25 +33,25 @@ const liarShare = 0.2;
 const liesMax = 1 / (Math.E * spotCheckShare * (1 - liarShare));
 
 export function adaptiveCost({
-  people,
+  donors,
   known,
   items,
   itemMs = partTargetMs,
 }: CheckingForecast): CheckingCostEstimate {
   // Records and checks count parts, and short items share one.
   const parts = Math.max(1, Math.min(items, (items * itemMs) / partTargetMs));
-  const newcomers = people - known;
-  const canEarnRecord = (people - 1) * agreementsPerPartnerMax >= agreementsForTrustMin;
-  const newcomersShare = (parts * newcomers) / people;
+  const newcomers = donors - known;
+  const canEarnRecord = (donors - 1) * agreementsPerPartnerMax >= agreementsForTrustMin;
+  const newcomersShare = (parts * newcomers) / donors;
   // Two newcomers who agree both add to their records.
   const inPairs = canEarnRecord
-    ? Math.min(newcomersShare, (newcomers * agreementsForTrustMin) / (1 + newcomers / people))
+    ? Math.min(newcomersShare, (newcomers * agreementsForTrustMin) / (1 + newcomers / donors))
     : newcomersShare;
   // Each donor's last part gets a closing check.
-  const alone = Math.max(0, parts - inPairs - people);
+  const alone = Math.max(0, parts - inPairs - donors);
   return {
     computations: 2 - ((1 - spotCheckShare) * alone) / parts,
-    wrong: (liarShare * Math.min(alone, people * liesMax)) / parts,
+    wrong: (liarShare * Math.min(alone, donors * liesMax)) / parts,
   };
 }
 

@@ -5,7 +5,7 @@ import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-val
 import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { JobSpec } from '../../../sdk/types.ts';
-import { moduleProblem } from '../draft/code-validation.ts';
+import { moduleError } from '../draft/code-validation.ts';
 
 export const checkingSchema = v.strictObject({
   method: v.picklist(['adaptive', 'intervals', 'audited', '2', '3', '4', '5']),
@@ -72,14 +72,14 @@ export function checkingOptions(
   return { ...method, compare: ways[compare] };
 }
 
-export function comparisonProblem(draft: CheckingFields): string | null {
+export function comparisonError(draft: CheckingFields): string | null {
   const { close, module } = checkingOptions(draft).compare ?? {};
   if (close !== undefined && !(close >= closeMin && close <= closeMax))
     return `The tolerance must be a number from ${closeMin} to ${closeMax}, such as 1e-9.`;
   if (module === undefined) return null;
   return module.length > comparatorCharsMax
     ? `The comparison function must have at most ${comparatorCharsMax} characters.`
-    : moduleProblem(module, '(a, b) => true');
+    : moduleError(module, '(a, b) => true');
 }
 
 export function checkingOfJob({

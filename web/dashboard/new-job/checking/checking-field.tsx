@@ -23,7 +23,7 @@ export interface Trial {
 
 interface Props {
   readonly draft: Draft;
-  readonly problem: string | undefined;
+  readonly error: string | undefined;
   readonly onChange: (part: Partial<Draft>) => void;
 }
 
@@ -83,7 +83,7 @@ function CheckingCost({
   return describeChecking(
     redundancyOf(draft),
     {
-      people: donors.size,
+      donors: donors.size,
       known: new Set(trusted.filter((identity) => donors.has(identity))).size,
       items,
       itemMs: times.length === 0 ? undefined : times.reduce((sum, ms) => sum + ms) / times.length,
@@ -92,7 +92,7 @@ function CheckingCost({
   );
 }
 
-function CheckingChoices({ draft, problem, onChange }: Props) {
+function CheckingChoices({ draft, error, onChange }: Props) {
   const { checking } = draft;
   const redundancy = redundancyOf(draft);
   const compare = redundancy === 'intervals' ? undefined : comparisonOf(checking);
@@ -104,7 +104,7 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
       onChange({ checking: { ...checking, [key]: target.value } }),
   });
   const typed = {
-    'aria-invalid': problem !== undefined,
+    'aria-invalid': error !== undefined,
     'aria-describedby': 'job-checking-hint',
     spellCheck: false,
   };
@@ -115,9 +115,9 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
         <select {...bound('method')} value={redundancy}>
           <option value="adaptive">pairs, then spot checks</option>
           <option value="audited">an audit on my machine</option>
-          {[2, 3, 4, 5].map((people) => (
-            <option key={people} value={people}>
-              {people} donors for every item
+          {[2, 3, 4, 5].map((count) => (
+            <option key={count} value={count}>
+              {count} donors for every item
             </option>
           ))}
           {offersIntervals(draft.runtime) ? (
@@ -165,8 +165,8 @@ function CheckingChoices({ draft, problem, onChange }: Props) {
               {...typed}
             />
           ) : null}
-          <span id="job-checking-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
-            {problem ?? hints[compare]}
+          <span id="job-checking-hint" className={error === undefined ? 'hint' : 'hint wrong'}>
+            {error ?? hints[compare]}
           </span>
         </div>
       )}

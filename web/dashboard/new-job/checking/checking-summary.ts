@@ -14,10 +14,10 @@ export function describeChecking(
   wrongMax = wrongMaxDefault,
 ): string {
   if (redundancy === 'audited') return describeAudit(forecast, wrongMax);
-  const { people } = forecast;
+  const { donors } = forecast;
   const needed = quorumOf({ redundancy });
-  if (people < needed)
-    return `This method needs at least ${needed} donors, and ${people === 0 ? 'none is' : people === 1 ? 'only one is' : `only ${people} are`} online. The job waits for them.`;
+  if (donors < needed)
+    return `This method needs at least ${needed} donors, and ${donors === 0 ? 'none is' : donors === 1 ? 'only one is' : `only ${donors} are`} online. The job waits for them.`;
   if (redundancy === 'intervals') return describeIntervals(forecast);
   if (redundancy === 'adaptive')
     return `${describeDonorRecords(forecast)} ${describeAdaptive(forecast)} ${collusionWarning}`;
@@ -53,10 +53,10 @@ const times = (computations: number, digits = 1): string => {
   return shown === 2 ? 'twice' : `${shown} times`;
 };
 
-const describeDonorRecords = ({ people, known }: CheckingForecast): string =>
+const describeDonorRecords = ({ donors, known }: CheckingForecast): string =>
   known === 0
-    ? `The ${people} donors here are new to you, which costs more.`
-    : `${known} of the ${people} donors here ${known === 1 ? 'has' : 'have'} a good record with you.`;
+    ? `The ${donors} donors here are new to you, which costs more.`
+    : `${known} of the ${donors} donors here ${known === 1 ? 'has' : 'have'} a good record with you.`;
 
 function describeAdaptive(forecast: CheckingForecast): string {
   if (forecast.items === 0)

@@ -3,7 +3,7 @@
 const codeCharactersMax = 4 * 1024 * 1024;
 const tooLong = 'The code exceeds 4 MiB. Move large data into a shared file.';
 
-export function moduleProblem(code: string, shape: string): string | null {
+export function moduleError(code: string, shape: string): string | null {
   if (code.trim() === '') return `There is no code. Write an ES module: export default ${shape}`;
   if (code.length > codeCharactersMax) return tooLong;
   const bare = code.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, '');
@@ -18,7 +18,7 @@ export const hasDefaultExport = (code: string): boolean =>
   /\bexport\s+default\b|\bexport\s*\{[^}]*\bas\s+default\b/.test(code);
 
 /** `name`: the function that the code must define. */
-export function pythonProblem(code: string, name: 'run' | 'reduce' = 'run'): string | null {
+export function pythonError(code: string, name: 'run' | 'reduce' = 'run'): string | null {
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';
   if (code.trim() === '') return `There is no code. Write: ${shape}`;
   if (code.length > codeCharactersMax) return tooLong;

@@ -73,7 +73,7 @@ describe('draft serialisation', () => {
     expect(opened.files).toEqual([files[0], { ...files[1], from: null }]);
     expect(validateDraft(opened)).toMatchObject({
       ok: false,
-      problems: [{ field: 'Files', sentence: expect.stringMatching(/^Choose b-1\.whl again/) }],
+      errors: [{ field: 'Files', message: expect.stringMatching(/^Choose b-1\.whl again/) }],
     });
     // The browser's own copy preserves everything that was typed.
     expect(draftFromText(draftToText(python, true))).toMatchObject({
@@ -90,7 +90,7 @@ describe('draft serialisation', () => {
     ['{', 'not valid JSON'],
     ['[]', 'not a saved Lull job'],
     ['{"lull":"job","v":2}', 'not a saved Lull job'],
-  ])('rejects %s', (text, sentence) => expect(() => draftFromText(text)).toThrow(sentence));
+  ])('rejects %s', (text, message) => expect(() => draftFromText(text)).toThrow(message));
 
   it('rejects a truncated link and a decompression bomb', async () => {
     const whole = await draftToFragment(draft);

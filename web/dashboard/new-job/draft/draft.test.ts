@@ -8,9 +8,11 @@ const draft = (changes: Partial<Draft>): Draft => ({
   text: { ...emptyDraft.text, lines: 'a\nb' },
   ...changes,
 });
-const said = (changes: Partial<Draft>) => {
+const message = (changes: Partial<Draft>) => {
   const checked = validateDraft(draft(changes));
-  return checked.ok ? [] : checked.problems.map(({ field, sentence }) => `${field}: ${sentence}`);
+  return checked.ok
+    ? []
+    : checked.errors.map(({ field, message: description }) => `${field}: ${description}`);
 };
 const js = (code: string) => ({ ...emptyDraft.code, js: code });
 const text = (kind: TextKind, value: string): Partial<Draft> => ({
@@ -49,7 +51,7 @@ describe('draft validation', () => {
     expect(limited(' ')).toMatchObject({ ok: true, options: { limits: {} } });
     expect(limited('1.5')).toMatchObject({ ok: true, options: { limits: { totalMs: 90_000 } } });
     for (const wrong of ['0', '-1', 'an hour', '1e99'])
-      expect(limited(wrong)).toMatchObject({ ok: false, problems: [{ field: 'Time limit' }] });
+      expect(limited(wrong)).toMatchObject({ ok: false, errors: [{ field: 'Time limit' }] });
   });
 
   it('parses the item timeout, memory, priority and retention, and defaults blank ones', () => {
@@ -80,7 +82,7 @@ describe('draft validation', () => {
       [{ keepDays: '0' }, 'Retention'],
       [{ keepDays: '1.5' }, 'Retention'],
     ] as const)
-      expect(validateDraft(draft(wrong))).toMatchObject({ ok: false, problems: [{ field }] });
+      expect(validateDraft(draft(wrong))).toMatchObject({ ok: false, errors: [{ field }] });
   });
 
   it('lets an open job start with no input, but not with invalid input', () => {
@@ -89,14 +91,14 @@ describe('draft validation', () => {
         ok: true,
         inputs: { items: [] },
       });
-    expect(said({ open: true, ...text('range', '8..5') })).toEqual([
+    expect(message({ open: true, ...text('range', '8..5') })).toEqual([
       'Input: The range is empty: its second number must be larger than the first.',
     ]);
   });
 
   it('reports all problems together', () => {
     expect(
-      said({ name: ' ', code: js(''), ...text('lines', '') }).map((line) => line.split(':')[0]),
+      message({ name: ' ', code: js(''), ...text('lines', '') }).map((line) => line.split(':')[0]),
     ).toEqual(['Name', 'Code', 'Input']);
   });
 
@@ -105,8 +107,8 @@ describe('draft validation', () => {
     ['const run = (x) => x;', /exports no default function/],
     ['// export default nothing\nconst a = 1;', /exports no default function/],
     ["import _ from 'lodash';\nexport default (x) => _.chunk(x);", /imports other modules/],
-  ])('rejects the code %j', (code, sentence) =>
-    expect(said({ code: js(code) })[0]).toMatch(sentence),
+  ])('rejects the code %j', (code, description) =>
+    expect(message({ code: js(code) })[0]).toMatch(description),
   );
 
   it.each([
@@ -114,11 +116,11 @@ describe('draft validation', () => {
     'const f = (x) => x;\nexport { f as default };',
     'export default async function* run() {}',
     'const important = 1; export default () => important',
-  ])('accepts the code %j', (code) => expect(said({ code: js(code) })).toEqual([]));
+  ])('accepts the code %j', (code) => expect(message({ code: js(code) })).toEqual([]));
 
   it('validates Python and programs by their own rules', () => {
     const python = (code: string) =>
-      said({ runtime: 'python', code: { ...emptyDraft.code, python: code } });
+      message({ runtime: 'python', code: { ...emptyDraft.code, python: code } });
     expect(python('def run(item, task):\n    return item')).toEqual([]);
     expect(python('from model import run')).toEqual([]);
     expect(python('def main(): pass')[0]).toMatch(/^Code: There is no function run/);
@@ -129,15 +131,15 @@ describe('draft validation', () => {
       from: new File([], 'tree.wasm'),
     } as const;
     const program = (wasi: string, files: Draft['files'] = [tree]) =>
-      said({ runtime: 'wasi', code: { ...emptyDraft.code, wasi }, files });
+      message({ runtime: 'wasi', code: { ...emptyDraft.code, wasi }, files });
     expect(program('tree -nt {}')).toEqual([]);
     expect(program('tree {} | tree > out/{}')).toEqual([]);
     expect(program('tree {} | tail | sort')[0]).toMatch(/^Code: .*"tail" and "sort".*tree/);
     expect(program('tree {}', [])[0]).toMatch(/^Code: There is no program yet/);
     expect(program('trees {}')[0]).toMatch(/^Code: .*"trees".*tree/);
     const rows = { ...text('table', 'beta,gamma\n1,2'), runtime: 'wasi', files: [tree] } as const;
-    expect(said({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {beta}' } })).toEqual([]);
-    expect(said({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {alpha}' } })[0]).toContain(
+    expect(message({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {beta}' } })).toEqual([]);
+    expect(message({ ...rows, code: { ...emptyDraft.code, wasi: 'tree {alpha}' } })[0]).toContain(
       'uses {alpha}, but the columns are beta, gamma',
     );
     expect(program('tree {}', [{ ...tree, problem: 'is a library.' }])).toEqual([
@@ -162,14 +164,14 @@ describe('draft validation', () => {
     [text('object', 'no reference'), /64-digit id/],
     [text('generator', 'return 1;'), /must yield its items/],
     [{ kind: 'file', file: new File([], 'a.txt') }, /a\.txt is empty/],
-  ] as [Partial<Draft>, RegExp][])('rejects an invalid input: %j', (changes, sentence) =>
-    expect(said(changes)[0]).toMatch(sentence),
+  ] as [Partial<Draft>, RegExp][])('rejects an invalid input: %j', (changes, description) =>
+    expect(message(changes)[0]).toMatch(description),
   );
 
   it('accepts a purpose with or without a link', () => {
     const purposeOf = (changes: Partial<Draft>) => {
       const checked = validateDraft(draft(changes));
-      return checked.ok ? checked.options.purpose : checked.problems.map(({ field }) => field);
+      return checked.ok ? checked.options.purpose : checked.errors.map(({ field }) => field);
     };
     expect(purposeOf({})).toBeUndefined();
     expect(purposeOf({ purpose: ' Counts birds. ' })).toEqual({ text: 'Counts birds.' });
@@ -182,5 +184,5 @@ describe('draft validation', () => {
   });
 
   it('rejects arguments that are not valid JSON', () =>
-    expect(said({ args: '{n:1}' })[0]).toMatch(/^Arguments: The arguments are not valid JSON/));
+    expect(message({ args: '{n:1}' })[0]).toMatch(/^Arguments: The arguments are not valid JSON/));
 });

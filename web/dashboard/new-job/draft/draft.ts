@@ -14,21 +14,21 @@ import {
   seedCharsMax,
 } from '../../../kernel/limits.ts';
 import { isPurpose } from '../../../kernel/lib/jobs/validate-purpose.ts';
-import { commandProblem } from '../../../values/wasi/command-line-check.ts';
+import { commandError } from '../../../values/wasi/command-line-check.ts';
 import {
   checkingOptions,
-  comparisonProblem,
+  comparisonError,
   defaultChecking,
   type CheckingDraft,
 } from '../checking/checking-draft.ts';
-import { filesProblem, isUsedByRuntime, type DraftFile } from '../files/draft-files.ts';
+import { filesError, isUsedByRuntime, type DraftFile } from '../files/draft-files.ts';
 import {
   validateInput,
   emptyInput,
   isBlank,
   type InputDraft,
   type ValidatedInputs,
-  type InputProblem,
+  type InvalidInput,
 } from '../input/input-draft.ts';
 import { parsedTableOf } from '../input/parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
@@ -112,9 +112,9 @@ export type OptionField =
   | 'Priority'
   | 'Retention'
   | 'Seed';
-export interface DraftProblem {
+export interface FieldError {
   readonly field: DraftField;
-  readonly sentence: string;
+  readonly message: string;
 }
 
 export type DraftValidation =
@@ -136,7 +136,7 @@ export type DraftValidation =
       /** Counted from submission; null for the default. */
       readonly keepMs: number | null;
     }
-  | { readonly ok: false; readonly problems: readonly DraftProblem[] };
+  | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 export const codeOf = ({ code, runtime }: Draft): string => code[runtime];
 /** The files that the selected runtime uses. */
@@ -147,9 +147,9 @@ export const activeFilesOf = ({ files, runtime }: Draft): DraftFile[] =>
 export const forTrial = (draft: Draft): Draft => ({ ...draft, name: 'trial' });
 
 export function validateDraft(draft: Draft): DraftValidation {
-  const problems: DraftProblem[] = [];
-  const report = (field: DraftField, sentence: string | null) => {
-    if (sentence !== null) problems.push({ field, sentence });
+  const errors: FieldError[] = [];
+  const report = (field: DraftField, message: string | null) => {
+    if (message !== null) errors.push({ field, message });
   };
   report(
     'Name',
@@ -160,18 +160,18 @@ export function validateDraft(draft: Draft): DraftValidation {
         : null,
   );
   const purpose = purposeOf(draft);
-  if (purpose !== undefined && 'sentence' in purpose) problems.push(purpose);
+  if (purpose !== undefined && 'message' in purpose) errors.push(purpose);
   const files = activeFilesOf(draft);
-  report('Code', codeProblem(draft));
-  report('Files', filesProblem(files.filter(({ role }) => role !== 'program')));
-  const inputs: ValidatedInputs | InputProblem =
+  report('Code', codeError(draft));
+  report('Files', filesError(files.filter(({ role }) => role !== 'program')));
+  const inputs: ValidatedInputs | InvalidInput =
     draft.open && isBlank(draft) ? { items: [] } : validateInput(draft, draft.runtime);
-  if ('sentence' in inputs) report('Input', inputs.sentence);
+  if ('message' in inputs) report('Input', inputs.message);
   const args = parseJsonField(draft.args, draft.runtime);
-  if ('sentence' in args) report('Arguments', `The arguments are not valid JSON: ${args.sentence}`);
+  if ('message' in args) report('Arguments', `The arguments are not valid JSON: ${args.message}`);
   if (draft.reduce.trim() !== '')
-    report('Reduce', reduceEditorOf(draft.runtime).problem(draft.reduce));
-  report('Comparison', comparisonProblem(draft));
+    report('Reduce', reduceEditorOf(draft.runtime).check(draft.reduce));
+  report('Comparison', comparisonError(draft));
   const totalMs = msOf(draft.totalMinutes, jobTotalMsMax);
   if (totalMs === undefined)
     report(
@@ -206,13 +206,13 @@ export function validateDraft(draft: Draft): DraftValidation {
   if (seed.length > seedCharsMax)
     report('Seed', `The seed must have at most ${seedCharsMax} characters.`);
   if (
-    problems.length > 0 ||
+    errors.length > 0 ||
     keepDays === undefined ||
-    (purpose !== undefined && 'sentence' in purpose) ||
-    'sentence' in inputs ||
-    'sentence' in args
+    (purpose !== undefined && 'message' in purpose) ||
+    'message' in inputs ||
+    'message' in args
   )
-    return { ok: false, problems };
+    return { ok: false, errors };
   const limits = {
     ...(itemMs && { itemMs }),
     ...(totalMs && { totalMs }),
@@ -236,39 +236,39 @@ export function validateDraft(draft: Draft): DraftValidation {
 }
 
 /** undefined if both fields are blank. */
-function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | DraftProblem | undefined {
+function purposeOf(draft: Draft): NonNullable<JobSpec['purpose']> | FieldError | undefined {
   const [text, link] = [draft.purpose.trim(), draft.purposeLink.trim()];
   if (text === '' && link === '') return undefined;
   if (text === '')
     return {
       field: 'Purpose',
-      sentence: 'A link needs a purpose: describe the job in one sentence.',
+      message: 'A link needs a purpose: describe the job in one sentence.',
     };
   if (text.length > purposeCharsMax)
     return {
       field: 'Purpose',
-      sentence: `The purpose must have at most ${purposeCharsMax} characters.`,
+      message: `The purpose must have at most ${purposeCharsMax} characters.`,
     };
   const purpose =
     link === '' ? { text } : { text, link: /^[a-z]+:/i.test(link) ? link : `https://${link}` };
   return isPurpose(purpose)
     ? purpose
-    : { field: 'Link', sentence: 'The link must start with https:// and contain no spaces.' };
+    : { field: 'Link', message: 'The link must start with https:// and contain no spaces.' };
 }
 
-function codeProblem(draft: Draft): string | null {
+function codeError(draft: Draft): string | null {
   const code = codeOf(draft);
-  if (takesSource(draft.runtime)) return editors[draft.runtime].code.problem(code);
+  if (takesSource(draft.runtime)) return editors[draft.runtime].code.check(code);
   const programs = activeFilesOf(draft).filter(({ role }) => role === 'program');
   if (programs.length === 0)
     return 'There is no program yet: choose a .wasm file, or drop one here.';
   // Each program was validated when it was chosen.
   const table = draft.kind === 'table' && !isBlank(draft) ? parsedTableOf(draft) : null;
   const columns =
-    table === null || 'sentence' in table ? undefined : table.columns.map(({ name }) => name);
+    table === null || 'message' in table ? undefined : table.columns.map(({ name }) => name);
   return (
-    filesProblem(programs) ??
-    commandProblem(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ??
+    filesError(programs) ??
+    commandError(code, Object.fromEntries(programs.map(({ path }) => [path, null])), columns) ??
     null
   );
 }

@@ -6,13 +6,13 @@ import { parseJsonForPython } from '../../../text/json/python-json.ts';
 export function parseJsonField(
   text: string,
   runtime?: Runtime,
-): { value: unknown } | { sentence: string } {
+): { value: unknown } | { message: string } {
   if (text.trim() === '') return { value: null };
   try {
     return {
       value: descriptorOf(runtime).values === 'python' ? parseJsonForPython(text) : parseJson(text),
     };
   } catch (error) {
-    return { sentence: error instanceof Error ? error.message : 'the text cannot be parsed.' };
+    return { message: error instanceof Error ? error.message : 'the text cannot be parsed.' };
   }
 }

@@ -40,7 +40,7 @@ const object = objectId('ab'.repeat(32));
 
 describe('cloning a job', () => {
   it('copies the code, arguments and range', async () => {
-    const { draft, sentence } = await draftOfJob(
+    const { draft, message } = await draftOfJob(
       job(),
       known({ kind: 'range', items: 10, offset: 5 }),
     );
@@ -51,7 +51,7 @@ describe('cloning a job', () => {
       kind: 'range',
       text: { range: '5..15' },
     });
-    expect(sentence).toBe('');
+    expect(message).toBe('');
   });
 
   it('copies the limits and priority, and leaves unset ones blank', async () => {
@@ -131,12 +131,12 @@ describe('cloning a job', () => {
       items,
       perSegment: [items],
     });
-    expect((await draftOfJob(job([new Uint8Array(2)]), known(list(1)))).sentence).toMatch(
+    expect((await draftOfJob(job([new Uint8Array(2)]), known(list(1)))).message).toMatch(
       /Choose it again/,
     );
-    expect((await draftOfJob(job(), known(list(clonedItemsMax + 1)))).sentence).toMatch(
+    expect((await draftOfJob(job(), known(list(clonedItemsMax + 1)))).message).toMatch(
       /Choose it again/,
     );
-    expect((await draftOfJob(job(), undefined)).sentence).toMatch(/Choose it again/);
+    expect((await draftOfJob(job(), undefined)).message).toMatch(/Choose it again/);
   });
 });

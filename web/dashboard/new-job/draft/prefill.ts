@@ -104,13 +104,13 @@ export interface CloneSource {
 }
 
 /**
- * Clones a job into a draft. `sentence` reports what could not be copied, or is ''.
+ * Clones a job into a draft. `message` reports what could not be copied, or is ''.
  * @throws what `job.source()` throws
  */
 export async function draftOfJob(
   job: Job,
   summary: CloneSource | undefined,
-): Promise<{ draft: Draft; sentence: string }> {
+): Promise<{ draft: Draft; message: string }> {
   const { code, reduce } = await job.source();
   const { args } = job;
   const manifest = summary?.manifest;
@@ -141,10 +141,10 @@ export async function draftOfJob(
   return cloned === null
     ? {
         draft,
-        sentence:
+        message:
           'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.',
       }
-    : { draft: { ...draft, ...cloned }, sentence: '' };
+    : { draft: { ...draft, ...cloned }, message: '' };
 }
 
 /** '' for the default retention; otherwise at least one day. */

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react';
 import type { Sample } from '../../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
-import type { Draft, DraftProblem } from './draft.ts';
+import type { Draft, FieldError } from './draft.ts';
 import { draftFromFragment } from './draft-serialization.ts';
 import { draftStore } from './draft-store.ts';
 import { waitForJobSummary } from './wait-for-job-summary.ts';
@@ -13,39 +13,39 @@ import type { PickedFile } from '../files/picked-file.ts';
 
 export interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';
-  readonly sentence: string;
+  readonly message: string;
 }
 
 export function useDraftEditing() {
   const { lull, snapshots } = useDeps();
-  const [problems, setProblems] = useState<readonly DraftProblem[]>([]);
+  const [errors, setErrors] = useState<readonly FieldError[]>([]);
   const [message, setMessage] = useState<FormMessage | null>(null);
 
   const change = (part: Partial<Draft>) => {
     draftStore.change(part);
-    setProblems([]);
+    setErrors([]);
   };
-  const fill = async (load: () => Promise<{ draft: Draft; from: string; sentence?: string }>) => {
+  const fill = async (load: () => Promise<{ draft: Draft; from: string; message?: string }>) => {
     setMessage(null);
-    setProblems([]);
+    setErrors([]);
     try {
       const filled = await draftStore.fill(load);
-      if (filled?.sentence) setMessage({ tone: 'dusk', sentence: filled.sentence });
+      if (filled?.message) setMessage({ tone: 'dusk', message: filled.message });
     } catch (error) {
-      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
+      setMessage({ tone: 'coral', message: userMessageOf(error) });
     }
   };
   const addFiles = async (chosen: Promise<readonly PickedFile[]>) => {
     setMessage(null);
     try {
-      const { change: taken, said: sentence } = await importFiles(
+      const { change: taken, message: text } = await importFiles(
         draftStore.current().draft,
         await chosen,
       );
       change(taken);
-      if (sentence !== '') setMessage({ tone: 'tide', sentence });
+      if (text !== '') setMessage({ tone: 'tide', message: text });
     } catch (error) {
-      setMessage({ tone: 'coral', sentence: userMessageOf(error) });
+      setMessage({ tone: 'coral', message: userMessageOf(error) });
     }
   };
   const fillSample = (sample: Sample) =>
@@ -60,8 +60,12 @@ export function useDraftEditing() {
         await lull.ready;
         const old = await lull.find(job);
         const summary = await waitForJobSummary(snapshots, job);
-        const { draft: cloned, sentence } = await draftOfJob(old, summary);
-        return { draft: cloned, from: `Cloned from ${old.name}: change what you like.`, sentence };
+        const { draft: cloned, message: text } = await draftOfJob(old, summary);
+        return {
+          draft: cloned,
+          from: `Cloned from ${old.name}: change what you like.`,
+          message: text,
+        };
       });
     else if (fragment !== undefined)
       void fill(async () => ({
@@ -87,5 +91,5 @@ export function useDraftEditing() {
     // oxlint-disable-next-line react/exhaustive-deps -- its dependencies never change
   }, []);
 
-  return { problems, setProblems, message, setMessage, change, fill, fillSample, addFiles };
+  return { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles };
 }

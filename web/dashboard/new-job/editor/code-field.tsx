@@ -28,7 +28,7 @@ export function CodeField({
   label,
   value,
   rows,
-  problem,
+  error,
   hint,
   language,
   onChange,
@@ -36,7 +36,7 @@ export function CodeField({
   label: string;
   value: string;
   rows: number;
-  problem: string | undefined;
+  error: string | undefined;
   hint: string;
   language: CodeLanguage;
   onChange: (value: string) => void;
@@ -46,7 +46,7 @@ export function CodeField({
     label,
     value,
     lines: rows,
-    wrong: problem !== undefined,
+    wrong: error !== undefined,
     hint,
     language,
     onChange,
@@ -74,10 +74,10 @@ export function CodeField({
       </Suspense>
       <span
         id={`${id}-hint`}
-        className={problem === undefined ? 'hint' : 'hint wrong'}
-        role={problem === undefined ? undefined : 'alert'}
+        className={error === undefined ? 'hint' : 'hint wrong'}
+        role={error === undefined ? undefined : 'alert'}
       >
-        {problem ?? hint}
+        {error ?? hint}
       </span>
     </div>
   );

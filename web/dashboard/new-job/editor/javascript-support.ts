@@ -9,7 +9,7 @@ import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState } from '@codemirror/state';
 import type { EditorView } from '@codemirror/view';
 import { taskMembers } from 'virtual:task-members';
-import { moduleProblem } from '../draft/code-validation.ts';
+import { moduleError } from '../draft/code-validation.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
 import { analyseTask, type TaskAnalysis, type Tree } from './task-analysis.ts';
 import { globalDiagnostics, sandboxScope, type NameUse } from './sandbox-globals.ts';
@@ -70,13 +70,13 @@ function check(view: EditorView, shape: string): Diagnostic[] {
       }
     },
   });
-  const problem = text.trim() === '' || found.length > 0 ? null : moduleProblem(text, shape);
-  if (problem !== null)
+  const error = text.trim() === '' || found.length > 0 ? null : moduleError(text, shape);
+  if (error !== null)
     found.push({
       from: 0,
       to: Math.min(doc.length, doc.line(1).to),
       severity: 'error',
-      message: problem,
+      message: error,
     });
   return [...found, ...globalDiagnostics(names, declared), ...analysisOf(view.state).remarks];
 }

@@ -17,8 +17,8 @@ export const jsonLanguage: EditorLanguage = {
   extensions: javascript(),
   check({ state: { doc } }) {
     const json = parseJsonField(doc.toString());
-    return 'sentence' in json
-      ? [{ from: 0, to: doc.length, severity: 'error', message: json.sentence }]
+    return 'message' in json
+      ? [{ from: 0, to: doc.length, severity: 'error', message: json.message }]
       : [];
   },
 };

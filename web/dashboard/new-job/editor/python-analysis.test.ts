@@ -4,7 +4,7 @@ import { taskMembers } from 'virtual:task-members';
 import { analysePython } from './python-analysis.ts';
 
 const read = (code: string) => analysePython(pythonLanguage.parser.parse(code), code, taskMembers);
-const said = (code: string) =>
+const message = (code: string) =>
   read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 
 describe('Python diagnostics', () => {
@@ -18,9 +18,9 @@ describe('Python diagnostics', () => {
       'concurrent.futures: Python has one thread',
     ],
     ['def run(a, b):\n    if a:\n\treturn b\n', '\t: Tabs and spaces are mixed here'],
-  ])('%j', (code, sentence) => {
-    expect(said(code)).toHaveLength(1);
-    expect(said(code)[0]).toContain(sentence);
+  ])('%j', (code, text) => {
+    expect(message(code)).toHaveLength(1);
+    expect(message(code)[0]).toContain(text);
   });
 
   it.each([
@@ -28,7 +28,7 @@ describe('Python diagnostics', () => {
     'def run(item, task):\n    task.log(task.index, task.random())\n    return item.anything\n',
     'def run(item, task):\n\tif item:\n\t\treturn 1\n\treturn 2\n',
     'def run(item, task):\n    text = """\n\tanything\n  """\n    return f(1,\n\t2)\n',
-  ])('accepts %j', (code) => expect(said(code)).toEqual([]));
+  ])('accepts %j', (code) => expect(message(code)).toEqual([]));
 
   it('finds the task member at an offset', () => {
     const code = 'def run(item, t):\n    return t.random()\n';

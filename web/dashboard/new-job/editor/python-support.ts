@@ -3,7 +3,7 @@ import { autocompletion, type Completion, type CompletionContext } from '@codemi
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
 import type { EditorState } from '@codemirror/state';
 import { taskMembers, type TaskMember } from 'virtual:task-members';
-import { pythonProblem } from '../draft/code-validation.ts';
+import { pythonError } from '../draft/code-validation.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
 import { analysePython } from './python-analysis.ts';
 import { fullSyntaxTree } from './full-syntax-tree.ts';
@@ -62,15 +62,13 @@ export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
     const errors = remarks.some(({ message }) => message.startsWith('Tabs'))
       ? []
       : syntaxErrors(view, 'Python');
-    const problem =
-      errors.length > 0 || state.doc.length === 0
-        ? null
-        : pythonProblem(state.doc.toString(), name);
+    const error =
+      errors.length > 0 || state.doc.length === 0 ? null : pythonError(state.doc.toString(), name);
     return [
       ...errors,
-      ...(problem === null
+      ...(error === null
         ? []
-        : [{ from: 0, to: state.doc.line(1).to, severity: 'error' as const, message: problem }]),
+        : [{ from: 0, to: state.doc.line(1).to, severity: 'error' as const, message: error }]),
       ...remarks,
     ];
   },

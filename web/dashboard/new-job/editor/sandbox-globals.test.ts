@@ -7,19 +7,19 @@ const seen = (name: string, of: string | null = null): NameUse => ({
   to: name.length,
   of,
 });
-const said = (names: readonly NameUse[], declared: readonly string[] = []) =>
+const message = (names: readonly NameUse[], declared: readonly string[] = []) =>
   globalDiagnostics(names, new Set(declared)).map(
     ({ severity, message }) => `${severity}: ${message}`,
   );
 
 describe('diagnostics for globals', () => {
   it('warn about missing globals, unless the code declares them', () => {
-    expect(said([seen('fetch')])[0]).toMatch(/^warning: There is no network/);
-    expect(said([seen('fetch')], ['fetch'])).toEqual([]);
-    expect(said([seen('fetch', 'mine'), seen('toString')])).toEqual([]);
+    expect(message([seen('fetch')])[0]).toMatch(/^warning: There is no network/);
+    expect(message([seen('fetch')], ['fetch'])).toEqual([]);
+    expect(message([seen('fetch', 'mine'), seen('toString')])).toEqual([]);
   });
   it('flag unseeded randomness', () => {
-    expect(said([seen('random', 'Math')])[0]).toMatch(/^info: Use task.random\(\)/);
-    expect(said([seen('random', 'task')])).toEqual([]);
+    expect(message([seen('random', 'Math')])[0]).toMatch(/^info: Use task.random\(\)/);
+    expect(message([seen('random', 'task')])).toEqual([]);
   });
 });

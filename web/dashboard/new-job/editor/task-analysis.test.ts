@@ -7,7 +7,7 @@ import { analyseTask } from './task-analysis.ts';
 
 const read = (code: string) =>
   analyseTask(javascriptLanguage.parser.parse(code), code, taskMembers);
-const said = (code: string) =>
+const message = (code: string) =>
   read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 const body = (text: string) => `export default function run(item, task) {\n  ${text}\n}\n`;
 
@@ -45,7 +45,7 @@ describe('diagnostics for `task`', () => {
       'const t = task; t.foo;',
       'foo: task has no foo: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.',
     ],
-  ])('%s', (text, sentence) => expect(said(body(text))[0]).toBe(sentence));
+  ])('%s', (text, description) => expect(message(body(text))[0]).toBe(description));
 
   it.each([
     'task.log(); task.log(1, 2, 3); task.progress(0.5); task.progress(item / 2); return task.random() + task.now() + task.index;',
@@ -57,7 +57,7 @@ describe('diagnostics for `task`', () => {
     'const list = item.map(({ task }) => task.foo); return list;',
     'return item.task.foo;',
     'task.signal.addEventListener("abort", () => {});',
-  ])('accepts %s', (text) => expect(said(body(text))).toEqual([]));
+  ])('accepts %s', (text) => expect(message(body(text))).toEqual([]));
 
   it.each([
     ['export default (item, it) => it.foo;', 'foo'],
@@ -68,13 +68,13 @@ describe('diagnostics for `task`', () => {
     ['export default (item, task = {}) => task.foo;', 'foo'],
     ['export default async function* (item, t) { yield t.foo; }', 'foo'],
   ])('recognises the task under any name: %s', (code, name) =>
-    expect(said(code)).toEqual([
+    expect(message(code)).toEqual([
       `${name}: task has no foo: it has index, args, signal, read, text, progress, log, now, random, checkpoint, restored.`,
     ]),
   );
 
   it('warns about a third parameter', () => {
-    expect(said('export default (item, task, more) => more;')).toEqual([
+    expect(message('export default (item, task, more) => more;')).toEqual([
       'more: The code is called with two arguments, the item and the task.',
     ]);
   });
@@ -102,4 +102,4 @@ test.each(
     [id, code],
     [`${id}, reduced`, reduce ?? ''],
   ]),
-)('accepts the sample %s', (_, code) => expect(said(code)).toEqual([]));
+)('accepts the sample %s', (_, code) => expect(message(code)).toEqual([]));

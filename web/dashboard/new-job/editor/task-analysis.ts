@@ -139,7 +139,7 @@ export function analyseTask(
     const member = found === undefined ? undefined : findMember(found.name);
     if (found === undefined || member === undefined) continue;
     const list = call.getChild('ArgList');
-    const message = list === null ? undefined : callProblem(member, argumentsOf(list));
+    const message = list === null ? undefined : callError(member, argumentsOf(list));
     if (message !== undefined)
       remarks.push({ from: found.from, to: call.to, severity: 'error', message });
   }
@@ -279,7 +279,7 @@ const literals: Readonly<Record<string, string>> = {
 };
 
 /** An error message for an invalid call, or undefined. */
-function callProblem(
+function callError(
   { name, type, parameters }: TaskMember,
   supplied: readonly (Node | null)[],
 ): string | undefined {

@@ -75,7 +75,7 @@ export default (row: Row): number => twice(row.n as number) + one;`,
       'a.js and b.js both have a default function',
     ],
     [{ 'a.ts': 'export default (n: number => n;' }, 'a.ts cannot be read as TypeScript'],
-  ])('reports the problem with %j', (texts, sentence) =>
-    expect(() => joinModules(files(texts as Record<string, string>))).toThrow(sentence),
+  ])('reports the problem with %j', (texts, message) =>
+    expect(() => joinModules(files(texts as Record<string, string>))).toThrow(message),
   );
 });

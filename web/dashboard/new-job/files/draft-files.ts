@@ -1,7 +1,7 @@
 // The files attached to a draft: programs, Python packages and shared files.
 import { takesOption, type Runtime } from '../../../api/runtimes.ts';
 import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
-import { programProblem } from '../../../values/wasi/program-check.ts';
+import { programError } from '../../../values/wasi/program-check.ts';
 import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
 
 export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
@@ -44,8 +44,8 @@ export async function draftFileOf(
   const chosen = { role, bytes: file.size, from: file };
   if (role === 'data') return { ...chosen, path: sharedPathOf(name) };
   if (role === 'package') return { ...chosen, path: name.replace(/^.*\//, '') };
-  const problem = programProblem(await readFileBytes(file));
-  return { ...chosen, path: programName(name), ...(problem !== undefined && { problem }) };
+  const error = programError(await readFileBytes(file));
+  return { ...chosen, path: programName(name), ...(error !== undefined && { problem: error }) };
 }
 
 /** @throws Error with a user-facing message */
@@ -69,7 +69,7 @@ export const withFiles = (
 };
 
 /** null if all files can be uploaded. */
-export function filesProblem(files: readonly DraftFile[]): string | null {
+export function filesError(files: readonly DraftFile[]): string | null {
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
     return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;

@@ -17,10 +17,10 @@ const take = (
       path,
       file: new File([content], path.split('/').at(-1)!),
     })),
-  ).then(({ change, said }) => ({
+  ).then(({ change, message }) => ({
     ...emptyDraft,
     ...change,
-    said,
+    message,
     paths: change.files!.map(({ role, path }) => `${role} ${path}`),
   }));
 
@@ -55,10 +55,10 @@ describe('importing files', () => {
       'sim/.git/HEAD': 'x',
       'sim/__pycache__/main.pyc': 'x',
     };
-    const { code, paths, said } = await take(folder);
+    const { code, paths, message } = await take(folder);
     expect(code.python).toContain('def run');
     expect(paths).toEqual(['data model.py', 'data data/rates.csv']);
-    expect(said).toBe(
+    expect(message).toBe(
       'Loaded the code from main.py. Every item can read model.py, data/rates.csv.',
     );
   });
@@ -74,7 +74,7 @@ describe('importing files', () => {
       tableFile: { name: 'sweep.csv' },
       paths: ['data names.txt'],
     });
-    expect(table.said).toBe(
+    expect(table.message).toBe(
       'Loaded the code from beta.py. Each row of sweep.csv is an item. Every item can read names.txt.',
     );
     const trees = await take({ 'tree.wasm': program, 's10.fa': '>', 's9.fa': '>' });
@@ -140,9 +140,9 @@ describe('importing files', () => {
       cell('code', ['%matplotlib inline\n', 'import math\n']),
       cell('code', 'x = math.pi\n!ls'),
     ];
-    const { code, said } = await take({ 'a.ipynb': JSON.stringify({ cells, nbformat: 4 }) });
+    const { code, message } = await take({ 'a.ipynb': JSON.stringify({ cells, nbformat: 4 }) });
     expect(code.python).toBe('# %matplotlib inline\nimport math\n\nx = math.pi\n# !ls\n');
-    expect(said).toBe(
+    expect(message).toBe(
       'Loaded the code cells of a.ipynb. Put the work for one item into a function run(item, task).',
     );
     await expect(take({ 'a.ipynb': '{}' })).rejects.toThrow('notebook cannot be read');

@@ -6,13 +6,13 @@ import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from './draft-files.ts';
 import { isUntouched } from '../input/input-draft.ts';
 import { codeOfNotebook } from './notebook-to-python.ts';
-import { hasDefaultExport, pythonProblem } from '../draft/code-validation.ts';
+import { hasDefaultExport, pythonError } from '../draft/code-validation.ts';
 import type { PickedFile } from './picked-file.ts';
 
 export interface ImportedFiles {
   readonly change: Partial<Draft>;
   /** A message on how the files were used. */
-  readonly said: string;
+  readonly message: string;
 }
 
 const isModule = ({ path }: PickedFile) => runtimeOfFile(path) === 'js';
@@ -61,7 +61,7 @@ export async function importFiles(
       ...(draft.name === '' &&
         main !== undefined && { name: main.replace(/^.*\//, '').replace(/\.\w+$/, '') }),
     },
-    said: [code.said, input?.said ?? '', describeSharedFiles(added)]
+    message: [code.message, input?.message ?? '', describeSharedFiles(added)]
       .filter((each) => each !== '')
       .join(' '),
   };
@@ -90,11 +90,11 @@ async function inputIn(
     (used.length === 1 && !/\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(first.path))
   )
     return null;
-  const said =
+  const message =
     used.length === 1
       ? `Each row of ${first.path} is an item.`
       : `Each of the ${used.length} other files is an item.`;
-  return { used, change: await inputFromFiles(draft, used), said };
+  return { used, change: await inputFromFiles(draft, used), message };
 }
 
 interface CodeFound {
@@ -102,28 +102,28 @@ interface CodeFound {
   readonly text: string | null;
   readonly name: string | undefined;
   readonly used: readonly PickedFile[];
-  readonly said: string;
+  readonly message: string;
 }
 
 async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
   const notebook = picked.find(isNotebook);
   if (notebook !== undefined) {
     const text = codeOfNotebook(await textOf(notebook));
-    const said = `Loaded the code cells of ${notebook.path}.${pythonProblem(text) === null ? '' : ' Put the work for one item into a function run(item, task).'}`;
-    return { runtime: 'python', text, name: notebook.path, used: [notebook], said };
+    const message = `Loaded the code cells of ${notebook.path}.${pythonError(text) === null ? '' : ' Put the work for one item into a function run(item, task).'}`;
+    return { runtime: 'python', text, name: notebook.path, used: [notebook], message };
   }
   const scripts = await Promise.all(
     picked.filter(isPython).map(async (each) => ({ each, text: await textOf(each) })),
   );
   if (scripts.length > 0) {
     // The other scripts are modules that it imports, and become shared files.
-    const main = scripts.find(({ text }) => pythonProblem(text) === null) ?? scripts[0]!;
+    const main = scripts.find(({ text }) => pythonError(text) === null) ?? scripts[0]!;
     return {
       runtime: 'python',
       text: main.text,
       name: main.each.path,
       used: [main.each],
-      said: `Loaded the code from ${main.each.path}.`,
+      message: `Loaded the code from ${main.each.path}.`,
     };
   }
   const jsModules = picked.filter(isModule);
@@ -136,10 +136,10 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
     jsModules.length === 0 ||
     (picked.some(isProgram) && !texts.some(({ text }) => hasDefaultExport(text)))
   )
-    return { runtime: null, text: null, name: undefined, used: jsModules, said: '' };
+    return { runtime: null, text: null, name: undefined, used: jsModules, message: '' };
   const { joinModules } = await import('./bundle-modules.ts');
   const { code, main, joined } = joinModules(texts);
-  const said =
+  const message =
     joined.length === 1
       ? `Loaded the code from ${main}.`
       : `Bundled ${joined.join(', ')} into one module.`;
@@ -148,7 +148,7 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
     text: code,
     name: main,
     used: modules.filter((each) => isModule(each) || joined.includes(each.path)),
-    said,
+    message,
   };
 }
 

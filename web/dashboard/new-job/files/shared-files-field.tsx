@@ -13,14 +13,14 @@ import { runtimeForms } from '../form/runtime-forms.ts';
 export function SharedFilesField({
   runtime,
   files,
-  problem,
+  error,
   onAdd,
   onRemove,
 }: {
   runtime: Runtime;
   /** Only the files that this runtime uses. */
   files: readonly DraftFile[];
-  problem: string | undefined;
+  error: string | undefined;
   onAdd: (files: readonly DraftFile[]) => void;
   onRemove: (file: DraftFile) => void;
 }) {
@@ -51,9 +51,9 @@ export function SharedFilesField({
         },
       ];
     });
-  const shownProblem = problem ?? (refused === '' ? undefined : refused);
+  const shownError = error ?? (refused === '' ? undefined : refused);
   return (
-    <details className="field shared-files" open={files.length > 0 || problem !== undefined}>
+    <details className="field shared-files" open={files.length > 0 || error !== undefined}>
       <summary>
         {hasPackages ? 'Shared files and packages (optional)' : 'Shared files (optional)'}
       </summary>
@@ -70,7 +70,7 @@ export function SharedFilesField({
         <ChooseFiles
           words="Choose files"
           label="Shared files"
-          wrong={problem !== undefined}
+          wrong={error !== undefined}
           onFiles={(chosen) =>
             void add(() =>
               Promise.all(chosen.map(({ path, file }) => draftFileOf(roleOf(path), path, file))),
@@ -101,8 +101,8 @@ export function SharedFilesField({
           </button>
         )}
       </div>
-      <span id={`${id}-hint`} className={shownProblem === undefined ? 'hint' : 'hint wrong'}>
-        {shownProblem === undefined ? filesHint : <WithLinks text={shownProblem} />}
+      <span id={`${id}-hint`} className={shownError === undefined ? 'hint' : 'hint wrong'}>
+        {shownError === undefined ? filesHint : <WithLinks text={shownError} />}
       </span>
     </details>
   );

@@ -31,7 +31,7 @@ export function ArgumentsAndReduceFields({
         label="Arguments"
         rows={2}
         value={draft.args}
-        problem={wrong('Arguments')}
+        error={wrong('Arguments')}
         language="json"
         hint={argsHint}
         onChange={(args) => onChange({ args })}
@@ -40,7 +40,7 @@ export function ArgumentsAndReduceFields({
         label="Reduce step"
         rows={5}
         value={draft.reduce}
-        problem={wrong('Reduce')}
+        error={wrong('Reduce')}
         language={reduceEditorOf(draft.runtime).language}
         hint={reduceHint(draft.runtime)}
         onChange={(reduce) => onChange({ reduce })}

@@ -80,7 +80,7 @@ export function CodeCard({
         <ProgramField
           command={codeOf(draft)}
           programs={used.filter(isProgram)}
-          problem={wrong('Code')}
+          error={wrong('Code')}
           onCommand={write}
           onRemove={remove}
           onFiles={(chosen) => onFiles(Promise.resolve(chosen))}
@@ -90,7 +90,7 @@ export function CodeCard({
           label="Code"
           rows={16}
           value={codeOf(draft)}
-          problem={wrong('Code')}
+          error={wrong('Code')}
           language={editors[runtime].code.language}
           hint={`${editors[runtime].code.hint} Tab indents; press Esc, then Tab, to move on.`}
           onChange={write}
@@ -99,7 +99,7 @@ export function CodeCard({
       <SharedFilesField
         runtime={runtime}
         files={used.filter((file) => !isProgram(file))}
-        problem={wrong('Files') ?? missing}
+        error={wrong('Files') ?? missing}
         onAdd={(added) => onChange({ files: withFiles(draftStore.current().draft.files, added) })}
         onRemove={remove}
       />

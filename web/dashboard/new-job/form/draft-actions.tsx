@@ -24,7 +24,7 @@ export function DraftActions({
   onDraft: (load: () => Promise<{ draft: Draft; from: string }>) => void;
   /** Called for files other than a saved job. */
   onFiles: (files: readonly PickedFile[]) => void;
-  onMessage: (message: { tone: 'coral' | 'dusk' | 'tide'; sentence: string }) => void;
+  onMessage: (message: { tone: 'coral' | 'dusk' | 'tide'; message: string }) => void;
 }) {
   const pick = useRef<HTMLInputElement>(null);
   const link = async () => {
@@ -32,7 +32,7 @@ export function DraftActions({
     if (fragment.length > linkCharactersMax) {
       onMessage({
         tone: 'dusk',
-        sentence: 'This job is too long for a link: save it as a file and send that.',
+        message: 'This job is too long for a link: save it as a file and send that.',
       });
       return;
     }
@@ -40,7 +40,7 @@ export function DraftActions({
       () =>
         onMessage({
           tone: 'tide',
-          sentence:
+          message:
             usesLocalFile(draft) || activeFilesOf(draft).some(({ from }) => from instanceof File)
               ? 'Link copied. It contains the code but not your files: recipients choose their own.'
               : 'Link copied. It contains the code and the input, and no server sees them.',
@@ -48,7 +48,7 @@ export function DraftActions({
       () =>
         onMessage({
           tone: 'dusk',
-          sentence: 'The browser blocked access to the clipboard. Save the job as a file instead.',
+          message: 'The browser blocked access to the clipboard. Save the job as a file instead.',
         }),
     );
   };

@@ -70,7 +70,7 @@ export function OptionFields({
       <summary>Limits, priority, retention and seed (optional)</summary>
       <div className="option-fields">
         {options.map(({ field, key, unit, usual, hint }) => {
-          const problem = wrong(field);
+          const error = wrong(field);
           const id = `job-${key}`;
           return (
             <div key={key} className="field">
@@ -83,14 +83,14 @@ export function OptionFields({
                   autoComplete="off"
                   placeholder={usual}
                   value={draft[key]}
-                  aria-invalid={problem !== undefined}
+                  aria-invalid={error !== undefined}
                   aria-describedby={`${id}-hint`}
                   onChange={(event) => onChange({ [key]: event.target.value })}
                 />
                 <span className="mute sm">{unit}</span>
               </span>
-              <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'}>
-                {problem ?? hint}
+              <span id={`${id}-hint`} className={error === undefined ? 'hint' : 'hint wrong'}>
+                {error ?? hint}
               </span>
             </div>
           );

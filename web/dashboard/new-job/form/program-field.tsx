@@ -7,14 +7,14 @@ import type { PickedFile } from '../files/picked-file.ts';
 export function ProgramField({
   command,
   programs,
-  problem,
+  error,
   onCommand,
   onRemove,
   onFiles,
 }: {
   command: string;
   programs: readonly DraftFile[];
-  problem: string | undefined;
+  error: string | undefined;
   onCommand: (command: string) => void;
   onRemove: (file: DraftFile) => void;
   onFiles: (files: readonly PickedFile[]) => void;
@@ -36,8 +36,8 @@ export function ProgramField({
         <>
           <FileList
             files={programs}
-            about={({ problem: why }) =>
-              why === undefined ? null : <ErrorText>The program {why}</ErrorText>
+            about={({ problem: reason }) =>
+              reason === undefined ? null : <ErrorText>The program {reason}</ErrorText>
             }
             onRemove={onRemove}
           />
@@ -54,12 +54,12 @@ export function ProgramField({
         autoComplete="off"
         autoCapitalize="off"
         spellCheck={false}
-        aria-invalid={problem !== undefined}
+        aria-invalid={error !== undefined}
         aria-describedby={`${id}-hint`}
         onChange={(event) => onCommand(event.target.value)}
       />
-      <span id={`${id}-hint`} className={problem === undefined ? 'hint' : 'hint wrong'}>
-        {problem ?? (
+      <span id={`${id}-hint`} className={error === undefined ? 'hint' : 'hint wrong'}>
+        {error ?? (
           <>
             <code>{'{}'}</code> is the item, <code>{'{name}'}</code> its column of that name.
             Without them the program reads the item from its standard input. <code>|</code> joins

@@ -11,7 +11,7 @@ export function PurposeField({
   wrong: (field: DraftField) => string | undefined;
   onChange: (part: Partial<Draft>) => void;
 }) {
-  const problem = wrong('Purpose') ?? wrong('Link');
+  const error = wrong('Purpose') ?? wrong('Link');
   return (
     <div className="field">
       <label htmlFor="job-purpose">Purpose</label>
@@ -36,8 +36,8 @@ export function PurposeField({
         aria-describedby="job-purpose-hint"
         onChange={(event) => onChange({ purposeLink: event.target.value })}
       />
-      <span id="job-purpose-hint" className={problem === undefined ? 'hint' : 'hint wrong'}>
-        {problem ?? 'Optional: a sentence and a link for the job’s donors.'}
+      <span id="job-purpose-hint" className={error === undefined ? 'hint' : 'hint wrong'}>
+        {error ?? 'Optional: a sentence and a link for the job’s donors.'}
       </span>
     </div>
   );

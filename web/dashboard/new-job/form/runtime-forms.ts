@@ -2,7 +2,7 @@
 // here, because the editor loads lazily.
 import { descriptorOf, type Runtime, type SourceRuntime } from '../../../api/runtimes.ts';
 import type { CodeLanguage } from '../editor/code-editor.tsx';
-import { moduleProblem, pythonProblem } from '../draft/code-validation.ts';
+import { moduleError, pythonError } from '../draft/code-validation.ts';
 
 interface RuntimeForm {
   /** The option's label under "Runtime". */
@@ -20,7 +20,7 @@ interface Editor {
   readonly language: CodeLanguage;
   readonly hint: string;
   /** null if the code is valid. */
-  readonly problem: (code: string) => string | null;
+  readonly check: (code: string) => string | null;
 }
 
 const quoted = (path: string) => (path.includes("'") ? JSON.stringify(path) : `'${path}'`);
@@ -59,24 +59,24 @@ export const editors: Readonly<
     code: {
       language: 'js',
       hint: 'A JavaScript module whose default export is called once per item.',
-      problem: (code) => moduleProblem(code, '(item, task) => result'),
+      check: (code) => moduleError(code, '(item, task) => result'),
     },
     reduce: {
       language: 'reduce',
       hint: 'A module: export default (values, task) => value.',
-      problem: (code) => moduleProblem(code, '(values) => value'),
+      check: (code) => moduleError(code, '(values) => value'),
     },
   },
   python: {
     code: {
       language: 'python',
       hint: 'run is called once per item and returns the result.',
-      problem: pythonProblem,
+      check: pythonError,
     },
     reduce: {
       language: 'pythonReduce',
       hint: 'def reduce(values, task):',
-      problem: (code) => pythonProblem(code, 'reduce'),
+      check: (code) => pythonError(code, 'reduce'),
     },
   },
 };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { generatedItemsMax, generatorModule, generatorProblem } from './generator-code.ts';
+import { generatedItemsMax, generatorModule, generatorError } from './generator-code.ts';
 
 type Generate = (
   list: unknown,
@@ -36,7 +36,7 @@ it('stops an infinite generator', async () => {
 });
 
 it('rejects a blank body, or one without yield, before running it', () => {
-  expect(generatorProblem(' ')).toMatch(/no input yet/);
-  expect(generatorProblem('return [1, 2];')).toMatch(/must yield its items/);
-  expect(generatorProblem('yield 1;')).toBeNull();
+  expect(generatorError(' ')).toMatch(/no input yet/);
+  expect(generatorError('return [1, 2];')).toMatch(/must yield its items/);
+  expect(generatorError('yield 1;')).toBeNull();
 });

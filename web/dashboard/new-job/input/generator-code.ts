@@ -9,7 +9,7 @@ export const generatedItemsMax = 1_000_000;
 const bodyCharsMax = 100_000;
 
 /** An error message, or null if the generator can run. */
-export function generatorProblem(body: string): string | null {
+export function generatorError(body: string): string | null {
   if (body.trim() === '')
     return 'There is no input yet: write a loop that yields items, such as for (let n = 0; n < 10; n++) yield n * n;';
   if (body.length > bodyCharsMax)

@@ -38,9 +38,9 @@ describe('input validation', () => {
       file,
       chunkBytes: null,
     });
-    const pieces = { ...emptyInput, kind: 'file', file, split: 'chunks', chunkKiB: '2' } as const;
-    expect(validateInput(pieces)).toEqual({ file, chunkBytes: 2_048 });
-    expect(itemCount(pieces)).toBe(3);
+    const chunks = { ...emptyInput, kind: 'file', file, split: 'chunks', chunkKiB: '2' } as const;
+    expect(validateInput(chunks)).toEqual({ file, chunkBytes: 2_048 });
+    expect(itemCount(chunks)).toBe(3);
     expect(validateInput(text('object', `see https://lull.example/data/${id}`))).toEqual({
       object: id,
       chunkBytes: null,
@@ -52,31 +52,31 @@ describe('a table', () => {
   it('yields its rows once all questions are answered', () => {
     const table = text('table', 'id;x\na;1,234\n');
     expect(validateInput(table)).toMatchObject({
-      sentence: expect.stringContaining('Which is the decimal sign?'),
+      message: expect.stringContaining('Which is the decimal sign?'),
     });
-    const said = { ...table, tableOptions: { decimal: ',' } } as const;
-    expect(validateInput(said)).toEqual({
+    const message = { ...table, tableOptions: { decimal: ',' } } as const;
+    expect(validateInput(message)).toEqual({
       rows: 1,
       sample: [{ id: 'a', x: 1.234 }],
       table: { table: 'id;x\na;1,234\n', decimal: ',' },
     });
-    expect(itemCount(said)).toBe(1);
-    expect(inputFromSaved(v.parse(savedInputSchema, savedInput(said)))).toEqual(said);
+    expect(itemCount(message)).toBe(1);
+    expect(inputFromSaved(v.parse(savedInputSchema, savedInput(message)))).toEqual(message);
     expect(validateInput(text('table', 'a,b\n1,"2'))).toMatchObject({
-      sentence: expect.stringContaining('Line 2'),
+      message: expect.stringContaining('Line 2'),
     });
   });
 });
 
 describe('files dropped on the input', () => {
-  const given = (...names: string[]) =>
+  const picked = (...names: string[]) =>
     names.map((name) => ({
       path: name,
       file: new File(['a,b\n1,2\n'], name.replace(/^.*\//, '')),
     }));
   const taken = async (draft: InputDraft, ...names: string[]) => ({
     ...draft,
-    ...(await inputFromFiles(draft, given(...names))),
+    ...(await inputFromFiles(draft, picked(...names))),
   });
 
   it('select the input type by their file type', async () => {
@@ -99,7 +99,7 @@ describe('files dropped on the input', () => {
   it('become one item each, unless one is too large', () => {
     const itemFiles = [new File(['A'], 'a.fa'), new File([new Uint8Array(2 ** 24)], 'b.fa')];
     expect(validateInput({ ...emptyInput, kind: 'files', itemFiles })).toMatchObject({
-      sentence: expect.stringContaining('b.fa is too large'),
+      message: expect.stringContaining('b.fa is too large'),
     });
     expect(
       validateInput({ ...emptyInput, kind: 'files', itemFiles: itemFiles.slice(0, 1) }),

@@ -7,7 +7,7 @@ import { linesOf } from '../../../text/split-lines.ts';
 import { jsonMembers } from '../../../text/json/json-members.ts';
 import { parseJsonForPython } from '../../../text/json/python-json.ts';
 import { findObjectId } from '../../data/object-names.ts';
-import { generatorProblem } from './generator-code.ts';
+import { generatorError } from './generator-code.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';
 import { parsedTableOf, type TableDraft } from './parse-table.ts';
 
@@ -81,8 +81,8 @@ export const usesLocalFile = ({ kind, tableFile }: InputDraft): boolean =>
   kind === 'file' || kind === 'files' || (kind === 'table' && tableFile !== null);
 
 /** The input is missing or invalid. */
-export interface InputProblem {
-  readonly sentence: string;
+export interface InvalidInput {
+  readonly message: string;
 }
 
 /** A file item is loaded into a donor's memory in full. */
@@ -92,24 +92,23 @@ export const oversizedFiles = (files: readonly File[]): File[] =>
 export function validateInput(
   draft: InputDraft,
   runtime?: Runtime,
-): ValidatedInputs | InputProblem {
+): ValidatedInputs | InvalidInput {
   const { kind, text, file, itemFiles } = draft;
   switch (kind) {
     case 'lines': {
       if (text.lines.trim() === '')
-        return { sentence: 'There is no input yet: write or paste at least one line.' };
+        return { message: 'There is no input yet: write or paste at least one line.' };
       return { items: linesOf(text.lines) };
     }
     case 'table': {
       if (isBlank(draft))
         return {
-          sentence: 'There is no table yet: choose a file, or paste rows from a spreadsheet.',
+          message: 'There is no table yet: choose a file, or paste rows from a spreadsheet.',
         };
       const table = parsedTableOf(draft);
-      if ('sentence' in table) return table;
+      if ('message' in table) return table;
       const open = table.questions.find(({ answered }) => !answered);
-      if (open !== undefined)
-        return { sentence: `The table needs your decision: ${open.sentence}` };
+      if (open !== undefined) return { message: `The table needs your decision: ${open.message}` };
       const { tableFile, tableOptions } = draft;
       return {
         rows: table.dataRows,
@@ -122,24 +121,24 @@ export function validateInput(
     }
     case 'files': {
       if (itemFiles.length === 0)
-        return { sentence: 'There are no files yet: choose them, or drop them or a folder here.' };
+        return { message: 'There are no files yet: choose them, or drop them or a folder here.' };
       const large = oversizedFiles(itemFiles)[0];
       return large === undefined
         ? { items: itemFiles }
-        : { sentence: `${large.name} is too large to be one item: leave it out, or split it.` };
+        : { message: `${large.name} is too large to be one item: leave it out, or split it.` };
     }
     case 'json': {
       if (text.json.trim() === '')
-        return { sentence: 'There is no input yet: paste a JSON list, such as [1, 2, 3].' };
+        return { message: 'There is no input yet: paste a JSON list, such as [1, 2, 3].' };
       const json = parseJsonField(text.json);
-      if ('sentence' in json) return { sentence: `The input is not valid JSON: ${json.sentence}` };
+      if ('message' in json) return { message: `The input is not valid JSON: ${json.message}` };
       if (!Array.isArray(json.value))
         return {
-          sentence:
+          message:
             'The input is valid JSON but not a list: each element of a list becomes one call of your code.',
         };
       return json.value.length === 0
-        ? { sentence: 'The list is empty: there is nothing to run.' }
+        ? { message: 'The list is empty: there is nothing to run.' }
         : {
             items:
               descriptorOf(runtime).values === 'python'
@@ -151,28 +150,28 @@ export function validateInput(
       const range = rangeOf(text.range);
       if (range === null)
         return {
-          sentence: 'The range must be two whole numbers, such as 0..1000: that runs 0 to 999.',
+          message: 'The range must be two whole numbers, such as 0..1000: that runs 0 to 999.',
         };
       if (range[1] <= range[0])
-        return { sentence: 'The range is empty: its second number must be larger than the first.' };
+        return { message: 'The range is empty: its second number must be larger than the first.' };
       if (range[1] - range[0] > itemsMax)
-        return { sentence: 'A job may have at most 10 million items.' };
+        return { message: 'A job may have at most 10 million items.' };
       return { range };
     }
     case 'generator': {
-      const sentence = generatorProblem(text.generator);
-      return sentence === null ? { generator: text.generator } : { sentence };
+      const message = generatorError(text.generator);
+      return message === null ? { generator: text.generator } : { message };
     }
     case 'file':
-      if (file === null) return { sentence: 'Choose a file, or drop one here.' };
-      if (file.size === 0) return { sentence: `${file.name} is empty: there is nothing to run.` };
+      if (file === null) return { message: 'Choose a file, or drop one here.' };
+      if (file.size === 0) return { message: `${file.name} is empty: there is nothing to run.` };
       if (file.size > fileBytesMax)
-        return { sentence: `${file.name} is too large: a file may have at most 1 GiB.` };
+        return { message: `${file.name} is too large: a file may have at most 1 GiB.` };
       return withChunks(draft, { file });
     case 'object': {
       const object = findObjectId(text.object);
       if (object === null)
-        return { sentence: 'Paste an object’s link or 64-digit id from the Data page.' };
+        return { message: 'Paste an object’s link or 64-digit id from the Data page.' };
       return withChunks(draft, { object });
     }
   }
@@ -181,11 +180,11 @@ export function validateInput(
 function withChunks<T extends object>(
   { split, chunkKiB }: InputDraft,
   from: T,
-): (T & { chunkBytes: number | null }) | InputProblem {
+): (T & { chunkBytes: number | null }) | InvalidInput {
   if (split === 'lines') return { ...from, chunkBytes: null };
   const size = Number(chunkKiB);
   if (!Number.isInteger(size) || size < 1 || size > chunkKiBMax)
-    return { sentence: `The chunk size must be a whole number of kB from 1 to ${chunkKiBMax}.` };
+    return { message: `The chunk size must be a whole number of kB from 1 to ${chunkKiBMax}.` };
   return { ...from, chunkBytes: size * 1024 };
 }
 
@@ -204,7 +203,7 @@ export function itemCount(draft: InputDraft): number | null {
   if (draft.kind === 'table') {
     // Avoids `validateInput`, which copies the file.
     const table = parsedTableOf(draft);
-    return 'sentence' in table || table.questions.some(({ answered }) => !answered)
+    return 'message' in table || table.questions.some(({ answered }) => !answered)
       ? null
       : table.dataRows;
   }

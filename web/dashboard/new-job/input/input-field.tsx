@@ -58,12 +58,12 @@ const chunksHint =
 /** The input type selector and its control. Files can be dropped on it whatever the type. */
 export function InputField({
   draft,
-  problem,
+  error,
   rows = 7,
   onChange,
 }: {
   draft: InputDraft;
-  problem: string | undefined;
+  error: string | undefined;
   /** The height of the textarea in lines. A range always has one. */
   rows?: number;
   onChange: (change: Partial<InputDraft>) => void;
@@ -74,10 +74,10 @@ export function InputField({
   useLastParsedTable();
   const items = itemCount(draft);
   const [readError, setReadError] = useState('');
-  const take = async (given: Promise<readonly PickedFile[]>) => {
+  const take = async (picked: Promise<readonly PickedFile[]>) => {
     setReadError('');
     try {
-      onChange(await inputFromFiles(draft, await given));
+      onChange(await inputFromFiles(draft, await picked));
     } catch (error) {
       setReadError(userMessageOf(error));
     }
@@ -87,7 +87,7 @@ export function InputField({
     setOver(false);
     void take(droppedFiles(event.dataTransfer, filesMax));
   };
-  const shared = { id, 'aria-invalid': problem !== undefined, 'aria-describedby': `${id}-hint` };
+  const shared = { id, 'aria-invalid': error !== undefined, 'aria-describedby': `${id}-hint` };
   return (
     <div
       className={over ? 'field input-field over' : 'field input-field'}
@@ -118,7 +118,7 @@ export function InputField({
           control={shared}
           files={draft.itemFiles}
           onFiles={(itemFiles) => onChange({ itemFiles })}
-          onPick={(given) => void take(given)}
+          onPick={(picked) => void take(picked)}
         />
       ) : kind === 'table' ? (
         <TableField
@@ -127,7 +127,7 @@ export function InputField({
           rows={rows}
           placeholder={kinds.table.placeholder}
           onChange={onChange}
-          onPick={(given) => void take(given)}
+          onPick={(picked) => void take(picked)}
         />
       ) : kind === 'file' ? (
         <div className="drop">
@@ -190,9 +190,9 @@ export function InputField({
       ) : null}
       <span
         id={`${id}-hint`}
-        className={problem === undefined && readError === '' ? 'hint' : 'hint wrong'}
+        className={error === undefined && readError === '' ? 'hint' : 'hint wrong'}
       >
-        {problem ??
+        {error ??
           (readError || undefined) ??
           `${(kind === 'file' || kind === 'object') && draft.split === 'chunks' ? chunksHint : kinds[kind].hint}${items === null ? '' : ` That is ${plural(items, 'item')}.`}`}
       </span>

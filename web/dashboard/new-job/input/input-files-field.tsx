@@ -26,7 +26,7 @@ export function InputFilesField({
   control: ControlProps;
   files: readonly File[];
   onFiles: (files: readonly File[]) => void;
-  onPick: (given: Promise<readonly PickedFile[]>) => void;
+  onPick: (picked: Promise<readonly PickedFile[]>) => void;
 }) {
   const folder = useRef<HTMLInputElement>(null);
   const large = oversizedFiles(files);

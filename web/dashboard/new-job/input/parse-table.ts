@@ -28,7 +28,7 @@ interface ParsedTable {
 
 /** About 15 ms of parsing. */
 const smallBytesMax = 64 * 1024;
-export const stillParsing: UnreadableTable = { sentence: 'The table is still being read …' };
+export const stillParsing: UnreadableTable = { message: 'The table is still being read …' };
 
 /** Every render needs the table, so the last small and the last large result are cached. */
 let small: ParsedTable | undefined;
@@ -63,7 +63,7 @@ export function useTable(draft: TableDraft): TableSummary | UnreadableTable {
     if (table !== stillParsing) return;
     let isActive = true;
     void summarizeInWorker(source, options)
-      .catch((error: unknown) => ({ sentence: userMessageOf(error) }))
+      .catch((error: unknown) => ({ message: userMessageOf(error) }))
       .then((read) => isActive && large.setState({ source, options, table: read }, true));
     return () => {
       isActive = false;

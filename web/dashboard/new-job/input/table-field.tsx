@@ -30,7 +30,7 @@ export function TableField({
   rows: number;
   placeholder: string;
   onChange: (change: Partial<InputDraft>) => void;
-  onPick: (given: Promise<readonly PickedFile[]>) => void;
+  onPick: (picked: Promise<readonly PickedFile[]>) => void;
 }) {
   const { tableFile, text, tableOptions } = draft;
   const read = useTable(draft);
@@ -109,11 +109,11 @@ export function TableField({
       ))}
       {table === null || 'question' in table ? null : table === stillParsing ? (
         <p className="sm mute" role="status">
-          {stillParsing.sentence}
+          {stillParsing.message}
         </p>
-      ) : 'sentence' in table ? (
+      ) : 'message' in table ? (
         <p className="sm wrong" role="alert">
-          {table.sentence}{' '}
+          {table.message}{' '}
           {!isSet ? null : (
             <button
               type="button"
@@ -142,7 +142,7 @@ export function TableField({
 }
 
 function questionsOf(table: TableSummary | UnreadableTable): readonly ReportedQuestion[] {
-  if (!('sentence' in table)) return table.questions;
+  if (!('message' in table)) return table.questions;
   return table.question === undefined ? [] : [{ ...table.question, answered: false }];
 }
 
@@ -165,7 +165,7 @@ function TableQuestion({
   const selected = JSON.stringify(options[question.option]);
   return (
     <fieldset className={question.answered ? 'asked' : 'asked open'}>
-      <legend>{question.sentence}</legend>
+      <legend>{question.message}</legend>
       {question.choices.map(({ value, words }) => (
         <label key={words}>
           <input

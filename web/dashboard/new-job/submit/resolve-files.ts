@@ -25,8 +25,8 @@ export async function resolveDraftFiles(
     shared[path] =
       typeof from === 'string' && path.endsWith('.py') ? await lull.get(from) : (from ?? '');
   const read = async (ref: ObjectRef) => new Uint8Array(await (await lull.get(ref)).arrayBuffer());
-  const { packages, problems } = await find(pythonOf(draft), ownWheels, shared, { read });
-  if (problems.length > 0) throw new Error(problems.join(' '));
+  const { packages, errors } = await find(pythonOf(draft), ownWheels, shared, { read });
+  if (errors.length > 0) throw new Error(errors.join(' '));
   const wheels = packages.filter((wheel) => wheel instanceof File);
   return [
     ...others,
@@ -49,13 +49,13 @@ const debounceMs = 700;
  * is missing.
  */
 export function useMissingPackages(draft: Draft, deps: DashboardDeps): string | undefined {
-  const [problem, setProblem] = useState<string>();
+  const [error, setError] = useState<string>();
   const { runtime, files } = draft;
   const hasPackages = takesOption(runtime, 'packages');
   const code = hasPackages ? pythonOf(draft) : '';
   useEffect(() => {
     let isActive = true;
-    const report = (found: string | undefined) => isActive && setProblem(found);
+    const report = (found: string | undefined) => isActive && setError(found);
     const check = () =>
       resolveDraftFiles(draft, deps).then(
         () => report(undefined),
@@ -68,5 +68,5 @@ export function useMissingPackages(draft: Draft, deps: DashboardDeps): string | 
     };
     // oxlint-disable-next-line react/exhaustive-deps -- only these parts of the draft affect its packages
   }, [runtime, code, files, deps]);
-  return hasPackages ? problem : undefined;
+  return hasPackages ? error : undefined;
 }

@@ -15,7 +15,7 @@ export type SubmissionStep =
    * preparation before that.
    */
   | { readonly kind: 'handing-over'; readonly doing?: string }
-  | { readonly kind: 'failed'; readonly sentence: string };
+  | { readonly kind: 'failed'; readonly message: string };
 
 export interface Submission {
   readonly key: number;
@@ -86,7 +86,7 @@ export const submissions = {
     } catch (error) {
       setStep(key, {
         kind: 'failed',
-        sentence: error instanceof Error && error.message !== '' ? error.message : String(error),
+        message: error instanceof Error && error.message !== '' ? error.message : String(error),
       });
       return null;
     }

@@ -21,10 +21,10 @@ describe('the duration estimate', () => {
   });
 
   it('divides the items among the cores and keeps a minimum uncertainty', () => {
-    const said = estimateDuration(900, [100, 100, 100], 9)!;
-    expect(said.likelyMs).toBeCloseTo(1_500 + 10_000 / 0.9, 0);
-    expect(said.fromMs).toBeLessThan(said.likelyMs * 0.8);
-    expect(said.toMs).toBeGreaterThan(said.likelyMs * 1.3);
+    const message = estimateDuration(900, [100, 100, 100], 9)!;
+    expect(message.likelyMs).toBeCloseTo(1_500 + 10_000 / 0.9, 0);
+    expect(message.fromMs).toBeLessThan(message.likelyMs * 0.8);
+    expect(message.toMs).toBeGreaterThan(message.likelyMs * 1.3);
     expect(estimateDuration(10, [100], 100)!.likelyMs).toBeCloseTo(1_500 + 100 / 0.9, 0);
   });
 

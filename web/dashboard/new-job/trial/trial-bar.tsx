@@ -32,7 +32,7 @@ type State =
       readonly values: ReadonlyMap<number, unknown>;
       readonly of: number | null;
     }
-  | { readonly kind: 'wrong'; readonly stamp: unknown; readonly sentence: string };
+  | { readonly kind: 'wrong'; readonly stamp: unknown; readonly message: string };
 
 /**
  * The sticky bar of the form: a button for a local trial of three items, and `children`, which
@@ -93,7 +93,7 @@ export function TrialBar({
         of: chosen.of,
       });
     } catch (error) {
-      update({ kind: 'wrong', stamp: draft, sentence: userMessageOf(error) });
+      update({ kind: 'wrong', stamp: draft, message: userMessageOf(error) });
     }
   };
   const isRunning = state.kind === 'under';
@@ -105,7 +105,7 @@ export function TrialBar({
           {state.kind === 'none' ? null : state.kind === 'under' ? (
             <p className="mute sm">Running three items in this tab …</p>
           ) : state.kind === 'wrong' ? (
-            <Notice tone="coral">{state.sentence}</Notice>
+            <Notice tone="coral">{state.message}</Notice>
           ) : (
             <div className={stale ? 'stack stale' : 'stack'}>
               {stale ? (

@@ -11,7 +11,7 @@ import {
 } from './buffer-list.ts';
 
 /** Bytes split over up to nine buffers, some of them empty. */
-const inPieces: fc.Arbitrary<BufferList> = fc.array(fc.uint8Array({ maxLength: 40 }), {
+const inChunks: fc.Arbitrary<BufferList> = fc.array(fc.uint8Array({ maxLength: 40 }), {
   maxLength: 9,
 });
 const anyLength = fc.integer({ min: 1, max: 50 });
@@ -19,8 +19,8 @@ const anyLength = fc.integer({ min: 1, max: 50 });
 describe('a buffer list', () => {
   it('joins to the same bytes, without copying a single buffer', () => {
     fc.assert(
-      fc.property(inPieces, (pieces) =>
-        equalBytes(joinBuffers(pieces), Uint8Array.from(pieces.flatMap((piece) => [...piece]))),
+      fc.property(inChunks, (chunks) =>
+        equalBytes(joinBuffers(chunks), Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))),
       ),
     );
     const only = Uint8Array.of(1, 2);
@@ -30,15 +30,15 @@ describe('a buffer list', () => {
   it('splits into the same bytes, within the maximum count', () => {
     fc.assert(
       fc.property(
-        inPieces,
+        inChunks,
         anyLength,
         fc.integer({ min: 1, max: 12 }),
-        (pieces, bytesMax, piecesMax) => {
-          const cut = splitBuffers(pieces, bytesMax, piecesMax);
-          const each = Math.max(bytesMax, Math.ceil(totalLength(pieces) / piecesMax));
+        (chunks, bytesMax, chunksMax) => {
+          const cut = splitBuffers(chunks, bytesMax, chunksMax);
+          const each = Math.max(bytesMax, Math.ceil(totalLength(chunks) / chunksMax));
           return (
-            equalBytes(joinBuffers(cut), joinBuffers(pieces)) &&
-            cut.length <= piecesMax &&
+            equalBytes(joinBuffers(cut), joinBuffers(chunks)) &&
+            cut.length <= chunksMax &&
             cut.every(({ length }) => length > 0 && length <= each)
           );
         },
@@ -49,7 +49,7 @@ describe('a buffer list', () => {
   it('splits into views, unless too many buffers force a copy', () => {
     const whole = Uint8Array.of(1, 2, 3, 4, 5);
     expect(
-      splitBuffers([whole], 2, 3).map((piece) => [piece.buffer === whole.buffer, ...piece]),
+      splitBuffers([whole], 2, 3).map((chunk) => [chunk.buffer === whole.buffer, ...chunk]),
     ).toEqual([
       [true, 1, 2],
       [true, 3, 4],
@@ -63,21 +63,21 @@ describe('a buffer list', () => {
 
   it('returns a prefix of the requested size', () => {
     fc.assert(
-      fc.property(inPieces, fc.nat({ max: 400 }), (pieces, size) =>
-        equalBytes(joinBuffers(prefixOf(pieces, size)), joinBuffers(pieces).subarray(0, size)),
+      fc.property(inChunks, fc.nat({ max: 400 }), (chunks, size) =>
+        equalBytes(joinBuffers(prefixOf(chunks, size)), joinBuffers(chunks).subarray(0, size)),
       ),
     );
   });
 
   it('yields fixed-size chunks across buffer boundaries, then the remainder', () => {
     fc.assert(
-      fc.property(inPieces, anyLength, (pieces, runBytes) => {
+      fc.property(inChunks, anyLength, (chunks, runBytes) => {
         // The next chunk overwrites this one.
-        const runs = Array.from(fixedChunksOf(pieces, runBytes, new Uint8Array(runBytes)), (run) =>
+        const runs = Array.from(fixedChunksOf(chunks, runBytes, new Uint8Array(runBytes)), (run) =>
           run.slice(),
         );
         return (
-          equalBytes(joinBuffers(runs), joinBuffers(pieces)) &&
+          equalBytes(joinBuffers(runs), joinBuffers(chunks)) &&
           runs.slice(0, -1).every(({ length }) => length === runBytes) &&
           runs.every(({ length }) => length > 0 && length <= runBytes)
         );

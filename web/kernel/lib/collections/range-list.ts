@@ -30,8 +30,8 @@ export function union(ranges: readonly Span[]): RangeList {
 
 /** `removed` may be in any order. */
 export function subtract(ranges: readonly Span[], removed: readonly Span[]): RangeList {
-  const pieces = ranges.map((range) => ({ range }));
-  return uncovered(pieces, removed).map(({ range }) => [...range]);
+  const spans = ranges.map((range) => ({ range }));
+  return uncovered(spans, removed).map(({ range }) => [...range]);
 }
 
 /** `others` may be in any order. */

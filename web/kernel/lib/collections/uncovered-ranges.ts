@@ -2,20 +2,20 @@
 type Range = readonly [first: number, end: number];
 
 /**
- * The parts of `pieces` (ascending, not overlapping) that no range in `covers` (in any order)
+ * The parts of `spans` (ascending, not overlapping) that no range in `covers` (in any order)
  * covers, ascending.
  */
 export function uncovered<P extends { readonly range: Range }>(
-  pieces: readonly P[],
+  spans: readonly P[],
   covers: readonly Range[],
 ): P[] {
   const sorted = covers.toSorted((a, b) => a[0] - b[0]);
   const open: P[] = [];
   let at = 0;
   let reach = 0; // one past the last item covered by anything seen so far
-  for (const piece of pieces) {
-    let first = piece.range[0];
-    const end = piece.range[1];
+  for (const span of spans) {
+    let first = span.range[0];
+    const end = span.range[1];
     while (first < end) {
       while (at < sorted.length && sorted[at]![0] <= first)
         reach = Math.max(reach, sorted[at++]![1]);
@@ -24,7 +24,7 @@ export function uncovered<P extends { readonly range: Range }>(
         continue;
       }
       const next = Math.min(end, sorted[at]?.[0] ?? end);
-      open.push({ ...piece, range: [first, next] });
+      open.push({ ...span, range: [first, next] });
       first = next;
     }
   }

@@ -95,8 +95,8 @@ it.each([
   ['something nested more than 100 levels deep', deep(101)],
   ['something nested more than 100 levels deep', deep(5_000)],
   ['or that contains itself', circle],
-])('refuses %s', (why, value) => {
-  expect(() => encodeValue(value)).toThrow(why);
+])('refuses %s', (reason, value) => {
+  expect(() => encodeValue(value)).toThrow(reason);
 });
 
 it('older tabs decode the types they know, and reject the others item by item', async () => {

@@ -27,7 +27,7 @@ import {
 export const refusedListSchema = v.strictObject({
   /** The peer that sent it; null for the server. */
   by: v.nullable(peerIdSchema),
-  why: text(200),
+  reason: text(200),
   /** By the local wall clock. */
   at: amount,
 });
@@ -76,7 +76,7 @@ export const abuseContract = contract({
       /**
        * Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it
        * to the operator as soon as the server can be reached. `sent` is false while the report is
-       * queued, and `why` gives the reason. Faults: 'refused' if the site accepts no reports.
+       * queued, and `reason` says why. Faults: 'refused' if the site accepts no reports.
        */
       create: operation(
         'local',
@@ -87,7 +87,7 @@ export const abuseContract = contract({
           words: text(reportCharsMax),
           submitter: v.boolean(),
         }),
-        v.strictObject({ sent: v.boolean(), why: text(300) }),
+        v.strictObject({ sent: v.boolean(), reason: text(300) }),
       ),
     },
   },

@@ -28,14 +28,14 @@ import {
 import { usageLineSchema, usageLinesMax } from '../usage-schemas.ts';
 
 export const appsMax = 256;
-export const whyCharsMax = 300;
-const why = text(whyCharsMax);
+export const reasonCharsMax = 300;
+const reasonSchema = text(reasonCharsMax);
 
 /**
  * The status of an app's replicas, as reported by the primary. The later history, term and entry
  * wins.
  */
-export const standingSchema = v.strictObject({
+export const replicaSetStatusSchema = v.strictObject({
   term: natural,
   index: natural,
   primary: peerIdSchema,
@@ -45,18 +45,18 @@ export const standingSchema = v.strictObject({
   /** The app has been idle, and has no sandbox until the next call. */
   asleep: v.boolean(),
   /** Why it cannot respond or be saved. */
-  problem: v.optional(why),
+  problem: v.optional(reasonSchema),
   /** What its owner should know, although it responds. */
-  warning: v.optional(why),
+  warning: v.optional(reasonSchema),
 });
-export type ReplicaSetStatus = v.InferOutput<typeof standingSchema>;
+export type ReplicaSetStatus = v.InferOutput<typeof replicaSetStatusSchema>;
 
-export const toldAppSchema = v.strictObject({
+export const appAnnouncementSchema = v.strictObject({
   app: signedAppSchema,
-  standing: v.nullable(standingSchema),
+  standing: v.nullable(replicaSetStatusSchema),
   revision: v.optional(revisionSchema),
 });
-export type AppAnnouncement = v.InferOutput<typeof toldAppSchema>;
+export type AppAnnouncement = v.InferOutput<typeof appAnnouncementSchema>;
 
 /** What the owner changes. New `code` makes a new version. */
 export const appChangeSchema = v.strictObject({
@@ -125,7 +125,7 @@ export type Lineage = v.InferOutput<typeof lineageSchema>;
 const id = hashSchema;
 const named = v.strictObject({ app: id });
 /** Part of every reply that only the primary can give: where to redirect the request, and why. */
-const redirect = { primary: v.nullable(peerIdSchema), why };
+const redirect = { primary: v.nullable(peerIdSchema), why: reasonSchema };
 const doneOrNot = v.strictObject({ done: v.boolean(), ...redirect });
 const lines = listOf(usageLineSchema, usageLinesMax);
 const copy = v.strictObject({ peer: peerIdSchema, index: natural, hash: hashSchema });
@@ -154,13 +154,13 @@ export const appsContract = contract({
       /** Whether the receiver would become a keeper now. */
       query: operation(
         'member',
-        v.omit(toldAppSchema, ['standing']),
+        v.omit(appAnnouncementSchema, ['standing']),
         v.strictObject({ keeps: v.boolean() }),
       ),
       /** The sender's information about the app. */
-      update: operation('member', toldAppSchema, empty),
+      update: operation('member', appAnnouncementSchema, empty),
       /** The receiver's information about the app. */
-      get: operation('member', named, toldAppSchema),
+      get: operation('member', named, appAnnouncementSchema),
       /**
        * Its latest manifest. Queries other peers if this tab does not know the app. Faults:
        * 'not-found'.
@@ -306,15 +306,15 @@ export const appsContract = contract({
           id,
           manifest: appManifestSchema,
           history: historySchema,
-          standing: v.nullable(standingSchema),
+          standing: v.nullable(replicaSetStatusSchema),
           /** Whether this tab is a member. */
           here: v.boolean(),
           /** Calls that were answered here. */
           answered: natural,
           /** Why it cannot answer, as far as this tab can tell; '' if it can. */
-          problem: why,
+          problem: reasonSchema,
           /** What its owner should know although it answers; '' if nothing. */
-          warning: why,
+          warning: reasonSchema,
         }),
         appsMax,
       ),

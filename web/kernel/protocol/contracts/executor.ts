@@ -175,7 +175,7 @@ export const executorContract = contract({
                 item: natural,
                 step: natural,
                 objects: listOf(objectIdSchema, checkpointChainMax),
-                journey: text(2_000),
+                history: text(2_000),
                 receipts: v.optional(receiptsSchema),
               }),
               checkpointsPerReplyMax,

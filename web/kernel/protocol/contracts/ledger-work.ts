@@ -21,7 +21,7 @@ export const contributorSchema = v.strictObject({
 });
 
 /** One identity's contribution to one job in the name of a team, according to its signed events. */
-export const teamGiftSchema = v.strictObject({
+export const teamContributionSchema = v.strictObject({
   job: jobIdSchema,
   identity: identityIdSchema,
   team: teamMarkSchema,
@@ -29,7 +29,7 @@ export const teamGiftSchema = v.strictObject({
   items: natural,
   parts: natural,
 });
-export type TeamContribution = v.InferOutput<typeof teamGiftSchema>;
+export type TeamContribution = v.InferOutput<typeof teamContributionSchema>;
 export const teamContributionsMax = 20_000;
 
 /** A computed event, whether or not it has decided anything. */

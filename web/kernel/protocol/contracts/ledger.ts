@@ -43,9 +43,9 @@ import {
   evidenceSchema,
   findingsSchema,
   donorRecordsMax,
-  personSchema,
+  donorRecordSchema,
   votersMax,
-  saidSchema,
+  partVotesSchema,
 } from '../jobs/votes.ts';
 import { deliverySchema } from '../jobs/shard.ts';
 import { groupAliasesMax } from './groups.ts';
@@ -55,7 +55,7 @@ import {
   contributorSchema,
   countedDeliverySchema,
   partsPerReplyMax,
-  teamGiftSchema,
+  teamContributionSchema,
   teamContributionsMax,
 } from './ledger-work.ts';
 
@@ -121,7 +121,7 @@ export const jobSummarySchema = v.strictObject({
    * Donors caught returning results that disagree with all others or, in an unchecked job, cannot
    * be decoded. They get no more of its parts.
    */
-  caught: v.optional(listOf(identityIdSchema, votersMax)),
+  convicted: v.optional(listOf(identityIdSchema, votersMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
@@ -157,7 +157,7 @@ export const decidedSpanSchema = v.strictObject({
   checked: v.optional(
     v.strictObject({
       /** Every donor returned a different result. */
-      unsteady: v.boolean(),
+      nondeterministic: v.boolean(),
       how: v.picklist(['agreed', 'alone', 'intervals', 'audited']),
       /** It rests on one donor's work, and checks of that donor are still pending. */
       provisional: v.boolean(),
@@ -317,7 +317,7 @@ export const ledgerContract = contract({
                * Present if the range is a part that a donor has computed. Results for exactly this
                * range are compared.
                */
-              said: v.optional(saidSchema),
+              votes: v.optional(partVotesSchema),
               /** The lease under which this group computes the range. No event may span two. */
               shard: v.optional(eventIdSchema),
             }),
@@ -344,7 +344,7 @@ export const ledgerContract = contract({
           clock: clockSchema,
           unloadable: natural,
           /** A donor's error message from loading the code; '' if it loads. */
-          unloadableWhy: text(2_000),
+          loadError: text(2_000),
           settingVersion: natural,
           round: natural,
           /** The position that an append or a close has to name. */
@@ -355,13 +355,13 @@ export const ledgerContract = contract({
       ),
     },
     /** Only for jobs whose results are checked by voting; empty for others. */
-    people: {
+    donors: {
       /** The donors that have taken part. */
       query: operation(
         'local',
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({
-          people: listOf(personSchema, donorRecordsMax),
+          donors: listOf(donorRecordSchema, donorRecordsMax),
           evidence: evidenceSchema,
           findings: v.nullable(findingsSchema),
         }),
@@ -373,7 +373,7 @@ export const ledgerContract = contract({
           identity: identityIdSchema,
           at: v.optional(v.strictObject(aboutPart)),
         }),
-        personSchema,
+        donorRecordSchema,
       ),
       /**
        * Donors that this tab's own stored jobs have shown to be reliable, the most reliable first.
@@ -389,7 +389,7 @@ export const ledgerContract = contract({
       get: operation(
         'local',
         v.strictObject({ job: jobIdSchema, ...aboutPart }),
-        v.strictObject({ said: v.nullable(saidSchema), decided: v.boolean() }),
+        v.strictObject({ votes: v.nullable(partVotesSchema), decided: v.boolean() }),
       ),
       /**
        * The checks that the job is waiting for, and the results that this donor has yet to compare
@@ -424,7 +424,7 @@ export const ledgerContract = contract({
       query: operation(
         'local',
         empty,
-        v.strictObject({ gifts: listOf(teamGiftSchema, teamContributionsMax) }),
+        v.strictObject({ contributions: listOf(teamContributionSchema, teamContributionsMax) }),
       ),
     },
     ...shardResources,
@@ -449,7 +449,7 @@ export const ledgerContract = contract({
         v.strictObject({
           spans: v.array(decidedSpanSchema),
           parts: v.array(computedPartSchema),
-          caught: v.array(identityIdSchema),
+          convicted: v.array(identityIdSchema),
           evidence: evidenceSchema,
           checks: v.nullable(findingsSchema),
         }),

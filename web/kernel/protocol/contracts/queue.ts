@@ -229,7 +229,7 @@ export const queueContract = contract({
       query: operation('local', empty, v.strictObject({ claims: listOf(claimSchema, 1_024) })),
       /**
        * 'done' deletes the record at its holders, 'release' unlocks it. This tab does not claim it
-       * again for `avoidMs`; `heir` gets a head start.
+       * again for `avoidMs`; `successor` gets a head start.
        */
       delete: operation(
         'local',
@@ -237,7 +237,7 @@ export const queueContract = contract({
           record: recordIdSchema,
           how: v.picklist(['done', 'release']),
           avoidMs: v.optional(amount),
-          heir: v.optional(peerIdSchema),
+          successor: v.optional(peerIdSchema),
         }),
         empty,
       ),

@@ -72,7 +72,7 @@ export type Receipt = v.InferOutput<typeof receiptSchema>;
 
 export const statusRunsMax = 64;
 /** What one tab is doing for a job. */
-export const standingSchema = v.strictObject({
+export const memberStatusSchema = v.strictObject({
   known: v.boolean(),
   /**
    * Whether the job's steward has allocated this tab to it; null if no live steward has decided.
@@ -164,7 +164,7 @@ export const schedulerContract = contract({
     /** A job's status. */
     standings: {
       /** As the receiver sees it. */
-      get: operation('member', v.strictObject({ job: jobIdSchema }), standingSchema),
+      get: operation('member', v.strictObject({ job: jobIdSchema }), memberStatusSchema),
       /**
        * Collected from all members and the ledger. `standing` is null for a member that has not
        * replied. Fault: 'not-found'.
@@ -190,7 +190,7 @@ export const schedulerContract = contract({
             v.strictObject({
               peer: peerIdSchema,
               identity: identityIdSchema,
-              standing: v.nullable(standingSchema),
+              standing: v.nullable(memberStatusSchema),
             }),
             2 * groupPeersMax,
           ),
@@ -215,7 +215,7 @@ export const schedulerContract = contract({
   publishes: {
     handOver: handOverSchema,
     /** This tab's contribution since it was opened, counted like its receipts. */
-    given: v.strictObject({
+    contributed: v.strictObject({
       parts: natural,
       items: natural,
       cpuMs: amount,

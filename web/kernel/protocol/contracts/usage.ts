@@ -15,7 +15,7 @@ import {
 } from '../schemas.ts';
 import { usageLineSchema } from '../usage-schemas.ts';
 import { findingsSchema } from '../jobs/votes.ts';
-import { contributorSchema, teamGiftSchema } from './ledger.ts';
+import { contributorSchema, teamContributionSchema } from './ledger.ts';
 
 export const statementSchema = v.object({
   /** The id of the job or app. */
@@ -90,7 +90,7 @@ const contributionsSchema = v.strictObject({
       outcome: v.picklist(['ok', 'failed']),
     }),
   ),
-  caught: v.array(v.strictObject({ identity: identityIdSchema, again: natural })),
+  convicted: v.array(v.strictObject({ identity: identityIdSchema, again: natural })),
   checks: v.nullable(findingsSchema),
 });
 export type Contributions = v.InferOutput<typeof contributionsSchema>;
@@ -137,7 +137,13 @@ export const usageContract = contract({
       ),
     },
     /** The ledger's `teams query`, plus the contributions in bundles. */
-    teams: { query: operation('local', empty, v.strictObject({ gifts: v.array(teamGiftSchema) })) },
+    teams: {
+      query: operation(
+        'local',
+        empty,
+        v.strictObject({ contributions: v.array(teamContributionSchema) }),
+      ),
+    },
     findings: {
       /** `runs`: what the members are computing now, to find the overdue ones. */
       query: operation(

@@ -43,7 +43,7 @@ import {
  */
 export const failedRangesMax = 512;
 /** How many ranges of items a loan may have. */
-const lentRangesMax = 64;
+const legacyLeaseRangesMax = 64;
 /**
  * How many ranges one accepted event may take. With more, several events are written, each shorter
  * than `eventBytesMax`.
@@ -54,7 +54,7 @@ export const sealSaltBytes = 16;
 /** How many seals a revealed result may name. */
 export const sealsNamedMax = 16;
 
-export const problemCharsMax = 300;
+export const comparatorErrorCharsMax = 300;
 
 export const aboutPart = { batch: v.optional(eventIdSchema), range: rangeSchema, round: natural };
 
@@ -165,7 +165,7 @@ export const eventBodySchema = v.variant('kind', [
     ...aboutPart,
     resultHash: hashSchema,
     same: v.boolean(),
-    problem: v.optional(text(problemCharsMax)),
+    problem: v.optional(text(comparatorErrorCharsMax)),
   }),
   /**
    * The author has repeated one of the `intervals` (counted from 1) that `by` computed of an item,
@@ -226,7 +226,7 @@ export const eventBodySchema = v.variant('kind', [
   v.strictObject({
     kind: v.literal('lent'),
     /** In ascending order, without overlaps. */
-    ranges: v.pipe(listOf(rangeSchema, lentRangesMax), v.minLength(1)),
+    ranges: v.pipe(listOf(rangeSchema, legacyLeaseRangesMax), v.minLength(1)),
     /** The round that the items are in. */
     round: natural,
     to: groupIdSchema,

@@ -1,6 +1,6 @@
 // Schemas with which the ledger reports the votes on a checked job to its own tab (rule 14).
 import * as v from 'valibot';
-import { aboutPart, problemCharsMax } from './ledger-event.ts';
+import { aboutPart, comparatorErrorCharsMax } from './ledger-event.ts';
 import { laneSchema } from '../checkpoints/lane.ts';
 import {
   amount,
@@ -18,7 +18,7 @@ import {
 export const votersMax = 10_000;
 
 /** The votes on an undecided part (rule 14). */
-export const saidSchema = v.strictObject({
+export const partVotesSchema = v.strictObject({
   seals: listOf(v.strictObject({ event: eventIdSchema, identity: identityIdSchema }), votersMax),
   /** The donors that have revealed their results. */
   answered: listOf(identityIdSchema, votersMax),
@@ -34,7 +34,7 @@ export const saidSchema = v.strictObject({
    */
   lanes: v.optional(listOf(laneSchema, votersMax)),
 });
-export type PartVotes = v.InferOutput<typeof saidSchema>;
+export type PartVotes = v.InferOutput<typeof partVotesSchema>;
 
 /** A part that another donor has to compute before the job ends. */
 export const closingCheckSchema = v.strictObject({
@@ -81,22 +81,22 @@ export const findingsSchema = v.strictObject({
     checksPerReplyMax,
   ),
   /** Why the job's comparator has failed; '' if it never has. */
-  problem: text(problemCharsMax),
+  problem: text(comparatorErrorCharsMax),
 });
 export type Findings = v.InferOutput<typeof findingsSchema>;
 
 /** A donor's record in one checked job. */
-export const personSchema = v.strictObject({
+export const donorRecordSchema = v.strictObject({
   identity: identityIdSchema,
   /** In how many parts they agreed with others. Each other donor counts for only a few. */
   agreed: natural,
   /** Whether their results are trusted without a second vote. */
   known: v.boolean(),
-  caught: v.boolean(),
-  /** Items that would have had their result, had they not been caught. */
+  convicted: v.boolean(),
+  /** Items that would have had their result, had they not been convicted. */
   again: natural,
 });
-export type DonorRecord = v.InferOutput<typeof personSchema>;
+export type DonorRecord = v.InferOutput<typeof donorRecordSchema>;
 
 /** The log-odds that a donor is lying (lib/verification/liar-evidence.ts). */
 export const evidenceSchema = v.array(

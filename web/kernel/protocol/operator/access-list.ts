@@ -39,7 +39,7 @@ export interface Access {
  * Why this identity lacks the right; undefined if it has it. With 'owner', the message is in the
  * third person.
  */
-export function whyNotAllowed(
+export function accessRefusal(
   { operator, access }: Access,
   identity: string,
   right: Right,

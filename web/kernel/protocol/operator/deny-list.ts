@@ -150,16 +150,16 @@ export class Denied {
   }
 
   /** The message for a denied job; undefined if it is not denied. */
-  whyJob(job: Work): string | undefined {
+  jobDenial(job: Work): string | undefined {
     return this.#listed(job, 'job');
   }
 
   /** An app is denied by an entry of the kind 'job' with its id. */
-  whyApp(app: Work): string | undefined {
+  appDenial(app: Work): string | undefined {
     return this.#listed(app, 'app');
   }
 
-  whyIdentity(identity: string): string | undefined {
+  identityDenial(identity: string): string | undefined {
     return this.#message('identity', identity, 'all work from this submitter');
   }
 
@@ -167,7 +167,7 @@ export class Denied {
     return (
       this.#message('job', id, `this ${noun}`) ??
       this.#message('code', codeHash, `the code of this ${noun}`) ??
-      this.whyIdentity(submitter)
+      this.identityDenial(submitter)
     );
   }
 

@@ -1,6 +1,6 @@
 // Applies the access list and the code policy. Unlike a denial, a restriction deletes nothing: work
 // resumes when it is lifted.
-import { whyNotAllowed, type Access, type Right } from './access-list.ts';
+import { accessRefusal, type Access, type Right } from './access-list.ts';
 import { isApprovable, type Code, type CodePolicy } from './code-policy.ts';
 
 export class Restrictions {
@@ -18,30 +18,30 @@ export class Restrictions {
    * Why a new job or app is refused, with what the operator needs to allow it; undefined if it is
    * not.
    */
-  whyRefused(right: Right, identity: string, code: Code): string | undefined {
-    return this.#whyNot(right, identity, code, 'you');
+  refusalReason(right: Right, identity: string, code: Code): string | undefined {
+    return this.#reason(right, identity, code, 'you');
   }
 
   /** Why an existing job or app must not run; undefined if it may. */
-  whySuspended(right: Right, identity: string, code: Code): string | undefined {
-    const why = this.#whyNot(right, identity, code, 'owner');
-    return why && `Suspended. ${why}`;
+  suspensionReason(right: Right, identity: string, code: Code): string | undefined {
+    const reason = this.#reason(right, identity, code, 'owner');
+    return reason && `Suspended. ${reason}`;
   }
 
   /** Why this version of the app accepts no calls; undefined if it does. */
-  whyOutdated(app: string, version: number): string | undefined {
+  outdatedReason(app: string, version: number): string | undefined {
     const minimum = this.#minimumVersions.get(app) ?? 1;
     return version < minimum
       ? `The operator of this site requires version ${minimum} of this app or later. It takes no calls until its owner upgrades it from version ${version}.`
       : undefined;
   }
 
-  #whyNot(right: Right, identity: string, code: Code, who: 'you' | 'owner'): string | undefined {
-    const why = whyNotAllowed(this.lists, identity, right, who);
-    if (why === undefined || !isApprovable(code)) return why;
+  #reason(right: Right, identity: string, code: Code, who: 'you' | 'owner'): string | undefined {
+    const reason = accessRefusal(this.lists, identity, right, who);
+    if (reason === undefined || !isApprovable(code)) return reason;
     return this.#approved.has(code.codeHash)
       ? undefined
-      : `${why} (Or have the code approved: its hash is ${code.codeHash}.)`;
+      : `${reason} (Or have the code approved: its hash is ${code.codeHash}.)`;
   }
 }
 

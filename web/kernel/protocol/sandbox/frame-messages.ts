@@ -367,15 +367,16 @@ export function parseFrameMessage(
       return undefined;
     }
     case 'dead': {
-      const { cause, message: why } = event;
-      if ((cause !== 'flood' && cause !== 'garbled') || typeof why !== 'string') return undefined;
+      const { cause, message: reason } = event;
+      if ((cause !== 'flood' && cause !== 'garbled') || typeof reason !== 'string')
+        return undefined;
       return {
         t: 'event',
         event: {
           type: 'dead',
           cause,
           index: expected?.next ?? null,
-          message: why.slice(0, errorMessageCharsMax),
+          message: reason.slice(0, errorMessageCharsMax),
         },
       };
     }

@@ -121,11 +121,11 @@ export const abuseService: ServiceFactory<AbuseApi> = (context): Service<AbuseAp
             at: clock.wall(),
           };
           const bytes = encodeWire(report);
-          const why = await outbox.add({
+          const cause = await outbox.add({
             bytes,
             signature: await context.platform.signer.sign(reportStatement(bytes)),
           });
-          return { sent: why === '', why: why.slice(0, 300) };
+          return { sent: cause === '', reason: cause.slice(0, 300) };
         },
       },
     },

@@ -81,12 +81,12 @@ export class SignedListStore<List extends Versioned> {
     return this.platform.signer.verify(this.operator, this.kind.statement(bytes), signature);
   }
 
-  #reject(by: PeerId | null, why: string): false {
+  #reject(by: PeerId | null, reason: string): false {
     this.platform.report(
       'warning',
-      `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${why}`,
+      `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${reason}`,
     );
-    this.#refused = [...this.#refused, { by, why, at: this.platform.clock.wall() }].slice(
+    this.#refused = [...this.#refused, { by, reason, at: this.platform.clock.wall() }].slice(
       -refusedListsMax,
     );
     return false;

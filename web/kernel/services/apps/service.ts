@@ -41,7 +41,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   let loaded: Promise<unknown> = Promise.resolve();
 
   const rules = new OperatorRules();
-  const whyDenied = (app: RegisteredApp) => rules.whyNotRun(app);
+  const denialReason = (app: RegisteredApp) => rules.runRefusal(app);
 
   const unavailability: KeeperDeps['unavailability'] = (app) => {
     const {
@@ -55,7 +55,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       owner === self.identity ||
       (!limits.never.includes(owner) && (limits.jobs === 'all' || limits.follow.includes(owner)));
     if (!donating || finishing || !isWelcome || limits.never.includes(id)) return 'leaving';
-    return workersAllowed === 0 || anyway?.alone === true || whyDenied(app) !== undefined
+    return workersAllowed === 0 || anyway?.alone === true || denialReason(app) !== undefined
       ? 'busy'
       : undefined;
   };
@@ -80,7 +80,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     if (
       hasNewMembers &&
       registry.isAlive(app.standing.primary) &&
-      registry.problemOf(app) === noMajorityMessage
+      registry.errorOf(app) === noMajorityMessage
     )
       void registry.refresh(app);
     publish();
@@ -92,7 +92,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     (id) => runningKeepers.get(id)?.primary,
   );
   const primaries = new PrimaryRouter(scope, registry);
-  const owner = new AppOwner(context, registry, primaries, (app) => rules.whyNotHosted(app));
+  const owner = new AppOwner(context, registry, primaries, (app) => rules.hostingRefusal(app));
 
   const publish = () => {
     primaries.notifyChanged();
@@ -104,7 +104,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         standing: app.standing,
         here: runningKeepers.has(app.id),
         answered: runningKeepers.get(app.id)?.replica.callsServed ?? 0,
-        problem: rules.whyNotCalled(app) ?? registry.problemOf(app),
+        problem: rules.callRefusal(app) ?? registry.errorOf(app),
         warning: app.standing?.warning ?? '',
       })),
     });
@@ -131,7 +131,17 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
     return stores.peers;
   };
   const keepers: KeeperManager = new KeeperManager(
-    { context, platform, registry, objects, forks, cores, whyDenied, unavailability, storeNodes },
+    {
+      context,
+      platform,
+      registry,
+      objects,
+      forks,
+      cores,
+      denialReason,
+      unavailability,
+      storeNodes,
+    },
     rules,
     publish,
   );
@@ -160,7 +170,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   return {
     contract: appsContract,
     handlers: {
-      ...createAppClientHandlers({ ...shared, primaries, rules, unavailability, whyDenied }),
+      ...createAppClientHandlers({ ...shared, primaries, rules, unavailability, denialReason }),
       ...createAppReplicationHandlers({ ...shared, forks, dropState }),
     },
     start: () => {

@@ -9,7 +9,7 @@ const elsewhere = (item: number, step: number, of: number): RemoteItemState => (
   item,
   step,
   objects: [objectId(String(of).repeat(64))],
-  journey: '',
+  history: '',
 });
 const silent = () => undefined;
 const whole = (index: number, value: number): SavedStateChunk => ({
@@ -43,8 +43,8 @@ test('resumes from the furthest available state, then from the next, then from s
     [100, 1],
   ] as const) {
     const saved = await states.load(4);
-    expect(saved).toMatchObject({ item: 4, step, pieces: [bytes(state)] });
-    states.begin(span(4, saved!.pieces[0]));
+    expect(saved).toMatchObject({ item: 4, step, chunks: [bytes(state)] });
+    states.begin(span(4, saved!.chunks[0]));
     expect(states.discardAfterFailure(4)).toBe(true);
   }
   expect(await states.load(4)).toBeUndefined();
@@ -55,10 +55,10 @@ test('resumes from the furthest available state, then from the next, then from s
 test('counts the step as the total compute time, here and on earlier donors', async () => {
   let now = 1_000;
   const states = new ItemStates([elsewhere(0, 60_000, 3)], fetch, () => now, silent);
-  states.begin(span(0, (await states.load(0))!.pieces[0]));
+  states.begin(span(0, (await states.load(0))!.chunks[0]));
   now += 5_000;
   states.save(whole(0, 7));
-  expect(states.latest).toMatchObject({ item: 0, step: 65_000, pieces: [bytes(7)] });
+  expect(states.latest).toMatchObject({ item: 0, step: 65_000, chunks: [bytes(7)] });
   states.save(whole(0, 8));
   expect(states.latest!.step, 'it only grows').toBe(65_001);
   states.done(1);
@@ -81,11 +81,11 @@ test('appends increments to their full state until one is missed or a new full s
   states.begin(span(0, undefined));
   states.save(changed(0, 1));
   expect(states.latest, 'it follows nothing').toBeUndefined();
-  for (const piece of [whole(0, 2), changed(0, 3), changed(0, 4)]) states.save(piece);
-  expect(states.latest).toMatchObject({ pieces: [bytes(2), bytes(3), bytes(4)], before: 0 });
+  for (const chunk of [whole(0, 2), changed(0, 3), changed(0, 4)]) states.save(chunk);
+  expect(states.latest).toMatchObject({ chunks: [bytes(2), bytes(3), bytes(4)], before: 0 });
   states.missed();
   states.save(changed(0, 5));
-  expect(states.latest!.pieces).toHaveLength(3);
+  expect(states.latest!.chunks).toHaveLength(3);
   states.save(whole(0, 6));
-  expect(states.latest).toMatchObject({ pieces: [bytes(6)], before: 3 });
+  expect(states.latest).toMatchObject({ chunks: [bytes(6)], before: 3 });
 });

@@ -15,7 +15,7 @@ export interface RemoteItemState {
   /** A full state, then its increments, in order. */
   readonly objects: readonly ObjectId[];
   /** Which donors have computed the item so far, for its log. */
-  readonly journey: string;
+  readonly history: string;
   readonly receipts?: readonly Checkpoint[] | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface LocalItemState {
   readonly item: number;
   readonly step: number;
   /** A full state, then its increments, in order. */
-  readonly pieces: readonly Uint8Array[];
+  readonly chunks: readonly Uint8Array[];
   /** How many chunks this run had before these, so that a reader can tell which are new. */
   readonly before: number;
   /** The objects that the first chunks were read from. They need not be stored again. */
@@ -71,16 +71,16 @@ export class ItemStates {
     while (this.#latest?.item !== item) {
       const index = this.#remote.findIndex((one) => one.item === item);
       if (index < 0) return undefined;
-      const [{ step, objects, journey, receipts = [] }] = this.#remote.splice(index, 1) as [
+      const [{ step, objects, history, receipts = [] }] = this.#remote.splice(index, 1) as [
         RemoteItemState,
       ];
-      const pieces = await Promise.all(objects.map((object) => this.fetch(object))).catch(
+      const chunks = await Promise.all(objects.map((object) => this.fetch(object))).catch(
         () => undefined,
       );
-      if (pieces === undefined) continue;
-      this.#set({ item, step, pieces, inherited: objects });
+      if (chunks === undefined) continue;
+      this.#set({ item, step, chunks, inherited: objects });
       this.receipts.set(item, receipts);
-      this.log(item, `Resumed from a checkpoint after ${journey}.`);
+      this.log(item, `Resumed from a checkpoint after ${history}.`);
     }
     return this.#latest;
   }
@@ -117,9 +117,9 @@ export class ItemStates {
     const last = this.#latest?.item === item ? this.#latest.step : 0;
     const step = Math.max(last + 1, Math.round(before + now - this.#since));
     if (follows) {
-      this.#latest = { ...this.#latest!, step, pieces: [...this.#latest!.pieces, state] };
+      this.#latest = { ...this.#latest!, step, chunks: [...this.#latest!.chunks, state] };
       this.#count++;
-    } else this.#set({ item, step, pieces: [state], inherited: [] });
+    } else this.#set({ item, step, chunks: [state], inherited: [] });
     this.#acceptsIncrements = true;
     this.#savedAt = now;
   }
@@ -145,6 +145,6 @@ export class ItemStates {
 
   #set(state: Omit<LocalItemState, 'before'>): void {
     this.#latest = { ...state, before: this.#count };
-    this.#count += state.pieces.length;
+    this.#count += state.chunks.length;
   }
 }

@@ -101,7 +101,7 @@ export class RunQueue {
   }
 
   /** Stops the runs that exceed the new limit. Call `admit` to use a higher one. */
-  limit(count: number, shareOfTime: number, why: string): void {
+  limit(count: number, shareOfTime: number, reason: string): void {
     this.#allowed = count;
     this.cores.limit(this.#allowed, shareOfTime);
     // Apps release their surplus leases themselves.
@@ -111,14 +111,14 @@ export class RunQueue {
       running: this.#running,
       waiting: this.#waiting,
     }))
-      this.#entries.get(ticket.id)?.run.stop(why);
+      this.#entries.get(ticket.id)?.run.stop(reason);
     // Runs that are still fetching would only end up waiting.
-    if (this.#allowed === 0) for (const { run } of this.#entries.values()) run.stop(why);
+    if (this.#allowed === 0) for (const { run } of this.#entries.values()) run.stop(reason);
   }
 
   /** Runs without a worker have not started, so stopping them loses nothing. */
-  stopWaiting(why: string): void {
+  stopWaiting(reason: string): void {
     const begun = new Set(this.#running.map(({ id }) => id));
-    for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(why);
+    for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(reason);
   }
 }

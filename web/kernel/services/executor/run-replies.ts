@@ -16,7 +16,7 @@ export const describeItemState = (saved: LocalItemState | undefined, first: numb
         step: saved.step,
         before: saved.before,
         inherited: [...saved.inherited],
-        data: saved.pieces.map((_, index) => first + index),
+        data: saved.chunks.map((_, index) => first + index),
       };
 
 export const describeBlobs = (blobs: readonly CollectedBlob[]) =>

@@ -207,15 +207,15 @@ export class Run {
    * Kills the sandbox before returning. The exception is a stoppable item, which gets a moment to
    * suspend and save its state, so that no work is lost.
    */
-  stop(why: string): void {
+  stop(reason: string): void {
     if (this.#isSuspending) return;
     const sandbox = this.#stoppable;
-    if (sandbox === undefined || this.#slot.stopped) return this.kill(why);
+    if (sandbox === undefined || this.#slot.stopped) return this.kill(reason);
     this.#isSuspending = true;
-    void this.#save(sandbox, true).then(() => this.kill(why));
+    void this.#save(sandbox, true).then(() => this.kill(reason));
   }
 
-  kill(why: string): void {
+  kill(reason: string): void {
     if (this.#slot.stopped) return;
     if (this.#itemSince !== undefined)
       this.#interrupted = {
@@ -223,7 +223,7 @@ export class Run {
         ranMs: Math.max(0, this.deps.clock.now() - Math.max(this.#itemSince, this.#states.savedAt)),
       };
     this.#computedMs += this.deps.clock.now() - (this.#itemSince ?? this.deps.clock.now());
-    this.#slot.stop(why);
+    this.#slot.stop(reason);
   }
 
   /** The submitter has changed the job's layers. */
@@ -232,9 +232,9 @@ export class Run {
   }
 
   /** Stops as soon as the current item has a saved state that others can resume from. */
-  stopAtCheckpoint(why: string): void {
-    this.#stopReason = why;
-    if (why !== '' && this.#stoppable !== undefined) this.stop(why);
+  stopAtCheckpoint(reason: string): void {
+    this.#stopReason = reason;
+    if (reason !== '' && this.#stoppable !== undefined) this.stop(reason);
   }
 
   async #save(sandbox: LoadedSandbox | undefined, stay: boolean): Promise<void> {
@@ -309,7 +309,7 @@ export class Run {
       const until = this.#states.endFrom(this.#next, this.#end);
       const span: SandboxSpan = {
         ...spanOf(input, this.#next, until, this.#slot.supervision.careful),
-        ...(saved !== undefined && { restored: saved.pieces }),
+        ...(saved !== undefined && { restored: saved.chunks }),
       };
       this.#states.begin(span);
       this.#itemSince = this.deps.clock.now();

@@ -171,12 +171,12 @@ async function setUp(world: World = {}) {
     },
   });
   const resources = dispatcher.context(resourcesContract);
-  const allow = (workersAllowed: number, sentence = '', finishing = false) =>
+  const allow = (workersAllowed: number, message = '', finishing = false) =>
     resources.publish(
       'state',
       fakeResourceState({
         state: workersAllowed > 0 ? 'idle' : 'in use',
-        reason: { code: '', sentence },
+        reason: { code: '', sentence: message },
         workersAllowed,
         finishing,
         limits: { whenBusy: 'ignore', shareOfTime: world.shareOfTime ?? 100 },

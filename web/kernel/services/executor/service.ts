@@ -53,9 +53,9 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
    * Runs synchronously when the resource state is published: whatever must stop is dead when it
    * returns.
    */
-  const allow = (count: number, why: string) => {
+  const allow = (count: number, reason: string) => {
     const isReduced = count < runs.allowed;
-    runs.limit(count, pace.shareOfTime, why);
+    runs.limit(count, pace.shareOfTime, reason);
     if (isReduced) {
       prefetch.clear();
       pool.killIdle();
@@ -130,7 +130,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
                 blobs: describeBlobs(blobs),
                 saved: describeItemState(left, buffers.length),
               },
-              [...buffers, ...(left?.pieces ?? [])],
+              [...buffers, ...(left?.chunks ?? [])],
             );
           } finally {
             runs.delete(run);
@@ -180,7 +180,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           const run = runs.find(record);
           if (run === undefined) throw notRunning();
           const saved = await run.save();
-          return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.pieces ?? []);
+          return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.chunks ?? []);
         },
       },
       ...localRuns.handlers,

@@ -82,11 +82,11 @@ export class WorkerSlot {
   }
 
   /** Kills the sandbox before it returns. */
-  stop(why: string): void {
+  stop(reason: string): void {
     this.#stopped = true;
     this.#phase = 'stopping';
     this.killSandbox();
-    this.#stop(new RunEndError('stopped', why));
+    this.#stop(new RunEndError('stopped', reason));
   }
 
   async enter(alone = false): Promise<void> {

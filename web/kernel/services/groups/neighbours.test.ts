@@ -269,21 +269,23 @@ describe('the neighbour table', () => {
     const mine = book();
     const [one, two] = order.filter((peer) => peer !== self) as [PeerId, PeerId];
     const other = detailsOf(north, there, { neighbours: [{ group: south, contacts: [] }] });
-    const said = news(north, there, honest);
+    const announcement = news(north, there, honest);
     const otherwise = news(north, there, other);
-    expect(mine.versionsFor(one, [said], 0)).toEqual([]);
-    mine.onMemberReport(one, [said], 0, 0);
+    expect(mine.versionsFor(one, [announcement], 0)).toEqual([]);
+    mine.onMemberReport(one, [announcement], 0, 0);
     mine.onMemberReport(two, [{ ...otherwise, details: null }], 0, 0);
-    expect(mine.versionsFor(one, [said], 0)).toEqual([{ group: north, version: said.version }]);
+    expect(mine.versionsFor(one, [announcement], 0)).toEqual([
+      { group: north, version: announcement.version },
+    ]);
     expect(mine.versionsFor(two, [otherwise], 0)).toEqual([
       { group: north, version: detailsFromOtherBridge },
     ]);
     const later = 3 * neighbourUpdateEveryMs;
     expect(mine.versionsFor(two, [otherwise], later)).toEqual([
-      { group: north, version: said.version },
+      { group: north, version: announcement.version },
     ]);
     mine.onMemberReport(two, [otherwise], later, 0);
-    expect(mine.versionsFor(one, [said], later)).toEqual([
+    expect(mine.versionsFor(one, [announcement], later)).toEqual([
       { group: north, version: detailsFromOtherBridge },
     ]);
     expect(mine.entries.get(north)!.version).toBe(otherwise.version);

@@ -268,9 +268,9 @@ describe('a ledger', () => {
     const [ada, bob] = await group.of('ada', 'bob');
     const jobs: JobId[] = [];
     for (let i = 0; i < jobsInFlightPerIdentityMax; i++) jobs.push(await group.createJob(ada!, 1));
-    const sentence =
+    const message =
       'A submitter can have at most 700 active jobs. Wait for some to finish, or cancel some.';
-    await expect(group.createJob(ada!, 1)).rejects.toThrow(sentence);
+    await expect(group.createJob(ada!, 1)).rejects.toThrow(message);
     await group.clock.until(() => group.agree(jobs.slice(-3)), 30_000);
     const manifest = manifestOf(1, {
       submitter: ada!.platform.signer.identity,
@@ -291,7 +291,7 @@ describe('a ledger', () => {
       );
     expect(await insisted()).toMatchObject({
       ok: false,
-      fault: { code: 'overloaded', message: sentence },
+      fault: { code: 'overloaded', message },
     });
     unwrap(
       await group.clock.finish(

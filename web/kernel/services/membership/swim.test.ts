@@ -428,13 +428,13 @@ describe('a SWIM cluster', () => {
     cluster.mesh();
     for (const node of cluster.nodes) cluster.feed(node, { type: 'offer', offer: offerOf(4) });
     await cluster.clock.advance(6_000);
-    for (const giver of cluster.nodes.slice(0, 5)) {
-      cluster.feed(giver, { type: 'offer', offer: { ...offerOf(4), state: 'in use' } });
+    for (const donor of cluster.nodes.slice(0, 5)) {
+      cluster.feed(donor, { type: 'offer', offer: { ...offerOf(4), state: 'in use' } });
       const known = () =>
         cluster.nodes.every(({ swim }) =>
           swim
             .members()
-            .some(({ peer, offer }) => peer === giver.contact.peer && offer?.state === 'in use'),
+            .some(({ peer, offer }) => peer === donor.contact.peer && offer?.state === 'in use'),
         );
       await cluster.clock.until(known, 2 * probeEveryMs, 'known by all');
     }
@@ -444,15 +444,15 @@ describe('a SWIM cluster', () => {
     const cluster = new Cluster(24, 'offers');
     cluster.mesh();
     await cluster.clock.advance(3_000);
-    const giver = cluster.nodes[7]!;
-    cluster.feed(giver, { type: 'offer', offer: offerOf(7) });
+    const donor = cluster.nodes[7]!;
+    cluster.feed(donor, { type: 'offer', offer: offerOf(7) });
     const known = () =>
       cluster.nodes.every(({ swim }) =>
         swim
           .members()
-          .some(({ peer, offer }) => peer === giver.contact.peer && offer?.machine.cores === 7),
+          .some(({ peer, offer }) => peer === donor.contact.peer && offer?.machine.cores === 7),
       );
     await cluster.clock.until(known, 4_000, 'the offer known by all');
-    expect(giver.swim.incarnation).toBe(2);
+    expect(donor.swim.incarnation).toBe(2);
   });
 });

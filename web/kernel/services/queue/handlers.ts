@@ -17,17 +17,17 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
   const { clock } = context.platform;
 
   /**
-   * Only the heir is notified immediately that the part is free. If it does not claim it, the
+   * Only the successor is notified immediately that the part is free. If it does not claim it, the
    * others are notified a little later.
    */
-  function giveHeadStart(record: RecordId, heir: PeerId): void {
+  function giveHeadStart(record: RecordId, successor: PeerId): void {
     hints.withhold(record);
     context.tell(
       queueContract,
       'hints',
       'update',
       { owned: [], released: [record], ended: [] },
-      heir,
+      successor,
     );
     clock.after(headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
   }
@@ -93,9 +93,9 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         await whenLoaded();
         const job = records.get(record)?.record.job;
         const summary = job === undefined ? undefined : jobs.get(job);
-        const caught =
-          (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
-        return caught
+        const convicted =
+          (summary?.convicted ?? summary?.audit?.excluded)?.includes(call.identity) === true;
+        return convicted
           ? { granted: false, why: 'ended', retryMs: 0, owner: null }
           : holder.lock(record, call.from);
       },
@@ -159,11 +159,11 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         return { ...(await claimant.claim(open)), waiting: claimant.waiting(open) };
       },
       query: () => ({ claims: claimant.list() }),
-      delete: ({ record, how, avoidMs, heir }) => {
+      delete: ({ record, how, avoidMs, successor }) => {
         claimant.end(record, how, avoidMs ?? 0);
         if (how === 'done') remove([record], true);
         else changed();
-        if (how === 'release' && heir !== undefined) giveHeadStart(record, heir);
+        if (how === 'release' && successor !== undefined) giveHeadStart(record, successor);
         return {};
       },
     },

@@ -103,7 +103,12 @@ export class QueueMembers {
     for (const { peer, identity, store, status, offer } of this.#members) {
       if (store === null || status !== 'alive' || without.has(store)) continue;
       const durable = peer === this.self ? this.ownDurable : (offer?.storage.allowedMiB ?? 0) > 0;
-      found.push({ store, identity, keeps: durable && offer?.storage.keeps === true, durable });
+      found.push({
+        store,
+        identity,
+        storesData: durable && offer?.storage.keeps === true,
+        durable,
+      });
     }
     // No member has a store, as in a lone tab whose browser refuses IndexedDB. This page then holds
     // the records in memory.
@@ -111,7 +116,7 @@ export class QueueMembers {
       found.push({
         store: this.ownStore,
         identity: this.identity,
-        keeps: false,
+        storesData: false,
         durable: this.ownDurable,
       });
     return found;

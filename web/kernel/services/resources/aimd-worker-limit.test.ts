@@ -212,7 +212,7 @@ describe('page lag', () => {
   test('halves the workers after two lags in quick succession, but not after one or without workers', () => {
     const once = afterLag(initialYieldingState, 1_000, lagMsMin, room);
     expect(once.window).toBe(Infinity);
-    expect(afterLag(once, 2_000, lagMsMin, room)).toMatchObject({ window: 3, why: 'slow-page' });
+    expect(afterLag(once, 2_000, lagMsMin, room)).toMatchObject({ window: 3, reason: 'slow-page' });
     expect(afterLag(once, 9_000, lagMsMin, room).window).toBe(Infinity);
     expect(afterLag(once, 2_000, lagMsMin, { ...room, running: 0 }).window).toBe(Infinity);
   });
@@ -254,7 +254,7 @@ test('the window stays within its bounds, and never shrinks twice within the set
         expect(
           state.window >= 0 && (state.window === Infinity || Number.isInteger(state.window)),
         ).toBe(true);
-        expect(state.why === null).toBe(state.window === Infinity);
+        expect(state.reason === null).toBe(state.window === Infinity);
         const grew = Math.min(8, state.window) > Math.min(8, before.window);
         if (grew) growths++;
         expect(grew && atMs - before.shedAtMs < before.holdMs).toBe(false);

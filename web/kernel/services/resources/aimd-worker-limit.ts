@@ -58,7 +58,7 @@ export interface YieldingState {
    * applies immediately.
    */
   readonly window: number;
-  readonly why: 'yielding' | 'slow-page' | null;
+  readonly reason: 'yielding' | 'slow-page' | null;
   /**
    * Sums that decay over time: how long probes ran (wall-clock time), how much of that they lost,
    * and in how many gaps.
@@ -77,7 +77,7 @@ export interface YieldingState {
 
 export const initialYieldingState: YieldingState = {
   window: Infinity,
-  why: null,
+  reason: null,
   ranMs: 0,
   lostMs: 0,
   gaps: 0,
@@ -168,7 +168,9 @@ export function afterScout(
   if (clears < clearsMin) return { ...before, clears };
   const window = before.window + Math.max(1, Math.ceil(capacity.full / stepsToFull));
   const grown = { ...before, clears: 0, grownAtMs: probe.atMs };
-  return window < capacity.full ? { ...grown, window } : { ...grown, window: Infinity, why: null };
+  return window < capacity.full
+    ? { ...grown, window }
+    : { ...grown, window: Infinity, reason: null };
 }
 
 /** Other programs fill the processor beside our workers. Each call halves the workers. */
@@ -201,14 +203,14 @@ function decrease(
   atMs: number,
   freeCores: number,
   capacity: WorkerCapacity,
-  why: 'yielding' | 'slow-page',
+  reason: 'yielding' | 'slow-page',
 ): YieldingState {
   const now = Math.min(state.window, capacity.full, Math.max(1, capacity.running));
   const regretted = atMs - state.grownAtMs < regretMs;
   return {
     ...state,
     window: Math.max(0, Math.min(now >> 1, freeCores)),
-    why,
+    reason,
     // Earlier evidence does not apply to the new window.
     ranMs: 0,
     lostMs: 0,

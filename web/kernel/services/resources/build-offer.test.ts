@@ -19,7 +19,7 @@ test.each([
     quotaBytes: 0,
     workers: { claimed: 0, running: 0, stopping: 0 },
     itemsPerSecond: 0,
-    stretchSeconds: undefined,
+    idleSeconds: undefined,
   });
   expect(storage.keeps).toBe(keeps);
 });

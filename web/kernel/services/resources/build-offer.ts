@@ -14,7 +14,7 @@ export interface OfferInputs {
   readonly quotaBytes: number;
   readonly workers: WorkerCounts;
   readonly itemsPerSecond: number;
-  readonly stretchSeconds: number | undefined;
+  readonly idleSeconds: number | undefined;
 }
 
 const mebibyte = 1024 * 1024;
@@ -28,7 +28,7 @@ export function offerOf({
   quotaBytes,
   workers,
   itemsPerSecond,
-  stretchSeconds,
+  idleSeconds,
 }: OfferInputs): Offer {
   const usedMiB = Math.round(storedBytes / mebibyte);
   const quotaMiB =
@@ -46,7 +46,7 @@ export function offerOf({
       // Rounded, so that a fluctuating rate does not cause a new offer every second.
       itemsPerSecond:
         itemsPerSecond < 10 ? Math.round(itemsPerSecond * 10) / 10 : Math.round(itemsPerSecond),
-      ...(stretchSeconds === undefined ? {} : { stretchSeconds: rounded(stretchSeconds) }),
+      ...(idleSeconds === undefined ? {} : { stretchSeconds: rounded(idleSeconds) }),
     },
     // Storing data for others needs no idle machine, only consent and free space.
     storage: { keeps: consents && durable && usedMiB < allowedMiB, usedMiB, allowedMiB },

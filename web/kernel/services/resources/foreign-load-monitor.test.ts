@@ -52,7 +52,7 @@ test('detects a competing program within two seconds, even if the system favours
   others = true;
   await clock.advance(2_000);
   expect(load.window).toBe(0);
-  expect(load.why).toBe('yielding');
+  expect(load.reason).toBe('yielding');
 });
 
 test('sends a scout immediately after a worker loses time', async () => {

@@ -114,8 +114,8 @@ export class ForeignLoadMonitor {
   get window(): number {
     return this.#state.window;
   }
-  get why(): YieldingState['why'] {
-    return this.#state.why;
+  get reason(): YieldingState['reason'] {
+    return this.#state.reason;
   }
 
   /** Rounded to tenths; null while nothing is measured. */
@@ -285,7 +285,7 @@ export class ForeignLoadMonitor {
   #setState(next: YieldingState): void {
     const before = this.#state;
     this.#state = next;
-    if (before.window !== next.window || before.why !== next.why) this.#notify();
+    if (before.window !== next.window || before.reason !== next.reason) this.#notify();
   }
 
   #notify(): void {

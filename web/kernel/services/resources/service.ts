@@ -162,7 +162,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
 
   async #restore(): Promise<void> {
     const { storage } = this.context.platform;
-    const [consent, limits, stretches, pause, anyway] = await Promise.all([
+    const [consent, limits, idlePeriods, pause, anyway] = await Promise.all([
       storage.get('meta', consentKey),
       storage.get('meta', limitsKey),
       storage.get('meta', idlePeriodsKey),
@@ -176,7 +176,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
     if (pause.ok && typeof pause.value === 'number') this.#pausedUntil = pause.value;
     if (anyway.ok && typeof anyway.value === 'string' && isHex64(anyway.value))
       this.#forcedJob = jobId(anyway.value);
-    const periods = v.safeParse(idlePeriodsSchema, stretches.ok ? (stretches.value ?? []) : []);
+    const periods = v.safeParse(idlePeriodsSchema, idlePeriods.ok ? (idlePeriods.value ?? []) : []);
     if (periods.success) this.#idlePeriods = periods.output;
   }
 
@@ -269,7 +269,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
           ? Math.max(this.#recent.workers, this.#workers())
           : this.#workers(),
       window: yields ? this.#foreignLoad.window : Infinity,
-      windowWhy: yields ? this.#foreignLoad.why : null,
+      windowReason: yields ? this.#foreignLoad.reason : null,
       takenByOthers: yields ? this.#foreignLoad.taken : null,
     };
   }
@@ -295,13 +295,13 @@ class ResourcesService implements Service<typeof resourcesContract> {
   }
 
   #onIdlePeriodEnded(startedAtMs: number): void {
-    const stretches = addIdlePeriod(
+    const idlePeriods = addIdlePeriod(
       this.#idlePeriods,
       this.context.platform.clock.now() - startedAtMs,
     );
-    if (stretches === this.#idlePeriods) return;
-    this.#idlePeriods = stretches;
-    void this.#persist(idlePeriodsKey, stretches);
+    if (idlePeriods === this.#idlePeriods) return;
+    this.#idlePeriods = idlePeriods;
+    void this.#persist(idlePeriodsKey, idlePeriods);
   }
 
   /** The donor has just made an explicit choice, so earlier reasons to hold back are cleared. */
@@ -381,7 +381,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       quotaBytes: this.#quotaBytes,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
-      stretchSeconds: typicalIdleSeconds(
+      idleSeconds: typicalIdleSeconds(
         this.#idlePeriods,
         this.#memory.started ? clock.now() - (this.#memory.startedAtMs ?? 0) : 0,
       ),

@@ -31,7 +31,7 @@ const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
   storageFull: false,
   ownWorkers: 0,
   window: Infinity,
-  windowWhy: null,
+  windowReason: null,
   takenByOthers: null,
   ...change,
 });
@@ -55,7 +55,7 @@ describe('a forced job', () => {
   test('runs alone while the machine is in use or busy', () => {
     expect(anyway({ quietMs: 0 })).toEqual(['in use', 3, true]);
     expect(anyway({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
-    expect(anyway({ window: 1, windowWhy: 'yielding' })).toEqual(['in use', 3, true]);
+    expect(anyway({ window: 1, windowReason: 'yielding' })).toEqual(['in use', 3, true]);
     const pressed = {
       holds: { by: { pressure: { clearedAtMs: null, clearMs: 1_000 } }, pressedAtMs: 0 },
     };
@@ -164,7 +164,7 @@ describe('consent and user presence', () => {
     const both = { ...limits, coresInUse: 1 };
     expect(short({ limits: both, quietMs: 0 }).slice(0, 3)).toEqual(['in use', 'in-use', 1]);
     expect(short({ limits: both, quietMs: 5_000 }).slice(0, 3)).toEqual(['cooling', 'cooling', 1]);
-    expect(short({ limits: both, quietMs: 0, window: 0, windowWhy: 'yielding' })[2]).toBe(0);
+    expect(short({ limits: both, quietMs: 0, window: 0, windowReason: 'yielding' })[2]).toBe(0);
   });
 
   test('uses at least one core, and no more than the machine has', () => {
@@ -324,17 +324,17 @@ describe('constraints', () => {
   });
 
   test('competing programs reduce the workers, down to none', () => {
-    expect(short({ window: 1, windowWhy: 'yielding' }).slice(0, 3)).toEqual([
+    expect(short({ window: 1, windowReason: 'yielding' }).slice(0, 3)).toEqual([
       'idle',
       'yielding',
       1,
     ]);
-    expect(short({ window: 0, windowWhy: 'yielding' }).slice(0, 3)).toEqual([
+    expect(short({ window: 0, windowReason: 'yielding' }).slice(0, 3)).toEqual([
       'constrained',
       'yielding',
       0,
     ]);
-    expect(short({ window: 5, windowWhy: 'yielding' }).slice(0, 3)).toEqual(['idle', '', 3]);
+    expect(short({ window: 5, windowReason: 'yielding' }).slice(0, 3)).toEqual(['idle', '', 3]);
   });
 });
 

@@ -63,7 +63,7 @@ export interface ResourceFacts extends ConstraintFacts {
   readonly touch: 'input' | 'view' | null;
   /** How many workers other programs leave room for, and why not more. */
   readonly window: number;
-  readonly windowWhy: 'yielding' | 'slow-page' | null;
+  readonly windowReason: 'yielding' | 'slow-page' | null;
   readonly takenByOthers: number | null;
 }
 
@@ -135,7 +135,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   if (!common.donating)
     return {
       memory: initialPolicyMemory,
-      state: state('off', 0, [whyOff(consent, secondTab)], null),
+      state: state('off', 0, [offReason(consent, secondTab)], null),
       againInMs: null,
     };
   if (facts.signals.frozen)
@@ -187,8 +187,8 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   } else {
     const workers = Math.min(limits.cores, workersMax);
     const windowed =
-      facts.windowWhy !== null && facts.window < Math.min(limits.cores, coresOfMachine)
-        ? [facts.windowWhy]
+      facts.windowReason !== null && facts.window < Math.min(limits.cores, coresOfMachine)
+        ? [facts.windowReason]
         : [];
     started = true;
     decided = state(workers === 0 ? 'constrained' : 'idle', workers, windowed, 0);
@@ -273,7 +273,7 @@ function quietNeededMs({ touch, visible, limits }: ResourceFacts): number {
   return visible ? chosen : Math.min(chosen, hiddenQuietMs);
 }
 
-function whyOff(consent: boolean | null, secondTab: boolean): ReasonCode {
+function offReason(consent: boolean | null, secondTab: boolean): ReasonCode {
   if (secondTab) return 'other-tab';
   return consent === null ? 'not-asked' : 'not-donating';
 }

@@ -22,24 +22,26 @@ describe('a donor', () => {
     await world.clock.advance(1_500);
     expect(world.records).toEqual([]);
     expect(tab.waitingFor).toBe('No job is waiting.');
-    const given = unwrap(
+    const contributed = unwrap(
       await tab.dispatcher.bus('test').ask(schedulerContract, 'state', 'get', {}),
     ).body;
-    expect(given).toMatchObject({ itemsDone: 3_000, claimed: 0, running: 0 });
-    expect(Math.round(given.cpuMs)).toBe(30_000);
+    expect(contributed).toMatchObject({ itemsDone: 3_000, claimed: 0, running: 0 });
+    expect(Math.round(contributed.cpuMs)).toBe(30_000);
   });
 
   it('rarely wakes without a job, and publishes no duplicates', async () => {
     const world = new SchedulerCluster();
     const tab = world.tab('ann', { workers: 2 });
     await world.clock.advance(5_000);
-    const given: unknown[] = [];
-    tab.dispatcher.bus('test').watch(schedulerContract, 'given', (body) => given.push(body));
+    const contributed: unknown[] = [];
+    tab.dispatcher
+      .bus('test')
+      .watch(schedulerContract, 'contributed', (body) => contributed.push(body));
     const timers = vi.spyOn(world.clock, 'after');
     await world.clock.advance(60_000);
     expect(timers.mock.calls.length / 60).toBeLessThan(5);
     // The last publication, as a new subscriber receives it.
-    expect(given).toHaveLength(1);
+    expect(contributed).toHaveLength(1);
   });
 
   it('claims as many parts ahead as it runs', async () => {

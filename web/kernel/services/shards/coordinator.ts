@@ -113,7 +113,7 @@ export class ShardCoordinator {
     delivery: Delivery,
     failed: RangeList,
     tookMs: number,
-    unsteady?: RangeList,
+    nondeterministic?: RangeList,
   ): Promise<void> {
     const { lease, batch, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
@@ -150,7 +150,7 @@ export class ShardCoordinator {
           lease,
           gaps: subtract([range], ranges),
           groups,
-          ...(unsteady && { unsteady: intersect(unsteady, [range]) }),
+          ...(nondeterministic && { unsteady: intersect(nondeterministic, [range]) }),
         },
       });
       this.#monitor.onDelivery(delivery, failed, tookMs);

@@ -5,12 +5,12 @@ import type { Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { ComputedPart } from '../../protocol/contracts/ledger.ts';
 import { usageLinesOf, type PartMeasurement } from './compute-statement.ts';
 
-const [giver, taker] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];
+const [donor, submitter] = [identityId('a'.repeat(64)), identityId('b'.repeat(64))];
 const february = 31 * 86_400_000;
-const manifest = { submitter: taker, createdAt: 0, expires: february + 1, itemMs: 100 };
+const manifest = { submitter, createdAt: 0, expires: february + 1, itemMs: 100 };
 const part: ComputedPart = {
   event: eventId('e'.repeat(64)),
-  by: giver,
+  by: donor,
   at: february - 1,
   range: [0, 10],
   round: 0,
@@ -19,7 +19,7 @@ const part: ComputedPart = {
   tookMs: 500,
 };
 const reading: PartMeasurement = {
-  by: giver,
+  by: donor,
   used: { calls: 10, outputBytes: 1_000, memoryPeakBytes: 64 },
 };
 const lineOf = (part: ComputedPart, items: number, read: PartMeasurement) =>
@@ -28,8 +28,8 @@ const lineOf = (part: ComputedPart, items: number, read: PartMeasurement) =>
 test('credits a partly counted part proportionally, except for its peaks', () => {
   expect(lineOf(part, 4, reading)).toEqual({
     month: '1970-01',
-    giver,
-    taker,
+    giver: donor,
+    taker: submitter,
     used: { calls: 4, cpuMs: 200, outputBytes: 400, memoryPeakBytes: 64, users: 1, unmetered: 0 },
   });
 });
@@ -75,7 +75,7 @@ test.each([
     [credit, credit],
     new Map([[part.result, { ...reading, receipts }]]),
   );
-  expect(lines.filter((line) => line.giver !== giver).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
+  expect(lines.filter((line) => line.giver !== donor).map(({ used }) => used.cpuMs)).toEqual(cpuMs);
 });
 
 test('does not credit a donor again for the state that an interval check resumes from', () => {
@@ -98,9 +98,9 @@ test('does not credit a donor again for the state that an interval check resumes
 });
 
 test.each([
-  ['belongs to another donor', { ...reading, by: taker }],
-  ['covers fewer items', { by: giver, used: { calls: 1, outputBytes: 1_000 } }],
-  ['is missing', { by: giver, used: undefined }],
+  ['belongs to another donor', { ...reading, by: submitter }],
+  ['covers fewer items', { by: donor, used: { calls: 1, outputBytes: 1_000 } }],
+  ['is missing', { by: donor, used: undefined }],
 ])('only the time counts if the measurement %s', (_, read) => {
   expect(lineOf(part, 10, read).used).toEqual({ calls: 10, cpuMs: 500, users: 1, unmetered: 10 });
 });

@@ -73,7 +73,7 @@ export function creditedShareOf(
 
 export function usageLinesOf(
   {
-    submitter: taker,
+    submitter,
     createdAt,
     expires,
     itemMs,
@@ -84,14 +84,14 @@ export function usageLinesOf(
   const lines = new Map<string, UsageLine>();
   const add = (
     month: string,
-    { by: giver, team }: Pick<ComputedPart, 'by' | 'team'>,
+    { by: donor, team }: Pick<ComputedPart, 'by' | 'team'>,
     more: ResourceUsage,
   ) => {
-    const key = [month, giver, team].join();
+    const key = [month, donor, team].join();
     lines.set(key, {
       month,
-      giver,
-      taker,
+      giver: donor,
+      taker: submitter,
       ...(team !== undefined && { team }),
       used: addUsed(lines.get(key)?.used ?? {}, more),
     });

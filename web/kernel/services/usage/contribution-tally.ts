@@ -11,14 +11,14 @@ const authorsMax = 10_000;
 export type BundleContents = ReplyOf<typeof ledgerContract, 'deliveries', 'get'>;
 
 export interface ContributionTally extends Contributions {
-  readonly gifts: Omit<TeamContribution, 'job'>[];
+  readonly teamContributions: Omit<TeamContribution, 'job'>[];
   readonly evidence: Evidence[];
 }
 
 export function tallyOf({
   spans,
   parts,
-  caught,
+  convicted,
   evidence,
   checks,
 }: BundleContents): ContributionTally {
@@ -34,12 +34,12 @@ export function tallyOf({
   }));
   return {
     contributors: shares.map(({ team: _team, ...share }) => share),
-    gifts: shares.flatMap(({ tookMs: _tookMs, team, ...share }) =>
+    teamContributions: shares.flatMap(({ tookMs: _tookMs, team, ...share }) =>
       team === undefined ? [] : [{ ...share, team }],
     ),
     authors: spans.map(({ range, by, outcome }) => ({ range, by, outcome })),
     // No lone result counts in a shard, so nothing has to be recomputed.
-    caught: caught.map((identity) => ({ identity, again: 0 })),
+    convicted: convicted.map((identity) => ({ identity, again: 0 })),
     evidence,
     // What was disputed when the bundle was packed belongs to a later one.
     checks: checks && { ...checks, disputed: 0 },
@@ -52,16 +52,16 @@ export function mergeTallies(tallies: readonly ContributionTally[]): Contributio
       tallies.flatMap(({ contributors }) => contributors),
       ['items', 'parts', 'tookMs'],
     ),
-    gifts: sumBy(
-      tallies.flatMap(({ gifts }) => gifts),
+    teamContributions: sumBy(
+      tallies.flatMap(({ teamContributions }) => teamContributions),
       ['items', 'parts'],
     ),
     authors: tallies
       .flatMap(({ authors }) => authors)
       .toSorted((a, b) => a.range[0] - b.range[0])
       .slice(0, authorsMax),
-    caught: sumBy(
-      tallies.flatMap(({ caught }) => caught),
+    convicted: sumBy(
+      tallies.flatMap(({ convicted }) => convicted),
       ['again'],
     ),
     evidence: sumEvidence(tallies.flatMap(({ evidence }) => evidence)),

@@ -75,10 +75,10 @@ export class JobUsage {
     until: number,
     readsBundles: boolean,
   ): Promise<Statement> {
-    const giver = party === manifest.submitter ? undefined : party;
+    const donor = party === manifest.submitter ? undefined : party;
     const [direct, { value, unread }] = await Promise.all([
-      this.#meters.lines(manifest, await this.#credits(), giver, until),
-      this.shards.lines(manifest, giver, readsBundles ? until : 0),
+      this.#meters.lines(manifest, await this.#credits(), donor, until),
+      this.shards.lines(manifest, donor, readsBundles ? until : 0),
     ]);
     return {
       id: this.job,
@@ -102,16 +102,27 @@ export class JobUsage {
     const { contributors } = unwrap(
       await bus.ask(ledgerContract, 'decisions', 'get', { job }),
     ).body;
-    const { people, evidence, findings } = unwrap(
-      await bus.ask(ledgerContract, 'people', 'query', { job }),
+    const { donors, evidence, findings } = unwrap(
+      await bus.ask(ledgerContract, 'donors', 'query', { job }),
     ).body;
-    const caught = people
-      .filter((person) => person.caught)
+    const convicted = donors
+      .filter((person) => person.convicted)
       .map(({ identity, again }) => ({ identity, again }));
     for (const identity of convictedBy([...evidence, ...value.evidence]))
-      caught.push({ identity, again: 0 });
-    const direct = { contributors, caught, evidence, checks: findings, authors: [], gifts: [] };
-    const { gifts: _gifts, evidence: _evidence, ...all } = mergeTallies([direct, value]);
+      convicted.push({ identity, again: 0 });
+    const direct = {
+      contributors,
+      convicted,
+      evidence,
+      checks: findings,
+      authors: [],
+      teamContributions: [],
+    };
+    const {
+      teamContributions: _teams,
+      evidence: _evidence,
+      ...all
+    } = mergeTallies([direct, value]);
     return { ...all, unread };
   }
 

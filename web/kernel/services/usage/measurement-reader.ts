@@ -59,19 +59,19 @@ export class MeasurementReader {
   }
 
   /**
-   * With `giver`, only that donor's measurements are fetched, unless items can move: then their
+   * With `donor`, only that donor's measurements are fetched, unless items can move: then their
    * receipts may be in any result.
    */
   async lines(
     manifest: JobManifest,
     credits: readonly Credit[],
-    giver: IdentityId | undefined,
+    donor: IdentityId | undefined,
     until: number,
   ): Promise<DeliveryTerm<UsageLinesResult>> {
     const needed =
-      giver === undefined || hasCheckpoints(manifest)
+      donor === undefined || hasCheckpoints(manifest)
         ? credits
-        : credits.filter(({ part }) => part.by === giver);
+        : credits.filter(({ part }) => part.by === donor);
     await this.measurements.fetch(resultsOf(needed), until);
     const { values: known } = this.measurements;
     return {

@@ -66,18 +66,20 @@ export const usageService: ServiceFactory<typeof usageContract> = (
             ({ partial, sharding }) => partial === true || sharding !== undefined,
           );
           const until = jobStatements.deadline();
-          const gifts = [
-            unwrap(await context.ask(ledgerContract, 'teams', 'query', {})).body.gifts,
+          const contributions = [
+            unwrap(await context.ask(ledgerContract, 'teams', 'query', {})).body.contributions,
           ];
           // With more jobs than stay in memory, each call would read their bundles again.
           for (const { id: job } of jobs.slice(0, jobsInMemoryMax))
-            gifts.push(
-              (await usageOf(job).shards.tally(until)).value.gifts.map((gift) => ({
-                job,
-                ...gift,
-              })),
+            contributions.push(
+              (await usageOf(job).shards.tally(until)).value.teamContributions.map(
+                (contribution) => ({
+                  job,
+                  ...contribution,
+                }),
+              ),
             );
-          return { gifts: gifts.flat() };
+          return { contributions: contributions.flat() };
         },
       },
       findings: {

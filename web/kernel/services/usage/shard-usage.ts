@@ -60,17 +60,17 @@ export class ShardUsage {
     this.#tally = this.#fold((contents) => ({ value: tallyOf(contents) }), mergeTallies);
   }
 
-  lines(manifest: JobManifest, giver: IdentityId | undefined, until: number) {
+  lines(manifest: JobManifest, donor: IdentityId | undefined, until: number) {
     const { bus, platform, job } = this;
     const read = ({ spans, parts }: BundleContents) =>
       new MeasurementReader(bus, platform, job).lines(
         manifest,
         creditsOf(spans, parts),
-        giver,
+        donor,
         platform.clock.now() + measurementsMsMax,
       );
-    const fold = this.#lines.get(giver) ?? this.#fold(read, mergeLines);
-    this.#lines.set(giver, fold);
+    const fold = this.#lines.get(donor) ?? this.#fold(read, mergeLines);
+    this.#lines.set(donor, fold);
     evictOldest(this.#lines, donorsMax);
     return this.#sum(fold, until);
   }

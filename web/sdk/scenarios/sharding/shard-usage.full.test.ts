@@ -19,43 +19,47 @@ const summaryAt = async ({ kernel }: Tab) =>
 
 test('donors in every group agree with the submitter, and each item counts once, even after a retry', async () => {
   const net = await TestNetwork.open('usage', { groups: 5, size: 2 });
-  const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
-  for (const { kernel } of givers)
+  const [submitter, ...donors] = net.tabs as [Tab, ...Tab[]];
+  for (const { kernel } of donors)
     unwrap(await kernel.bus.ask(schedulerContract, 'team', 'replace', { mark: 'a'.repeat(32) }));
   const job = await net.map(120);
-  await net.eventually(() => job.progress.running >= givers.length);
+  await net.eventually(() => job.progress.running >= donors.length);
   const results = await net.settle(job.results());
-  expect((await Promise.all(givers.map(summaryAt))).some((summary) => summary?.partial)).toBe(true);
+  expect((await Promise.all(donors.map(summaryAt))).some((summary) => summary?.partial)).toBe(true);
 
   const { spans, contributors, unattributed } = await net.settle(job.overview());
   expect([contributors.length, itemsIn(contributors), unattributed]).toEqual([
-    givers.length,
+    donors.length,
     120,
     undefined,
   ]);
   expect(spans.flatMap(({ range, by }) => Array<string>(range[1] - range[0]).fill(by))).toEqual(
     results.map(({ by }) => by[0]),
   );
-  const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id, files: true }));
+  const taken = await net.settle(usageOf(submitter.kernel.bus, null, { of: job.id, files: true }));
   expect(taken).toMatchObject({ complete: true, total: { calls: 120, unmetered: 0 } });
-  for (const { kernel } of givers) {
-    const giver = kernel.self.identity;
-    expect(await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }))).toMatchObject({
+  for (const { kernel } of donors) {
+    const donor = kernel.self.identity;
+    expect(
+      await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver: donor })),
+    ).toMatchObject({
       complete: true,
-      rows: [taken.rows.find(({ id }) => id === giver)],
+      rows: [taken.rows.find(({ id }) => id === donor)],
     });
   }
   expect(
     itemsIn(
-      unwrap(await net.settle(givers.at(-1)!.kernel.bus.ask(usageContract, 'teams', 'query', {})))
-        .body.gifts,
+      unwrap(await net.settle(donors.at(-1)!.kernel.bus.ask(usageContract, 'teams', 'query', {})))
+        .body.contributions,
     ),
   ).toBe(120);
 
   await net.settle(job.retry([60, 61, 90]));
   await net.eventually(() => job.state !== 'done');
   await net.eventually(() => job.state === 'done');
-  expect((await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }))).total.calls).toBe(120);
+  expect((await net.settle(usageOf(submitter.kernel.bus, null, { of: job.id }))).total.calls).toBe(
+    120,
+  );
   expect(itemsIn((await net.settle(job.overview())).contributors)).toBe(120);
 });
 
@@ -63,19 +67,21 @@ test.each([2, 'audited'] as const)(
   'after a cancel, donors in every group agree with the submitter, with redundancy %s',
   async (redundancy) => {
     const net = await TestNetwork.open('cancel', { groups: 3, script: tripleIn(2_000) });
-    const [taker, ...givers] = net.tabs as [Tab, ...Tab[]];
+    const [submitter, ...donors] = net.tabs as [Tab, ...Tab[]];
     const job = await net.map(1_000, { redundancy });
     await net.eventually(() => job.progress.committed >= 80);
     await net.settle(job.cancel());
     await net.clock.advance(30_000);
-    const taken = await net.settle(usageOf(taker.kernel.bus, null, { of: job.id }));
-    expect([taken.complete, taken.rows.length]).toEqual([true, givers.length]);
-    for (const { kernel } of givers) {
-      const giver = kernel.self.identity;
-      const given = await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver }));
-      expect(given).toMatchObject({
+    const taken = await net.settle(usageOf(submitter.kernel.bus, null, { of: job.id }));
+    expect([taken.complete, taken.rows.length]).toEqual([true, donors.length]);
+    for (const { kernel } of donors) {
+      const donor = kernel.self.identity;
+      const contributed = await net.settle(
+        usageOf(kernel.bus, null, { by: 'giver', giver: donor }),
+      );
+      expect(contributed).toMatchObject({
         complete: true,
-        rows: [taken.rows.find(({ id }) => id === giver)],
+        rows: [taken.rows.find(({ id }) => id === donor)],
       });
     }
   },

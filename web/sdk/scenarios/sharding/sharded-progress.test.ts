@@ -69,8 +69,8 @@ test('the health of results counts their copies in other groups beside the submi
   const query = { job: jobId(job.id), from: 0, max: 1, view: 'root' } as const;
   const id = unwrap(await net.settle(bus.ask(ledgerContract, 'decisions', 'query', query))).body
     .spans[0]!.result;
-  const heldBy = async (abroad: boolean) =>
-    unwrap(await net.settle(bus.ask(blocksContract, 'objects', 'lookup', { id, abroad }))).body
-      .held;
+  const heldBy = async (remote: boolean) =>
+    unwrap(await net.settle(bus.ask(blocksContract, 'objects', 'lookup', { id, abroad: remote })))
+      .body.held;
   expect([await heldBy(false), await heldBy(true)]).toEqual([1, 3]);
 });

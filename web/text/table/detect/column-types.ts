@@ -52,7 +52,7 @@ export function typedColumn(
     if (wrong !== undefined) {
       const cause =
         declared === 'number'
-          ? whyNotNumber(cell(wrong))
+          ? nonNumberReason(cell(wrong))
           : 'is not a boolean (true/false, yes/no, T/F, Y/N or 1/0)';
       throw new TableError(
         `In column ${excerpt(position.name)}, ${excerpt(cell(wrong))} in row ${wrong + 1} ${cause}. Correct the cell, or set the type to text.`,
@@ -75,7 +75,7 @@ const isFloat = (cell: string, sign: DecimalSign) =>
 /** Also with a currency, a unit, or an accountant's negative sign. */
 const numberLike = /^[(<>+-]?\p{Sc}? ?-?\d[\d., ]*(?:e[+-]?\d+)?(?:[)-]|[\p{L}\p{Sc}%°/]{0,5})$/iu;
 
-function whyNotNumber(cell: string): string {
+function nonNumberReason(cell: string): string {
   if (/^[+-]?\d{16,}(?:[.,]\d+)?$/.test(cell)) return 'has more than 15 digits';
   return /^[+-]?0\d+$/.test(cell) ? 'has a leading zero' : 'is not a number';
 }
@@ -116,7 +116,7 @@ function inferType(
   if (other !== undefined) {
     const numeric = present.filter((row) => numberLike.test(cell(row))).length;
     const causes =
-      numeric * 2 >= present.length ? [`${located(other)} ${whyNotNumber(cell(other))}`] : [];
+      numeric * 2 >= present.length ? [`${located(other)} ${nonNumberReason(cell(other))}`] : [];
     const missing = rows.find((row) => cell(row) === 'NA' && !isQuoted(row));
     if (missing !== undefined)
       causes.push(`${located(missing)} stays a string, not a missing value`);

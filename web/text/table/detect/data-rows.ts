@@ -131,7 +131,7 @@ function skipQuestion(
   const pronoun = rows.length === 1 ? 'it' : 'them';
   return {
     option: 'skip',
-    sentence: `${described.join(' ')} ${rows.length === 1 ? 'Is it' : `Are ${rowList(rows)}`} data?`,
+    message: `${described.join(' ')} ${rows.length === 1 ? 'Is it' : `Are ${rowList(rows)}`} data?`,
     choices: [
       { value: option(certain), words: `Yes, keep ${pronoun}` },
       { value: option([...certain, ...rows]), words: `No, leave ${pronoun} out` },

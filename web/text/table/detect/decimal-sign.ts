@@ -124,7 +124,7 @@ function ask(shown: Evidence, other?: Evidence): Decimal {
     sign: '.',
     question: {
       option: 'decimal',
-      sentence: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
+      message: `Row ${shown.row.toLocaleString('en')} has "${shown.cell}" in the column "${shown.name}"${other === undefined ? '' : `, row ${other.row.toLocaleString('en')} has "${other.cell}" in "${other.name}"`}. Which is the decimal sign?`,
       choices: [choice('.'), choice(',')],
     },
   };

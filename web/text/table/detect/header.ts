@@ -64,11 +64,11 @@ export function detectHeader(
   { cells, quoted }: Grid,
   filled: readonly number[],
 ): { readonly header: number; readonly question?: TableQuestion } {
-  const ask = (sentence: string, values: readonly number[]) => ({
+  const ask = (message: string, values: readonly number[]) => ({
     header: values[0]!,
     question: {
       option: 'header' as const,
-      sentence,
+      message,
       choices: values.map((value) => ({
         value,
         words:

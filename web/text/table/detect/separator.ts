@@ -97,7 +97,7 @@ const askSeparator = (firstLine: string, separator: Separator): Detection => ({
   separator: 'none',
   question: {
     option: 'separator',
-    sentence: `Is ${excerpt(firstLine)} the name of the only column?`,
+    message: `Is ${excerpt(firstLine)} the name of the only column?`,
     choices: [
       { value: 'none', words: 'Yes, each line is one cell' },
       { value: separator, words: `No, split the lines at each ${separatorNames[separator]}` },

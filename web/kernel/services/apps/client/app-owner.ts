@@ -55,7 +55,7 @@ export class AppOwner {
     private readonly context: AppsContext,
     private readonly registry: AppRegistry,
     private readonly primaries: PrimaryRouter,
-    private readonly whyDenied: (app: RegisteredApp) => string | undefined,
+    private readonly denialReason: (app: RegisteredApp) => string | undefined,
   ) {}
 
   host(manifest: AppManifest): Promise<RegisteredApp> {
@@ -149,7 +149,7 @@ export class AppOwner {
         signature: await context.platform.signer.sign(revisionStatement(id, manifest)),
       };
       const updated = await applyRevision(context.platform, { ...app, standing: null }, revision);
-      const denied = change.code === undefined ? undefined : this.whyDenied(updated);
+      const denied = change.code === undefined ? undefined : this.denialReason(updated);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const send = (peer: PeerId) =>
         context.ask(
@@ -239,7 +239,7 @@ export class AppOwner {
       const draft = await createDraft();
       const { signed, manifest, revision } = draft;
       // Checked on every attempt: a new deny list may reach the donors before it reaches this tab.
-      const denied = this.whyDenied(draft);
+      const denied = this.denialReason(draft);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const members = await this.#findWilling(
         draft,

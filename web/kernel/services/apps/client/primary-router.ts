@@ -56,12 +56,9 @@ export class PrimaryRouter {
     for (let tries = 0; ; tries++) {
       if (scope.isClosed) throw new FaultError('unreachable', interruptedMessage);
       const app = registry.requireLive(id);
-      const problem = registry.problemOf(app);
-      if (
-        scope.now() - beganAt >=
-        (problem === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs)
-      )
-        throw new FaultError('unreachable', problem || reason);
+      const error = registry.errorOf(app);
+      if (scope.now() - beganAt >= (error === noMajorityMessage ? noMajorityTimeoutMs : timeoutMs))
+        throw new FaultError('unreachable', error || reason);
       const hasMoved = () => registry.get(id)?.standing?.primary !== app.standing?.primary;
       const members = appMembersOf(app).filter((member) => registry.isAlive(member));
       const peer: PeerId | undefined = hint ?? members[tries % members.length];

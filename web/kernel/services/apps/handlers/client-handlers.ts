@@ -15,7 +15,7 @@ import { keeperForOwner, verifyCalls } from './guards.ts';
 
 export interface AppClientHandlerDeps extends Pick<
   KeeperDeps,
-  'context' | 'registry' | 'unavailability' | 'whyDenied'
+  'context' | 'registry' | 'unavailability' | 'denialReason'
 > {
   readonly keepers: KeeperManager;
   readonly owner: AppOwner;
@@ -32,8 +32,17 @@ const noBytes = new Uint8Array(0);
 export function createAppClientHandlers(
   deps: AppClientHandlerDeps,
 ): Pick<Handlers<typeof appsContract>, ClientResource> {
-  const { context, registry, keepers, owner, primaries, rules, unavailability, whyDenied, loaded } =
-    deps;
+  const {
+    context,
+    registry,
+    keepers,
+    owner,
+    primaries,
+    rules,
+    unavailability,
+    denialReason,
+    loaded,
+  } = deps;
   const { self, platform } = context;
   const { signer } = platform;
   const { running } = keepers;
@@ -42,17 +51,17 @@ export function createAppClientHandlers(
   /** @throws FaultError if retrying is pointless */
   const redirect = (id: AppId): PrimaryRedirect => {
     const keeper = running.get(id);
-    if (keeper?.isBrokenEverywhere) throw new FaultError('refused', keeper.problem);
+    if (keeper?.isBrokenEverywhere) throw new FaultError('refused', keeper.error);
     const primary = keeper?.primary ?? registry.get(id)?.standing?.primary ?? null;
     return {
       primary: primary === self.peer ? null : primary,
-      why: keeper === undefined ? '' : (whyDenied(keeper.app) ?? keeper.problem),
+      why: keeper === undefined ? '' : (denialReason(keeper.app) ?? keeper.error),
     };
   };
 
-  const whyNotCalled = (id: AppId) => {
+  const callRefusal = (id: AppId) => {
     const known = registry.get(id);
-    return known && rules.whyNotCalled(known);
+    return known && rules.callRefusal(known);
   };
 
   return {
@@ -67,7 +76,7 @@ export function createAppClientHandlers(
         await loaded();
         const isWelcome =
           (unavailability(app) ?? 'store') === 'store' &&
-          whyDenied(app) === undefined &&
+          denialReason(app) === undefined &&
           app.manifest.network === self.network;
         return { keeps: isWelcome && (await keepers.reserve(app.id)) };
       },
@@ -116,7 +125,7 @@ export function createAppClientHandlers(
     },
     calls: {
       create: async ({ app, call, pass }, { buffers }) => {
-        const denial = whyNotCalled(app);
+        const denial = callRefusal(app);
         if (denial !== undefined) throw new FaultError('refused', denial);
         const caller = callers.get(app) ?? new AppCaller(app, context, registry, primaries);
         callers.set(app, caller);
@@ -136,8 +145,8 @@ export function createAppClientHandlers(
             'The proof of the app credential was made for a different identity.',
           );
         // Not a refusal, which would promise that no earlier attempt of these calls was applied.
-        const why = whyNotCalled(app);
-        if (why !== undefined) return { answers: null, primary: null, why };
+        const reason = callRefusal(app);
+        if (reason !== undefined) return { answers: null, primary: null, why: reason };
         const answers = await running.get(app)?.replica.submit(calls, pass?.key);
         if (answers instanceof FaultError) throw answers;
         if (answers === undefined) return { answers: null, ...redirect(app) };

@@ -141,7 +141,7 @@ export class KeeperManager {
       const app = registry.get(id);
       if (
         app?.signed.history.number !== keeper.label.history ||
-        this.rules.whyDenied(app) !== undefined
+        this.rules.denialReason(app) !== undefined
       )
         this.#stop(id);
       else if (keeper.isRemoved) {
@@ -153,7 +153,7 @@ export class KeeperManager {
       if (this.running.has(header.app) || this.#store.isBusy(header)) continue;
       const app = registry.get(header.app);
       const isOver =
-        app !== undefined && (hasAppEnded(app) || this.rules.whyDenied(app) !== undefined);
+        app !== undefined && (hasAppEnded(app) || this.rules.denialReason(app) !== undefined);
       if (isOver || header.expires < this.deps.platform.clock.wall())
         void this.#store.discard(header);
       else if (app !== undefined && mayResume(header, app)) void this.#resume(header);

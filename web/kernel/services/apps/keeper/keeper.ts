@@ -7,7 +7,7 @@ import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import {
   appsContract,
-  whyCharsMax,
+  reasonCharsMax,
   type ReplicaCondition,
   type ReplicaSetStatus,
 } from '../../../protocol/contracts/apps.ts';
@@ -77,7 +77,7 @@ export class Keeper {
   #lastContactAt: number;
   #isRecruiting = false;
   /** Why the last write of the log failed. */
-  #diskProblem: string | undefined;
+  #diskError: string | undefined;
 
   constructor(
     private readonly initial: RegisteredApp,
@@ -99,14 +99,14 @@ export class Keeper {
         persist: async (unstable) => {
           // If the others have not committed it by the time of a retry, they need this member.
           const blocksCommit =
-            this.#diskProblem !== undefined && unstable.after >= this.replica.raft.commitIndex;
+            this.#diskError !== undefined && unstable.after >= this.replica.raft.commitIndex;
           const written = await store.write(
             this.label,
             unstable,
             () => registry.writeOpFor(this.app),
             blocksCommit,
           );
-          this.#diskProblem = written.ok
+          this.#diskError = written.ok
             ? undefined
             : `The app's log cannot be written. ${written.fault.message}`;
           // Reported before the acknowledgement, so that the primary stops sending.
@@ -154,7 +154,7 @@ export class Keeper {
     const unavailability = this.deps.unavailability(this.app);
     if (
       unavailability !== 'leaving' &&
-      (this.#diskProblem !== undefined || this.deps.store.quota.isFull)
+      (this.#diskError !== undefined || this.deps.store.quota.isFull)
     )
       return 'full';
     return unavailability ?? (broken !== undefined ? 'broken' : isReady ? 'ready' : 'starting');
@@ -167,7 +167,7 @@ export class Keeper {
     const silenceMs = this.#now() - this.#lastContactAt;
     if (raft.isLeader || silenceMs <= absentAfterMs) return false;
     const isCurrent = (position: LogPosition) => comparePositions(position, raft.last) >= 0;
-    const [{ reported }, standing, isMember] = [
+    const [{ reported }, status, isMember] = [
       this.addresses,
       this.#trustedStatus,
       raft.neededMembers.includes(member),
@@ -181,11 +181,7 @@ export class Keeper {
       (isMember || reported.leads)
     )
       return true;
-    if (
-      standing &&
-      isCurrent(standing) &&
-      !standing.members.some((peer) => isSameIdentity(peer, member))
-    )
+    if (status && isCurrent(status) && !status.members.some((peer) => isSameIdentity(peer, member)))
       return true;
     return !isMember && (raft.joining || silenceMs > abandonedAfterMs);
   }
@@ -194,12 +190,12 @@ export class Keeper {
    * Why callers get no response here, or what else is wrong; '' if they only need to wait or call
    * the primary.
    */
-  get problem(): string {
+  get error(): string {
     const { raft, broken, snapshotSchedule: saves } = this.replica;
     if (!raft.isLeader)
-      return (this.#diskProblem ?? (raft.leader === undefined ? noMajorityMessage : '')).slice(
+      return (this.#diskError ?? (raft.leader === undefined ? noMajorityMessage : '')).slice(
         0,
-        whyCharsMax,
+        reasonCharsMax,
       );
     const unavailability = this.deps.unavailability(this.app);
     if (unavailability === 'leaving')
@@ -210,11 +206,11 @@ export class Keeper {
       ? chainTooLongMessage
       : '';
     return (
-      this.#diskProblem ??
+      this.#diskError ??
       broken ??
       (this.#hasCapacity ? undefined : logFullMessage) ??
-      (saves.problem || this.#divergence.problem || exhausted)
-    ).slice(0, whyCharsMax);
+      (saves.error || this.#divergence.error || exhausted)
+    ).slice(0, reasonCharsMax);
   }
 
   /** Whether the app runs on none of its members, so that retrying will not help. */
@@ -411,18 +407,18 @@ export class Keeper {
     if (!raft.hasCommittedInTerm || app.signed.history.number !== this.label.history) return;
     const warning =
       `${deps.forks.warning(app.id, this.label.history)} ${this.replica.warning}`.trim();
-    const { problem } = this;
-    const standing: ReplicaSetStatus = {
+    const { error } = this;
+    const status: ReplicaSetStatus = {
       term: raft.term,
       index: raft.last.index,
       primary: deps.context.self.peer,
       members: raft.neededMembers.map((member) => this.addresses.peerOf(member)),
       state: raft.snapshot.state,
       asleep,
-      ...(problem !== '' && { problem }),
-      ...(problem === '' && warning !== '' && { warning: warning.slice(0, whyCharsMax) }),
+      ...(error !== '' && { problem: error }),
+      ...(error === '' && warning !== '' && { warning: warning.slice(0, reasonCharsMax) }),
     };
-    if (equalBytes(encodeWire(standing), encodeWire({ ...app.standing, index: standing.index })))
+    if (equalBytes(encodeWire(status), encodeWire({ ...app.standing, index: status.index })))
       return;
     // Members may be in other groups, and so may one that has just been removed.
     const present = appMembersOf(app).filter(
@@ -434,9 +430,10 @@ export class Keeper {
       ...present,
       ...followers,
     ]);
-    deps.registry.gossip(deps.registry.merge({ ...app, standing, source: standing.primary }), [
-      ...peers,
-    ]);
+    deps.registry.gossip(
+      deps.registry.merge({ ...app, standing: status, source: status.primary }),
+      [...peers],
+    );
   }
 
   #repairMembership(): void {

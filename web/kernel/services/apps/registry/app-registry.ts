@@ -135,16 +135,16 @@ export class AppRegistry {
    */
   async refresh(app: RegisteredApp): Promise<void> {
     const members = appMembersOf(app);
-    if (this.#isInGroup(members[0]!) && this.problemOf(app) !== noMajorityMessage) return;
+    if (this.#isInGroup(members[0]!) && this.errorOf(app) !== noMajorityMessage) return;
     const answered = await this.#poll(
       app.id,
       members.filter((peer) => !this.#isInGroup(peer)),
     );
-    if (!answered || this.problemOf(this.#apps.get(app.id) ?? app) === noMajorityMessage)
+    if (!answered || this.errorOf(this.#apps.get(app.id) ?? app) === noMajorityMessage)
       await this.#search(app.id);
   }
 
-  problemOf(app: RegisteredApp): string {
+  errorOf(app: RegisteredApp): string {
     const members = appMembersOf(app);
     const reached = members.filter((peer) => this.isAlive(peer));
     if (!hasAppEnded(app) && reached.length * 2 <= members.length) return noMajorityMessage;

@@ -15,26 +15,29 @@ export class OperatorRules {
   }
 
   /** Members delete their replicas of a denied app. */
-  whyDenied({ id, manifest: { codeHash, owner } }: RegisteredApp): string | undefined {
-    return this.#denied.whyApp({ id, codeHash, submitter: owner });
+  denialReason({ id, manifest: { codeHash, owner } }: RegisteredApp): string | undefined {
+    return this.#denied.appDenial({ id, codeHash, submitter: owner });
   }
 
-  whyNotHosted(app: RegisteredApp): string | undefined {
+  hostingRefusal(app: RegisteredApp): string | undefined {
     return (
-      this.whyDenied(app) ?? this.#restrictions.whyRefused('host', app.manifest.owner, app.manifest)
+      this.denialReason(app) ??
+      this.#restrictions.refusalReason('host', app.manifest.owner, app.manifest)
     );
   }
 
   /** Members keep the log of a suspended app, without a sandbox. */
-  whyNotRun(app: RegisteredApp): string | undefined {
+  runRefusal(app: RegisteredApp): string | undefined {
     return (
-      this.whyDenied(app) ??
-      this.#restrictions.whySuspended('host', app.manifest.owner, app.manifest)
+      this.denialReason(app) ??
+      this.#restrictions.suspensionReason('host', app.manifest.owner, app.manifest)
     );
   }
 
   /** An outdated version may still run, because an upgrade needs it to export its state. */
-  whyNotCalled(app: RegisteredApp): string | undefined {
-    return this.whyNotRun(app) ?? this.#restrictions.whyOutdated(app.id, app.manifest.version ?? 1);
+  callRefusal(app: RegisteredApp): string | undefined {
+    return (
+      this.runRefusal(app) ?? this.#restrictions.outdatedReason(app.id, app.manifest.version ?? 1)
+    );
   }
 }

@@ -6,7 +6,7 @@ import type { AppManifest } from '../../../protocol/app-schemas.ts';
  * Why `identity` may not call, or undefined if it may. `credential` is the key of a pass whose
  * signature has been verified.
  */
-export function whyCallerRefused(
+export function callerRefusal(
   { access, owner, callers = [] }: AppManifest,
   identity: IdentityId,
   credential?: IdentityId,

@@ -46,7 +46,7 @@ export interface AppInstanceDeps {
   readonly objects: AppObjects;
   readonly cores: CoreLeases;
   /** Why this version of the app may not run here; undefined if it may. */
-  whyDenied(app: RegisteredApp): string | undefined;
+  denialReason(app: RegisteredApp): string | undefined;
 }
 
 export class AppInstance {
@@ -168,8 +168,8 @@ export class AppInstance {
   }
 
   async #open(sandbox: AppSandbox, app: RegisteredApp): Promise<void> {
-    const { platform, objects, whyDenied } = this.deps;
-    const denied = whyDenied(app);
+    const { platform, objects, denialReason } = this.deps;
+    const denied = denialReason(app);
     if (denied !== undefined) throw new Error(denied);
     const job = sandboxJobOf(app, await objects.code(app.manifest));
     await sandbox.open(platform.sandbox, job, (range) => objects.range(app.manifest, range));

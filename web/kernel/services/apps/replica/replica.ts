@@ -17,7 +17,7 @@ import type {
   AppLogCommand,
 } from '../../../protocol/app-schemas.ts';
 import type { UsageLine } from '../../../protocol/usage-schemas.ts';
-import { whyCallerRefused } from './access-control.ts';
+import { callerRefusal } from './access-control.ts';
 import {
   captureState,
   HiddenStateCheck,
@@ -484,7 +484,7 @@ export class AppReplica {
     for (const queued of this.#calls.splice(0)) {
       const { calls, credential, reply } = queued;
       const last = answered.get(calls.caller);
-      const refusal = whyCallerRefused(app.manifest, calls.identity, credential);
+      const refusal = callerRefusal(app.manifest, calls.identity, credential);
       if (
         taken.has(calls.caller) ||
         taken.size >= commandsPerBatchMax ||
@@ -496,9 +496,9 @@ export class AppReplica {
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
       else if (this.snapshotSchedule.isFull(calls.identity === app.manifest.owner))
         reply(
-          this.snapshotSchedule.problem === ''
+          this.snapshotSchedule.error === ''
             ? undefined
-            : new FaultError('refused', `The app's log is full. ${this.snapshotSchedule.problem}`),
+            : new FaultError('refused', `The app's log is full. ${this.snapshotSchedule.error}`),
         );
       else if (!this.deps.hasCapacity()) reply(undefined);
       else {

@@ -11,7 +11,7 @@ const divergedMessage =
 
 export class DivergenceCheck {
   /** '' unless the last comparison found a difference. */
-  problem = '';
+  error = '';
 
   constructor(
     private readonly bus: Bus,
@@ -37,12 +37,12 @@ export class DivergenceCheck {
         const own = await hash;
         if (!reply.ok || own === undefined) return 'unknown';
         if (reply.value.body.hash === own) return 'same';
-        this.problem = divergedMessage;
+        this.error = divergedMessage;
         await this.bus.ask(appsContract, 'copies', 'replace', request, { peer });
         return 'different';
       }),
     );
-    if (verdicts.includes('same') && !verdicts.includes('different')) this.problem = '';
+    if (verdicts.includes('same') && !verdicts.includes('different')) this.error = '';
     return verdicts.includes('different');
   }
 }

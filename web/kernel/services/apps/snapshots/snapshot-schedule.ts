@@ -20,7 +20,7 @@ export type SnapshotOutcome = { readonly failure: string } | { readonly postpone
 
 export class SnapshotSchedule {
   /** Why the last attempt failed; '' if it did not. */
-  problem = '';
+  error = '';
   #isPostponed = false;
   #bytes = 0;
   #dueAt = Infinity;
@@ -30,7 +30,7 @@ export class SnapshotSchedule {
 
   /** Whether it is worth staying awake for a snapshot. */
   get isPending(): boolean {
-    return this.#dueAt < Infinity && this.problem === '';
+    return this.#dueAt < Infinity && this.error === '';
   }
 
   get mayPostpone(): boolean {
@@ -65,7 +65,7 @@ export class SnapshotSchedule {
 
   /** The log has been compacted, and these commands remain. */
   onCompacted(remaining: readonly (AppLogCommand | null)[]): void {
-    [this.#bytes, this.#dueAt, this.problem, this.#isPostponed] = [0, Infinity, '', false];
+    [this.#bytes, this.#dueAt, this.error, this.#isPostponed] = [0, Infinity, '', false];
     for (const command of remaining) this.onCommitted(command);
   }
 
@@ -78,7 +78,7 @@ export class SnapshotSchedule {
     [this.#notBefore, this.#isPostponed] = [Infinity, false];
     return (outcome) => {
       const now = this.clock.now();
-      this.problem =
+      this.error =
         outcome && 'failure' in outcome
           ? `The app's state cannot be saved. ${outcome.failure}`
           : '';

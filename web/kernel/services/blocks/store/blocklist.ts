@@ -37,7 +37,8 @@ export class Blocklist {
     await loaded;
     const of = (id: ObjectId) => this.store.facts(id)?.by;
     const gone = [...this.store.objects()].filter(
-      (id) => of(id) !== this.self.identity && this.#denied.whyIdentity(of(id) ?? '') !== undefined,
+      (id) =>
+        of(id) !== this.self.identity && this.#denied.identityDenial(of(id) ?? '') !== undefined,
     );
     await this.store.dropObjects(gone);
   }
@@ -68,7 +69,7 @@ export class Blocklist {
    * belonged to
    */
   checkDenied(by: IdentityId | undefined, id: ObjectId | undefined): void {
-    const why = by === undefined ? undefined : this.#denied.whyIdentity(by);
+    const why = by === undefined ? undefined : this.#denied.identityDenial(by);
     if (why !== undefined) throw new FaultError('refused', why);
     if (id !== undefined && this.#banned.has(id))
       throw new FaultError(

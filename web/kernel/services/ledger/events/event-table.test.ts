@@ -178,9 +178,9 @@ describe('the event table', () => {
         fc.nat(),
         fc.integer({ min: 1, max: 255 }),
         (events, at, flip) => {
-          const piece = tableOf(events).pack(events.map((_, row) => row));
-          piece[at % piece.length]! ^= flip;
-          expect(() => unpackEvents(someJob, piece)).not.toThrow();
+          const chunk = tableOf(events).pack(events.map((_, row) => row));
+          chunk[at % chunk.length]! ^= flip;
+          expect(() => unpackEvents(someJob, chunk)).not.toThrow();
         },
       ),
       { numRuns: 200 },

@@ -140,12 +140,12 @@ export class EventWriter {
         at: this.platform.clock.wall(),
         body: numbered,
       } as const;
-      const why =
+      const reason =
         validateEvent(event, log.id, log.manifest) ??
         log.rejectionOf(event) ??
         log.fold.conflictWith(numbered);
-      if (why !== undefined) {
-        settle(failure('refused', why));
+      if (reason !== undefined) {
+        settle(failure('refused', reason));
         continue;
       }
       const outcome = await signEvent(this.platform, event);

@@ -35,8 +35,11 @@ export interface BatchFoldDeps {
   acceptancesOf(row: number): readonly AcceptedSpan[];
   /** How many identities must have failed at an item before it counts as failed. */
   failureQuorum(): number;
-  /** Whether the computed event in that row counts; 'unsteady' if all its items count as failed. */
-  verdictAt(row: number): 'ok' | 'unsteady' | undefined;
+  /**
+   * Whether the computed event in that row counts; 'nondeterministic' if all its items count as
+   * failed.
+   */
+  verdictAt(row: number): 'ok' | 'nondeterministic' | undefined;
 }
 
 /**

@@ -7,7 +7,7 @@ export interface UndecidedSpan {
   range: [number, number];
   round: number;
   failedBy: IdentityId[];
-  said?: PartVotes;
+  votes?: PartVotes;
   shard?: EventId;
 }
 

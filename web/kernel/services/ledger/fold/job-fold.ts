@@ -353,10 +353,11 @@ export class JobFold {
       by: readonly IdentityId[],
     ): boolean => {
       let at = first;
-      for (const { range, said } of this.votes?.open.within(batch.id, round, [first, last]) ?? []) {
+      for (const { range, votes } of this.votes?.open.within(batch.id, round, [first, last]) ??
+        []) {
         if (at < range[0] && !put(at, range[0], round, by)) return false;
         if (spans.length >= max) return false;
-        spans.push({ range: [range[0], range[1]], round, failedBy: [...by], said });
+        spans.push({ range: [range[0], range[1]], round, failedBy: [...by], votes });
         joins = false;
         at = range[1];
       }
@@ -609,7 +610,7 @@ export class JobFold {
   #status(): JobStatus {
     return jobStatusOf(this, this.manifest, {
       isUnloadable: this.#okEvents === 0 && this.#loadFailureCount() >= itemAttemptsMax,
-      unsteadyPrefix: this.#nondeterministic?.prefix(this.failed, this.#live, this.votes!),
+      nondeterministicPrefix: this.#nondeterministic?.prefix(this.failed, this.#live, this.votes!),
       longItem: () =>
         this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
     });

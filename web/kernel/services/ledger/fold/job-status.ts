@@ -30,7 +30,7 @@ interface FoldState {
 
 interface StatusFacts {
   readonly isUnloadable: boolean;
-  readonly unsteadyPrefix: number | undefined;
+  readonly nondeterministicPrefix: number | undefined;
   /** An undecided item that is repeatedly interrupted. */
   longItem(): LongItem | undefined;
 }
@@ -67,13 +67,13 @@ export function jobStatusOf(fold: FoldState, manifest: JobManifest, facts: Statu
 function failureOf(
   fold: FoldState,
   { failuresMax }: JobManifest,
-  { isUnloadable, unsteadyPrefix }: StatusFacts,
+  { isUnloadable, nondeterministicPrefix }: StatusFacts,
 ): string | undefined {
   if (isUnloadable) return `The code cannot be loaded: ${fold.loadError}`.slice(0, 2_000);
   if (fold.failed > failuresMax)
     return `${fold.failed} ${fold.failed === 1 ? 'item' : 'items'} failed; this job allows ${failuresMax}.`;
-  if (unsteadyPrefix !== undefined)
-    return `Donors got different results for most of the first ${unsteadyPrefix} items. ${fold.votes!.nondeterminismCause ?? nondeterministicCause}`;
+  if (nondeterministicPrefix !== undefined)
+    return `Donors got different results for most of the first ${nondeterministicPrefix} items. ${fold.votes!.nondeterminismCause ?? nondeterministicCause}`;
   const { abandoned, failedSamples, mismatch } = fold.settings.audit;
   return abandoned
     ? `The audit failed ${failedSamples} times, last at item ${mismatch}. Donors are lying, or the function is nondeterministic.`
@@ -88,6 +88,13 @@ export function auditCheckOf(
   { first, end, outcome, accepted }: DecidedRun,
   body: ComputedBody,
 ): NonNullable<DecidedSpan['checked']> {
-  const unsteady = outcome === 'failed' && intersect(body.failed, [[first, end]]).length === 0;
-  return { unsteady, how: 'audited', provisional: !accepted, range: body.range, others: [] };
+  const nondeterministic =
+    outcome === 'failed' && intersect(body.failed, [[first, end]]).length === 0;
+  return {
+    nondeterministic,
+    how: 'audited',
+    provisional: !accepted,
+    range: body.range,
+    others: [],
+  };
 }

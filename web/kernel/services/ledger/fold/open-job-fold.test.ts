@@ -133,7 +133,7 @@ const histories: fc.Arbitrary<Named[]> = fc
     return list;
   });
 
-interface Piece {
+interface Chunk {
   readonly batch: EventId | null;
   readonly first: number;
   readonly end: number;
@@ -142,14 +142,14 @@ interface Piece {
 /**
  * A reference implementation of append-chain.ts: which batches count, and whether the job is open.
  */
-function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
+function chainOf(list: readonly Named[]): { parts: Chunk[]; open: boolean } {
   const settings = list.flatMap(([id, { body }]) =>
     body.kind === 'setting' ? [{ id, body }] : [],
   );
-  const pieceOf = new Map<EventId, Piece & { after: EventId | null; version: number }>();
+  const chunkOf = new Map<EventId, Chunk & { after: EventId | null; version: number }>();
   for (const { id, body } of settings)
     if (body.append !== undefined)
-      pieceOf.set(id, {
+      chunkOf.set(id, {
         batch: id,
         first: body.append.first,
         end: body.append.first + body.append.input.items,
@@ -161,20 +161,20 @@ function chainOf(list: readonly Named[]): { parts: Piece[]; open: boolean } {
     if (body.kind !== 'accepted') continue;
     for (const { range, event } of body.spans) {
       const of = list.find(([id]) => id === event)?.[1].body as Body<'computed'> | undefined;
-      const piece = of?.batch === undefined ? undefined : pieceOf.get(of.batch);
-      if (of === undefined || piece === undefined) continue;
+      const chunk = of?.batch === undefined ? undefined : chunkOf.get(of.batch);
+      if (of === undefined || chunk === undefined) continue;
       if (
-        Math.max(range[0], of.range[0], piece.first) >= Math.min(range[1], of.range[1], piece.end)
+        Math.max(range[0], of.range[0], chunk.first) >= Math.min(range[1], of.range[1], chunk.end)
       )
         continue;
-      for (let at: EventId | null = piece.batch; at !== null; at = pieceOf.get(at)?.after ?? null)
+      for (let at: EventId | null = chunk.batch; at !== null; at = chunkOf.get(at)?.after ?? null)
         taken.add(at);
     }
   }
-  const parts: Piece[] = [{ batch: null, first: 0, end: own }];
+  const parts: Chunk[] = [{ batch: null, first: 0, end: own }];
   for (;;) {
     const last = parts.at(-1)!;
-    const [next] = [...pieceOf.values()]
+    const [next] = [...chunkOf.values()]
       .filter(({ after, first }) => after === last.batch && first === last.end)
       .toSorted(
         (a, b) =>

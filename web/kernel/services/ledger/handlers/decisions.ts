@@ -53,7 +53,7 @@ export function decisionHandlers(
           surplusItems: fold.surplus,
           clock: clock.toRecord() as VectorClock,
           unloadable: fold.unloadable,
-          unloadableWhy: fold.loadError,
+          loadError: fold.loadError,
           settingVersion: fold.settings.version,
           round: fold.round,
           items: fold.items,
@@ -81,11 +81,12 @@ export function decisionHandlers(
     teams: {
       query: async () => {
         await whenLoaded();
-        const gifts: TeamContribution[] = [];
+        const contributions: TeamContribution[] = [];
         for (const { id: job, fold } of store.logs())
-          for (const gift of fold.teamContributions())
-            if (gifts.length < teamContributionsMax) gifts.push({ job, ...gift });
-        return { gifts };
+          for (const contribution of fold.teamContributions())
+            if (contributions.length < teamContributionsMax)
+              contributions.push({ job, ...contribution });
+        return { contributions };
       },
     },
   };

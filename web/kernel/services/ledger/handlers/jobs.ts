@@ -39,8 +39,8 @@ export function jobHandlers(
         // elsewhere, so every member should have it.
         const tooMany =
           call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
-        const why = tooMany ? store.submitLimitError(call.identity) : undefined;
-        if (why !== undefined) throw new FaultError('overloaded', why);
+        const reason = tooMany ? store.submitLimitError(call.identity) : undefined;
+        if (reason !== undefined) throw new FaultError('overloaded', reason);
         const { id } = unwrap(await store.storeVerifiedJob(opened));
         if (store.size > before && isOutsider(call))
           void members.broadcast((peer) => sendJob(peer, signed));
@@ -69,7 +69,7 @@ export function jobHandlers(
           );
         const refusal =
           validateJob(manifest, self.network, platform.clock.wall()) ??
-          store.restrictions.whyRefused('submit', self.identity, manifest);
+          store.restrictions.refusalReason('submit', self.identity, manifest);
         if (refusal !== undefined) throw new FaultError('refused', refusal);
         const tooMany = store.submitLimitError(self.identity);
         if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);

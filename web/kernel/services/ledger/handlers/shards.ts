@@ -53,11 +53,11 @@ function rootStatus(
       );
       return { shard, needed: spanRanges(current).slice(0, shardFragmentsMax) };
     }),
-    free: free.map(({ range, round, said }) => ({
+    free: free.map(({ range, round, votes }) => ({
       batch: batchAt(range[0]),
       range,
       round,
-      voted: said !== undefined,
+      voted: votes !== undefined,
     })),
     isMarkedSharded: root.isMarkedSharded,
     leasedItems: countItems(fold.leases.leased),
@@ -74,7 +74,7 @@ function shardStatus({ log, shard, confirmedAt }: LocalShard, now: number): Shar
   return {
     shard,
     pending: spanRanges(undecided),
-    voted: spanRanges(undecided.filter(({ said }) => said !== undefined)),
+    voted: spanRanges(undecided.filter(({ votes }) => votes !== undefined)),
     failed: log.fold.failed,
     full: log.limitReached !== undefined || log.hasExhaustedDonor,
     unloadable: log.fold.committed === 0 ? log.fold.loadError : '',

@@ -3,15 +3,15 @@ import { checksPerReplyMax, donorRecordsMax } from '../../../protocol/jobs/votes
 import { reliableDonors } from '../voting/reliable-donors.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
-export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' | 'votes' | 'lone'> {
+export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'donors' | 'votes' | 'lone'> {
   const { store, router, bundles, whenLoaded, logOf } = deps;
   const { self } = deps.context;
   return {
-    people: {
+    donors: {
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
         return {
-          people: votes?.donors().slice(0, donorRecordsMax) ?? [],
+          donors: votes?.donors().slice(0, donorRecordsMax) ?? [],
           evidence: votes?.evidence() ?? [],
           findings: votes?.findings() ?? null,
         };
@@ -24,7 +24,7 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
             identity,
             agreed: 0,
             known: false,
-            caught: false,
+            convicted: false,
             again: 0,
           }
         );
@@ -34,10 +34,10 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
         const own = [...store.logs()].filter(
           ({ manifest }) => manifest.submitter === self.identity,
         );
-        const caught = new Set(own.flatMap((log) => bundles.caughtIn(log)));
+        const convicted = new Set(own.flatMap((log) => bundles.convictedIn(log)));
         return {
           known: reliableDonors(own.flatMap(({ fold }) => fold.votes?.donors() ?? [])).filter(
-            (identity) => !caught.has(identity),
+            (identity) => !convicted.has(identity),
           ),
         };
       },
@@ -47,7 +47,7 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
         const root = await logOf(job);
         const { fold } = router.logAt(root, part) ?? root;
         return {
-          said: fold.votes?.voteStatusOf(part) ?? null,
+          votes: fold.votes?.voteStatusOf(part) ?? null,
           decided: fold.isDecided(...part.range),
         };
       },

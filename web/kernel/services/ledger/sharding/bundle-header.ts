@@ -56,7 +56,7 @@ export function packBundleHeader(
   );
   const spans = all.filter(({ range }) => range[1] <= end);
   const ranges = spanRanges(spans);
-  // A vote depends on who was caught in other parts, so a checked shard sends all of its events.
+  // A vote depends on who was convicted in other parts, so a checked shard sends all of its events.
   const rows = isVoted(log.manifest)
     ? Array.from({ length: log.size }, (_, row) => row)
     : [...log.computed()]

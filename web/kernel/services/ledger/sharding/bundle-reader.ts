@@ -47,7 +47,7 @@ export class BundleReader {
     string,
     { readonly log: Promise<Outcome<JobLog>>; expiresAt: number }
   >();
-  readonly #caught = new WeakMap<JobLog, IdentityId[]>();
+  readonly #convicted = new WeakMap<JobLog, IdentityId[]>();
 
   constructor(
     private readonly platform: Platform,
@@ -75,15 +75,15 @@ export class BundleReader {
       });
     if (!log.ok) entry.expiresAt = Math.min(entry.expiresAt, clock.now() + retryAfterMs);
     else
-      this.#caught.set(root, [
-        ...new Set([...this.caughtIn(root), ...(log.value.fold.votes?.caught ?? [])]),
+      this.#convicted.set(root, [
+        ...new Set([...this.convictedIn(root), ...(log.value.fold.votes?.convicted ?? [])]),
       ]);
     return log;
   }
 
   /** Who was outvoted in the bundles that this tab has read. */
-  caughtIn(root: JobLog): IdentityId[] {
-    return this.#caught.get(root) ?? [];
+  convictedIn(root: JobLog): IdentityId[] {
+    return this.#convicted.get(root) ?? [];
   }
 
   /** What the root ledger records of a valid delivery. */
@@ -103,13 +103,13 @@ export class BundleReader {
     const failed = decidedSpansIn(log.value, delivery.ranges).filter(
       ({ outcome }) => outcome === 'failed',
     );
-    const unsteady = spanRanges(failed.filter(({ checked }) => checked?.unsteady)).slice(
-      0,
-      shardRangesMax,
-    );
+    const nondeterministic = spanRanges(
+      failed.filter(({ checked }) => checked?.nondeterministic),
+    ).slice(0, shardRangesMax);
     return success({
       failed: spanRanges(failed),
-      ...(unsteady.length > 0 && votesByItem(root.manifest) && { unsteady }),
+      ...(nondeterministic.length > 0 &&
+        votesByItem(root.manifest) && { unsteady: nondeterministic }),
       tookMs,
     });
   }
@@ -176,7 +176,7 @@ function partsOf(span: DecidedSpan, log: Outcome<JobLog>, end: number): DecidedS
       },
     ];
   const parts = decidedSpansIn(log.value, [[range[0], Math.min(range[1], end)]]);
-  if (span.checked?.unsteady)
+  if (span.checked?.nondeterministic)
     return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
   if (parts.some((part) => part.outcome !== outcome))
     return [{ ...span, shard: { ...shard, problem: 'invalid' } }];

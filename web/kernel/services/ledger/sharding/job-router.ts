@@ -157,7 +157,9 @@ export class JobRouter {
   }
 
   /** What a summary says beyond the root's fold. */
-  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
+  describe(
+    root: JobLog,
+  ): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'convicted' | 'audit'> {
     const logs = this.logsOf(root);
     const version = root.fold.leases.version + this.shards.versionOf(root);
     const active = this.#isSharding(root);
@@ -169,9 +171,9 @@ export class JobRouter {
         sharding: { active, here: logs.length - 1, version },
       }),
       ...(root.fold.votes !== undefined && {
-        caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught],
+        convicted: version > 0 ? this.shards.convictedIn(root) : [...root.fold.votes.convicted],
       }),
-      ...(excluded.length > 0 && !isAudited(root.manifest) && { caught: excluded }),
+      ...(excluded.length > 0 && !isAudited(root.manifest) && { convicted: excluded }),
       ...(isAudited(root.manifest) && {
         audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
       }),

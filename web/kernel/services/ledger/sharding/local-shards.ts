@@ -46,7 +46,7 @@ export class LocalShards {
   /** Convictions and evidence from closed shards. */
   readonly #verdicts = new WeakMap<
     JobLog,
-    { readonly caught: IdentityId[]; readonly evidence: Evidence[] }
+    { readonly convicted: IdentityId[]; readonly evidence: Evidence[] }
   >();
 
   constructor(
@@ -78,16 +78,19 @@ export class LocalShards {
    * The donors convicted by all evidence that this tab has for the job. This only bars them from
    * further parts: no fold depends on it.
    */
-  caughtIn(root: JobLog): IdentityId[] {
-    const { caught, evidence } = this.#pooled(root, [root, ...this.of(root).map(({ log }) => log)]);
-    return [...new Set([...caught, ...convictedBy(evidence)])];
+  convictedIn(root: JobLog): IdentityId[] {
+    const { convicted, evidence } = this.#pooled(root, [
+      root,
+      ...this.of(root).map(({ log }) => log),
+    ]);
+    return [...new Set([...convicted, ...convictedBy(evidence)])];
   }
 
   #pooled(root: JobLog, logs: readonly JobLog[]) {
-    const { caught = [], evidence = [] } = this.#verdicts.get(root) ?? {};
+    const { convicted = [], evidence = [] } = this.#verdicts.get(root) ?? {};
     const votes = logs.flatMap(({ fold }) => fold.votes ?? []);
     return {
-      caught: [...new Set([...caught, ...votes.flatMap((one) => one.caught)])],
+      convicted: [...new Set([...convicted, ...votes.flatMap((one) => one.convicted)])],
       evidence: sumEvidence([...evidence, ...votes.flatMap((one) => one.evidence())]),
     };
   }

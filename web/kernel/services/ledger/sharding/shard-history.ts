@@ -71,7 +71,7 @@ export async function readDelivery(
     parts: log
       .parts(0, Infinity)
       .parts.filter(({ range }) => intersect([range], ranges).length > 0),
-    caught: [...(votes?.caught ?? [])],
+    convicted: [...(votes?.convicted ?? [])],
     evidence: votes?.evidence(ranges) ?? [],
     checks: votes?.findings(ranges) ?? null,
   };

@@ -97,8 +97,8 @@ describe('a committed part', () => {
     const before = await usedBytes();
     for (const bytes of events) log.add(await arrived(bytes));
     const computedBytes = ((await usedBytes()) - before) / parts;
-    const pieces = [...missingChunks(log, new IntervalClock())];
-    const caughtUp = pieces.reduce((sum, piece) => sum + encodeWire(piece).length, 0) / parts;
+    const chunks = [...missingChunks(log, new IntervalClock())];
+    const caughtUp = chunks.reduce((sum, chunk) => sum + encodeWire(chunk).length, 0) / parts;
     const alone = encodeWire(log.chunk([parts - 1])).length;
     const clock = encodeWire(log.exchangeEntry()).length;
     for (let from = 0; from < parts; from += 512) {

@@ -252,10 +252,10 @@ export class JobLog {
   /** Packs the oldest loose events, at most `max`, for storage. */
   snapshot(max: number): {
     readonly ids: readonly EventId[];
-    readonly piece: Uint8Array<ArrayBuffer>;
+    readonly chunk: Uint8Array<ArrayBuffer>;
   } {
     const rows = this.#loose.slice(0, max);
-    return { ids: rows.map((row) => this.#table.idAt(row)), piece: this.#table.pack(rows) };
+    return { ids: rows.map((row) => this.#table.idAt(row)), chunk: this.#table.pack(rows) };
   }
 
   /** Records that the oldest `count` loose events are in a snapshot on disk. */

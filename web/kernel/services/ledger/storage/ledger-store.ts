@@ -253,7 +253,7 @@ export class LedgerStore {
     const refusal =
       validateJob(job.manifest, this.network, this.platform.clock.wall()) ??
       (this.#expired.has(job.id) ? jobExpiredReason : undefined) ??
-      this.#denied.whyJob(factsOf(job));
+      this.#denied.jobDenial(factsOf(job));
     if (refusal === jobExpiredReason) this.#markExpired(job.id);
     if (refusal !== undefined) return failure('refused', refusal);
     if (this.#logs.size >= jobsMax)
@@ -318,14 +318,14 @@ export class LedgerStore {
           return;
         }
         const event = decodeEvent(signed);
-        const why =
+        const reason =
           event === undefined
             ? 'The event is malformed.'
             : (validateEvent(event, log.id, log.manifest) ??
               log.rejectionOf(event) ??
               this.quotaError(event.identity, signed.bytes.length) ??
               (await this.#unsigned(event, signed)));
-        if (why !== undefined) refused.push({ at, why });
+        if (reason !== undefined) refused.push({ at, why: reason });
         else fresh.set(id, { id, event: event!, signed, at });
       }),
     );
@@ -425,10 +425,10 @@ export class LedgerStore {
   }
 
   async #takeSnapshot(log: JobLog): Promise<boolean> {
-    const { ids, piece } = log.snapshot(this.snapshots.whole);
-    const key = snapshotKey(log.id, hexOf(await this.platform.digest.sha256(piece)));
+    const { ids, chunk } = log.snapshot(this.snapshots.whole);
+    const key = snapshotKey(log.id, hexOf(await this.platform.digest.sha256(chunk)));
     const written = await this.platform.storage.write([
-      { table: 'events', key, value: piece },
+      { table: 'events', key, value: chunk },
       ...ids.map((id): WriteOp => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
     ]);
     if (!written.ok) return false;
@@ -460,13 +460,13 @@ export class LedgerStore {
     this.#denied = denied;
     const gone: JobLog[] = [];
     for (const log of this.logs()) {
-      const why = denied.whyJob(factsOf(log));
-      if (why === log.denial) continue;
-      this.#track(log, () => (log.denial = why));
-      if (why !== undefined && log.manifest.submitter !== own) gone.push(log);
+      const reason = denied.jobDenial(factsOf(log));
+      if (reason === log.denial) continue;
+      this.#track(log, () => (log.denial = reason));
+      if (reason !== undefined && log.manifest.submitter !== own) gone.push(log);
       log.endedAt = log.ended ? (log.endedAt ?? this.platform.clock.wall()) : null;
       // Report the end before the job disappears, so that running parts stop.
-      this.listener.changed(log, [], why !== undefined);
+      this.listener.changed(log, [], reason !== undefined);
     }
     await this.#dropAll(gone);
     return gone;
@@ -480,9 +480,9 @@ export class LedgerStore {
   restrict(restrictions: Restrictions): void {
     this.#restrictions = restrictions;
     for (const log of this.logs()) {
-      const why = restrictions.whySuspended('submit', log.manifest.submitter, log.manifest);
-      if (why === log.suspension) continue;
-      this.#track(log, () => (log.suspension = why));
+      const reason = restrictions.suspensionReason('submit', log.manifest.submitter, log.manifest);
+      if (reason === log.suspension) continue;
+      this.#track(log, () => (log.suspension = reason));
       this.listener.changed(log, [], false);
     }
   }
@@ -529,7 +529,7 @@ export class LedgerStore {
 
   #createLog(job: VerifiedJob): JobLog {
     const log = new JobLog(job, this.platform.clock.wall());
-    log.suspension = this.#restrictions.whySuspended(
+    log.suspension = this.#restrictions.suspensionReason(
       'submit',
       job.manifest.submitter,
       job.manifest,

@@ -61,7 +61,7 @@ export async function loadLedger(
       .filter(([key]) => ofJob.has(key))
       .map(([key, value]) => decodeStoredJob(platform, network, key, value, ofJob.get(key)!));
     for (const stored of await Promise.all(decoding))
-      if (stored !== undefined) onJob(stored.job, stored.pieces);
+      if (stored !== undefined) onJob(stored.job, stored.chunks);
   }
   return success(undefined);
 }
@@ -97,7 +97,7 @@ async function decodeStoredJob(
   const chunks = await Promise.all(
     events.map(([at, chunk]) => decodeChunk(platform, job.id, at, chunk)),
   );
-  return { job, pieces: chunks.filter((chunk) => chunk !== undefined) };
+  return { job, chunks: chunks.filter((chunk) => chunk !== undefined) };
 }
 
 async function decodeChunk(

@@ -208,10 +208,10 @@ export class AntiEntropy {
       if (!stored.ok && stored.fault.code === 'storage') return { fresh, failed: true };
       fresh += this.store.size - before;
     }
-    for (const { job, ...piece } of response.events) {
+    for (const { job, ...chunk } of response.events) {
       const log = this.store.get(job);
       if (log === undefined) continue;
-      const stored = await this.store.storeChunk(log, piece, peer);
+      const stored = await this.store.storeChunk(log, chunk, peer);
       if (!stored.ok) return { fresh, failed: true };
       fresh += stored.value.fresh;
     }

@@ -60,12 +60,12 @@ describe('packed events', () => {
 
   it('are rejected with a reason if not signed by their author, and the sender is logged', async () => {
     const { cluster, ada, bob, mal, job, bring } = await group();
-    const why = 'The event is not signed by its author.';
+    const reason = 'The event is not signed by its author.';
     expect(unwrap(await bring(await packedBy(mal, bob, job))).body).toEqual({
       held: 0,
       refused: [
-        { at: 0, why },
-        { at: 1, why },
+        { at: 0, why: reason },
+        { at: 1, why: reason },
       ],
     });
     expect((await cluster.summary(ada, job))?.committed).toBe(0);

@@ -15,7 +15,7 @@ import { overruledIn } from './quorum.ts';
 /** Each set includes the one before it. Only the first is an accusation. */
 export interface DonorJudgement {
   /** Banned from the job. */
-  readonly caught: ReadonlySet<IdentityId>;
+  readonly convicted: ReadonlySet<IdentityId>;
   /** More likely liars than not, so far. Their votes count only where no other donor is left. */
   readonly suspected: ReadonlySet<IdentityId>;
   /** Overruled at least once, so their results no longer count alone. */
@@ -93,28 +93,29 @@ export class Convictions {
       }
       return new Set(struck);
     };
-    const caught = strikeOut(convictionWeight);
+    const convicted = strikeOut(convictionWeight);
     const suspected = strikeOut(1);
     const overruled = [...tally.overruled].filter(
       ([identity, times]) => times > 0 && identity !== this.manifest.submitter,
     );
     return {
-      caught,
+      convicted,
       suspected,
       distrusted: new Set([...suspected, ...overruled.map(([identity]) => identity)]),
     };
   }
 
   /**
-   * What the selected disputes say about each donor, without the votes of those who are `caught`.
+   * What the selected disputes say about each donor, without the votes of those who are
+   * `convicted`.
    */
   evidence(
-    caught: ReadonlySet<IdentityId>,
+    convicted: ReadonlySet<IdentityId>,
     isSelected: (part: CheckedPart) => boolean,
   ): Evidence[] {
     const tally = new Tally();
     for (const part of this.#disputes.keys())
-      if (isSelected(part)) tally.count(this.#without(part, caught), 1);
+      if (isSelected(part)) tally.count(this.#without(part, convicted), 1);
     return [...tally.evidence].flatMap(([identity, weight]) =>
       identity === this.manifest.submitter ? [] : [{ identity, weight }],
     );

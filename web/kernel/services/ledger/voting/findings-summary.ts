@@ -24,14 +24,14 @@ export function findingsIn(parts: readonly CheckedPart[]): Omit<Findings, 'dispu
 }
 
 /**
- * Why these parts' results differ, if the cause is known not to be the job's function. `problem` is
+ * Why these parts' results differ, if the cause is known not to be the job's function. `error` is
  * the comparator's error.
  */
 export function disagreementCause(
   parts: readonly CheckedPart[],
-  problem: string,
+  error: string,
 ): string | undefined {
-  if (problem !== '') return `Results could not be compared. ${problem}`;
+  if (error !== '') return `Results could not be compared. ${error}`;
   return parts.some(differsInLastDigits)
     ? 'Results differ in the last digits between browsers. Submit the job with a tolerance, or for one engine only.'
     : undefined;

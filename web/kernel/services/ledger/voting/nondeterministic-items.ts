@@ -19,9 +19,9 @@ export function splitDisputedRange([first, end]: Range): Range[] {
  * none. Unlike a share of the items decided so far, this cannot be undone by results still in
  * flight.
  */
-function nondeterministicPrefix(unsteady: readonly Range[]): number | undefined {
-  for (let items = nondeterministicItemsMin; items < 2 * countItems(unsteady); items *= 2)
-    if (2 * countItems(intersect(unsteady, [[0, items]])) > items) return items;
+function nondeterministicPrefix(nondeterministic: readonly Range[]): number | undefined {
+  for (let items = nondeterministicItemsMin; items < 2 * countItems(nondeterministic); items *= 2)
+    if (2 * countItems(intersect(nondeterministic, [[0, items]])) > items) return items;
   return undefined;
 }
 
@@ -42,16 +42,16 @@ export class NondeterministicItems {
   prefix(
     failed: number,
     batches: readonly BatchFold[],
-    votes: { readonly unsteady: readonly Range[] },
+    votes: { readonly nondeterministic: readonly Range[] },
   ): number | undefined {
     if (this.#cached?.failed !== failed) {
-      const runs = union([...votes.unsteady, ...this.#inShards]).flatMap((range) =>
+      const runs = union([...votes.nondeterministic, ...this.#inShards]).flatMap((range) =>
         batches.flatMap((one) => [...one.decidedRuns(...range)]),
       );
-      const unsteady = runs
+      const nondeterministic = runs
         .filter(({ outcome }) => outcome === 'failed')
         .map(({ first, end }): Range => [first, end]);
-      this.#cached = { failed, prefix: nondeterministicPrefix(unsteady) };
+      this.#cached = { failed, prefix: nondeterministicPrefix(nondeterministic) };
     }
     return this.#cached.prefix;
   }

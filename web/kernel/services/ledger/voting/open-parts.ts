@@ -8,7 +8,7 @@ import { splitDisputedRange } from './nondeterministic-items.ts';
 
 export interface OpenPart {
   readonly range: Range;
-  readonly said: PartVotes;
+  readonly votes: PartVotes;
 }
 
 export class OpenParts {
@@ -21,7 +21,7 @@ export class OpenParts {
     private readonly partAt: (
       position: Pick<CheckedPart, 'batch' | 'round' | 'range'>,
     ) => CheckedPart | undefined,
-    private readonly saidOf: (part: CheckedPart) => PartVotes,
+    private readonly votesOf: (part: CheckedPart) => PartVotes,
   ) {}
 
   set(part: CheckedPart, state: 'voting' | 'split' | 'decided'): void {
@@ -45,17 +45,17 @@ export class OpenParts {
     for (const range of subranges.filter(isInside).toSorted(ascending)) {
       const part = this.partAt({ batch, round, range });
       if ((part !== undefined && this.#split.has(part)) || !isFree(range)) continue;
-      const said =
+      const votes =
         part === undefined
           ? { seals: [], answered: [], disputed: false, settling: false }
-          : this.saidOf(part);
-      open.push({ range, said: { ...said, split: true } });
+          : this.votesOf(part);
+      open.push({ range, votes: { ...votes, split: true } });
     }
     // Among overlapping parts, prefer those that most donors have computed.
     for (const part of [...this.voting]
       .filter(isNear)
       .toSorted((a, b) => donorCount(b) - donorCount(a) || ascending(a.range, b.range)))
-      if (isFree(part.range)) open.push({ range: part.range, said: this.saidOf(part) });
+      if (isFree(part.range)) open.push({ range: part.range, votes: this.votesOf(part) });
     return open.toSorted((a, b) => ascending(a.range, b.range));
   }
 }

@@ -21,9 +21,9 @@ export interface DonorResult {
 }
 
 export interface PartVerdict {
-  /** 'unsteady': every donor got a different result. */
-  readonly how: 'agreed' | 'intervals' | 'alone' | 'unsteady';
-  readonly camp: readonly DonorResult[];
+  /** 'nondeterministic': every donor got a different result. */
+  readonly how: 'agreed' | 'intervals' | 'alone' | 'nondeterministic';
+  readonly agreeing: readonly DonorResult[];
   /**
    * Rows of the results that may be delivered. Excludes supporters that only matched through the
    * comparator.
@@ -90,10 +90,13 @@ export function resultKeyOf(
   return `${manifest.close === undefined ? resultHash : (near ?? resultHash)} ${failed.join(' ')}`;
 }
 
-export const verdictFor = (how: PartVerdict['how'], camp: readonly DonorResult[]): PartVerdict => ({
+export const verdictFor = (
+  how: PartVerdict['how'],
+  agreeing: readonly DonorResult[],
+): PartVerdict => ({
   how,
-  camp,
-  rows: camp.filter(({ key }) => key === camp[0]!.key).map(({ row }) => row),
+  agreeing,
+  rows: agreeing.filter(({ key }) => key === agreeing[0]!.key).map(({ row }) => row),
 });
 
 export const isSingle = ({ range }: CheckedPart): boolean => range[1] - range[0] === 1;
@@ -116,20 +119,20 @@ export const authorsOf = ({ event }: DonorResult): IdentityId[] => [
 ];
 
 /**
- * The results of a camp that share no author, preferring those with few authors. One forged
+ * The agreeing results that share no author, preferring those with few authors. One forged
  * checkpoint could be behind all that share one.
  */
-export function independentResults(camp: readonly DonorResult[]): DonorResult[] {
+export function independentResults(agreeing: readonly DonorResult[]): DonorResult[] {
   const seen = new Set<IdentityId>();
   const independent = new Set<DonorResult>();
-  for (const result of camp.toSorted(
+  for (const result of agreeing.toSorted(
     (a, b) => authorsOf(a).length - authorsOf(b).length || byId(a, b),
   )) {
     if (authorsOf(result).some((author) => seen.has(author))) continue;
     for (const author of authorsOf(result)) seen.add(author);
     independent.add(result);
   }
-  return camp.filter((result) => independent.has(result));
+  return agreeing.filter((result) => independent.has(result));
 }
 
 /** The fields by which an event names this part. */
@@ -165,10 +168,13 @@ export const supports = (part: CheckedPart, own: DonorResult, other: DonorResult
   opinionOf(part, own, other) === true && opinionOf(part, other, own) !== false;
 
 /**
- * Groups results into camps: a result followed by its supporters. Sorted by size, then by smallest
- * event id.
+ * Groups results into agreeing sets: a result followed by its supporters. Sorted by size, then by
+ * smallest event id.
  */
-export function campsOf(part: CheckedPart, results: readonly DonorResult[]): DonorResult[][] {
+export function agreeingSetsOf(
+  part: CheckedPart,
+  results: readonly DonorResult[],
+): DonorResult[][] {
   const sorted = results.toSorted(byId);
   const leaders = sorted.filter(
     (result) => sorted.find(({ key }) => key === result.key) === result,
@@ -182,7 +188,9 @@ export function campsOf(part: CheckedPart, results: readonly DonorResult[]): Don
   const free = new Set(sorted);
   return possible
     .toSorted(bySize)
-    .flatMap((camp) => (free.has(camp[0]!) ? [camp.filter((result) => free.delete(result))] : []))
+    .flatMap((agreeing) =>
+      free.has(agreeing[0]!) ? [agreeing.filter((result) => free.delete(result))] : [],
+    )
     .toSorted(bySize);
 }
 

@@ -2,7 +2,7 @@
 import type { IdentityId } from '../../../lib/ids.ts';
 import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import {
-  campsOf,
+  agreeingSetsOf,
   opinionOf,
   votersOf,
   type DonorResult,
@@ -12,22 +12,22 @@ import { isContradiction } from './strict-convictions.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
 
 /**
- * The camp with a quorum; `camps` is sorted by size. Identities are free, so no quorum beats the
- * submitter's own machine. That may have flaked too, so where the two differ, its second run
+ * The set with a quorum; `agreeingSets` is sorted by size. Identities are free, so no quorum beats
+ * the submitter's own machine. That may have flaked too, so where the two differ, its second run
  * decides.
  */
 export function winnerOf(
   manifest: JobManifest,
   part: CheckedPart,
-  camps: readonly (readonly DonorResult[])[],
+  agreeingSets: readonly (readonly DonorResult[])[],
 ): readonly DonorResult[] | undefined {
-  const [largest = [], next = []] = camps;
+  const [largest = [], next = []] = agreeingSets;
   if (largest.length < quorumOf(manifest) || largest.length === next.length) return undefined;
   const own = submitterResultIn(manifest, part);
-  const ownCamp = own && camps.find((camp) => camp.includes(own));
-  if (ownCamp === undefined || ownCamp === largest) return largest;
+  const ownSet = own && agreeingSets.find((agreeing) => agreeing.includes(own));
+  if (ownSet === undefined || ownSet === largest) return largest;
   return part.recomputed.size === 1
-    ? [ownCamp, largest].find((camp) => camp.some(({ key }) => part.recomputed.has(key)))
+    ? [ownSet, largest].find((agreeing) => agreeing.some(({ key }) => part.recomputed.has(key)))
     : undefined;
 }
 
@@ -40,8 +40,8 @@ const submitterResultIn = (manifest: JobManifest, { results }: CheckedPart) =>
 export function awaitsSecondRun(manifest: JobManifest, part: CheckedPart): boolean {
   const own = submitterResultIn(manifest, part);
   if (own === undefined || part.recomputed.size > 0) return false;
-  return campsOf(part, [...votersOf(part).values()]).some(
-    (camp) => camp.length >= quorumOf(manifest) && !camp.includes(own),
+  return agreeingSetsOf(part, [...votersOf(part).values()]).some(
+    (agreeing) => agreeing.length >= quorumOf(manifest) && !agreeing.includes(own),
   );
 }
 
@@ -58,7 +58,7 @@ export function overruledIn(
   part: CheckedPart,
   results: readonly DonorResult[],
 ): IdentityId[] {
-  const winners = winnerOf(manifest, part, campsOf(part, results));
+  const winners = winnerOf(manifest, part, agreeingSetsOf(part, results));
   const isOpen = results.length <= quorumOf(manifest) || awaitsSecondRun(manifest, part);
   if (winners === undefined && isOpen && !isDeclaredTied(manifest, part)) return [];
   const loses = (own: DonorResult) =>

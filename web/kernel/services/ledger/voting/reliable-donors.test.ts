@@ -4,10 +4,10 @@ import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { reliableDonors } from './reliable-donors.ts';
 
 it('reputation is earned over several jobs and lost in one', () => {
-  const person = (n: number, agreed: number, caught = false) => ({
+  const person = (n: number, agreed: number, convicted = false) => ({
     identity: someIdentity(n),
     agreed,
-    caught,
+    convicted,
     known: false,
     again: 0,
   });

@@ -5,15 +5,15 @@ import { agreementsForTrustMin, knownDonorsMax } from '../../../limits.ts';
 import type { DonorRecord } from '../../../protocol/jobs/votes.ts';
 
 /**
- * `people` has one entry for each donor and job. A donor caught in any job is excluded, whatever it
- * did in the others.
+ * `donors` has one entry for each donor and job. A donor convicted in any job is excluded, whatever
+ * it did in the others.
  */
-export function reliableDonors(people: readonly DonorRecord[]): IdentityId[] {
+export function reliableDonors(donors: readonly DonorRecord[]): IdentityId[] {
   const agreed = new Map<IdentityId, number>();
-  for (const person of people)
+  for (const person of donors)
     agreed.set(
       person.identity,
-      (agreed.get(person.identity) ?? 0) + (person.caught ? -Infinity : person.agreed),
+      (agreed.get(person.identity) ?? 0) + (person.convicted ? -Infinity : person.agreed),
     );
   return [...agreed]
     .filter(([, times]) => times >= agreementsForTrustMin)

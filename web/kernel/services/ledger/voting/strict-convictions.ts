@@ -1,7 +1,13 @@
 // Convicts donors where one lost vote is proof: in deterministic programs checked by intervals, and
 // in jobs before manifest version 4. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { campsOf, isNear, opinionOf, type DonorResult, type CheckedPart } from './part-results.ts';
+import {
+  agreeingSetsOf,
+  isNear,
+  opinionOf,
+  type DonorResult,
+  type CheckedPart,
+} from './part-results.ts';
 
 /**
  * Repeatedly convicts the donor that most others contradict and discards its votes, until no donor
@@ -10,18 +16,18 @@ import { campsOf, isNear, opinionOf, type DonorResult, type CheckedPart } from '
 export function convictOutvoted(
   disputes: ReadonlyMap<CheckedPart, readonly DonorResult[]>,
 ): ReadonlySet<IdentityId> {
-  const caught = new Set<IdentityId>();
+  const convicted = new Set<IdentityId>();
   const against = new Opponents();
   for (const [part, results] of disputes) against.set(part, outvotedIn(part, results));
   for (let worst = against.worst(); worst !== undefined; worst = against.worst()) {
-    caught.add(worst);
+    convicted.add(worst);
     for (const [part, results] of disputes) {
       if (!part.results.has(worst)) continue;
-      const rest = results.filter(({ event }) => !caught.has(event.identity));
+      const rest = results.filter(({ event }) => !convicted.has(event.identity));
       against.set(part, outvotedIn(part, rest));
     }
   }
-  return caught;
+  return convicted;
 }
 
 export interface Outvoted {
@@ -33,8 +39,8 @@ export function outvotedIn(
   part: CheckedPart,
   results: readonly DonorResult[],
 ): Outvoted | undefined {
-  const camps = campsOf(part, results);
-  const [largest, next] = camps;
+  const agreeingSets = agreeingSetsOf(part, results);
+  const [largest, next] = agreeingSets;
   if (
     largest === undefined ||
     next === undefined ||
@@ -42,7 +48,7 @@ export function outvotedIn(
     largest.length === next.length
   )
     return undefined;
-  const liars = camps
+  const liars = agreeingSets
     .slice(1)
     .flat()
     .filter(

@@ -4,7 +4,7 @@ import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { sealOf } from '../../../lib/verification/result-seal.ts';
 import { agreementsForTrustMin, agreementsPerPartnerMax } from '../../../limits.ts';
 import { quorumOf, sealedHashOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { campsOf, type DonorResult, type CheckedPart } from './part-results.ts';
+import { agreeingSetsOf, type DonorResult, type CheckedPart } from './part-results.ts';
 
 export class TrackRecords {
   /** The number of parts in which two donors have agreed. */
@@ -25,14 +25,14 @@ export class TrackRecords {
   /** Counts the agreements in this part, and returns the donors that gained or lost trust. */
   recordAgreement(part: CheckedPart): IdentityId[] {
     const sealed = [...part.results.values()].filter((result) => this.isSealed(part, result));
-    const agreed = campsOf(part, sealed)
-      .filter((camp) => camp.length >= this.#quorum)
-      .map((camp) => camp.map(({ event }) => event.identity));
+    const agreed = agreeingSetsOf(part, sealed)
+      .filter((agreeing) => agreeing.length >= this.#quorum)
+      .map((agreeing) => agreeing.map(({ event }) => event.identity));
     if (JSON.stringify(agreed) === JSON.stringify(part.agreed)) return [];
     const concerned = [...new Set([...agreed, ...part.agreed].flat())];
     const before = concerned.map((donor) => this.hasEarnedTrust(donor));
-    for (const camp of part.agreed) this.#count(camp, -1);
-    for (const camp of agreed) this.#count(camp, 1);
+    for (const agreeing of part.agreed) this.#count(agreeing, -1);
+    for (const agreeing of agreed) this.#count(agreeing, 1);
     part.agreed = agreed;
     return concerned.filter((donor, i) => this.hasEarnedTrust(donor) !== before[i]);
   }

@@ -54,9 +54,9 @@ const openBy = (by: number, range: [number, number], seals: readonly Named[], re
 
 /** These donors compute a part without seeing each other's results. */
 function together(range: [number, number], answers: Readonly<Record<number, string>>): Named[] {
-  const people = Object.entries(answers).map(([by, hash]) => [Number(by), hash] as const);
-  const seals = people.map(([by, hash]) => sealBy(by, range, hash));
-  return [...seals, ...people.map(([by, hash]) => openBy(by, range, seals, hash))];
+  const donors = Object.entries(answers).map(([by, hash]) => [Number(by), hash] as const);
+  const seals = donors.map(([by, hash]) => sealBy(by, range, hash));
+  return [...seals, ...donors.map(([by, hash]) => openBy(by, range, seals, hash))];
 }
 const recomputed = (range: [number, number], resultHash: string) =>
   named({ kind: 'recomputed', range, round: 0, failed: [], resultHash }, 0);
@@ -65,10 +65,10 @@ const outcomes = (fold: JobFold) =>
   fold
     .decidedSpans(0, items)
     .map(({ range, outcome, resultHash }) => [...range, outcome, resultHash]);
-const caught = (fold: JobFold) =>
+const convicted = (fold: JobFold) =>
   fold
     .votes!.donors()
-    .filter((person) => person.caught)
+    .filter((person) => person.convicted)
     .map(({ identity }) => identity);
 
 describe('voted results', () => {
@@ -76,7 +76,7 @@ describe('voted results', () => {
     const seals = [sealBy(1, part(0)), sealBy(2, part(0))];
     const fold = foldFor(2, seals);
     expect(fold.undecided(0, 1, 9)).toMatchObject([
-      { range: part(0), said: { answered: [], disputed: false } },
+      { range: part(0), votes: { answered: [], disputed: false } },
     ]);
     fold.add(...openBy(1, part(0), seals));
     expect(outcomes(fold)).toEqual([]);
@@ -110,16 +110,16 @@ describe('voted results', () => {
     ).toEqual([]);
   });
 
-  it('are decided by a third donor when two differ; the outvoted donor is caught, but never by one vote', () => {
+  it('are decided by a third donor when two differ; the outvoted donor is convicted, but never by one vote', () => {
     const two = together(part(0), { 1: right, 2: wrong });
     const fold = foldFor(2, two);
-    expect([outcomes(fold), caught(fold)]).toEqual([[], []]);
-    expect(fold.undecided(0, 1, 9)[0]!.said!.disputed).toBe(true);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[], []]);
+    expect(fold.undecided(0, 1, 9)[0]!.votes!.disputed).toBe(true);
     fold.add(...named(computed(part(0), { resultHash: right }), 3));
-    expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(2)]]);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(2)]]);
   });
 
-  it('from two colluding liars are withdrawn once both are caught elsewhere', () => {
+  it('from two colluding liars are withdrawn once both are convicted elsewhere', () => {
     const league = together(part(0), { 1: wrong, 2: wrong });
     const fold = foldFor(2, league);
     expect(outcomes(fold)).toEqual([[0, 1, 'ok', wrong]]);
@@ -133,7 +133,7 @@ describe('voted results', () => {
         fold.add(...event);
     }
     expect(outcomes(fold)).toEqual([1, 2].map((n) => [...part(n), 'ok', right]));
-    expect(fold.votes!.donorStatus(someIdentity(1))).toMatchObject({ caught: true, again: 1 });
+    expect(fold.votes!.donorStatus(someIdentity(1))).toMatchObject({ convicted: true, again: 1 });
   });
 
   it('do not convict an honest donor outvoted by colluders whom more donors contradict', () => {
@@ -144,7 +144,7 @@ describe('voted results', () => {
       ...together(part(3), { 1: wrong, 6: right, 8: right }),
       ...together(part(4), { 2: wrong, 5: right, 8: right }),
     ];
-    expect(caught(foldFor(2, events)).toSorted()).toEqual([someIdentity(1), someIdentity(2)]);
+    expect(convicted(foldFor(2, events)).toSorted()).toEqual([someIdentity(1), someIdentity(2)]);
   });
 
   it('that differ only in the last digits accuse no donor, and agree if the job has a tolerance', () => {
@@ -165,7 +165,7 @@ describe('voted results', () => {
     const exact = foldFor(2, [...seals, ...opened]);
     expect([outcomes(exact), exact.votes!.findings().nearly]).toEqual([[], 1]);
     exact.add(...answer(3, hexNumber(1)));
-    expect([outcomes(exact).length, caught(exact)]).toEqual([1, []]);
+    expect([outcomes(exact).length, convicted(exact)]).toEqual([1, []]);
     expect(outcomes(foldFor(2, [...seals, ...opened], { close: 1e-9 }))).toHaveLength(1);
   });
 
@@ -182,7 +182,7 @@ describe('voted results', () => {
     expect(fold.failed).toBe(1);
     expect(fold.decidedSpans(0, 1)[0]).toMatchObject({
       outcome: 'failed',
-      checked: { unsteady: true },
+      checked: { nondeterministic: true },
     });
   });
 
@@ -224,7 +224,7 @@ describe('with trusted donors', () => {
     ).toBe(true);
   });
 
-  it("a caught donor's unconfirmed results are withdrawn", () => {
+  it("a convicted donor's unconfirmed results are withdrawn", () => {
     const fold = foldFor('adaptive', [
       ...warmUp,
       alone(1, 50, wrong),
@@ -233,11 +233,11 @@ describe('with trusted donors', () => {
     ]);
     expect(fold.isDecided(50, 53)).toBe(true);
     fold.add(...alone(2, 52));
-    expect([fold.isDecided(52, 53), caught(fold)]).toEqual([false, []]);
+    expect([fold.isDecided(52, 53), convicted(fold)]).toEqual([false, []]);
     const added = fold.add(...alone(3, 52));
     expect(added).toEqual({ decided: [part(52)], reopened: [[50, 52]] });
     expect(fold.votes!.donorStatus(someIdentity(1))).toMatchObject({
-      caught: true,
+      convicted: true,
       known: false,
       again: 3,
     });
@@ -253,12 +253,12 @@ describe('with trusted donors', () => {
     expect(fold.decidedSpans(50, 1)[0]!.resultHash).toBe(right);
   });
 
-  it('accepted results stay, whoever is caught', () => {
+  it('accepted results stay, whoever is convicted', () => {
     const taken = alone(1, 50, wrong);
     const fold = foldFor('adaptive', [...warmUp, taken]);
     fold.add(...named({ kind: 'accepted', spans: [{ range: part(50), event: taken[0] }] }, 0));
     for (const by of [2, 3]) fold.add(...alone(by, 50));
-    expect([caught(fold), fold.decidedSpans(50, 1)[0]]).toMatchObject([
+    expect([convicted(fold), fold.decidedSpans(50, 1)[0]]).toMatchObject([
       [someIdentity(1)],
       { resultHash: wrong, accepted: true },
     ]);
@@ -321,9 +321,9 @@ describe('closing checks', () => {
 
   it('can be failed against two newcomers, not against one', () => {
     const fold = foldFor('adaptive', [answer(1, 0, wrong), answer(1, 1, wrong), answer(2, 1)], job);
-    expect([fold.state, caught(fold)]).toEqual(['running', []]);
+    expect([fold.state, convicted(fold)]).toEqual(['running', []]);
     fold.add(...answer(3, 1));
-    expect([outcomes(fold), caught(fold)]).toEqual([[[1, 2, 'ok', right]], [someIdentity(1)]]);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[[1, 2, 'ok', right]], [someIdentity(1)]]);
   });
 });
 
@@ -355,14 +355,14 @@ describe('with a comparator', () => {
     expect(outcomes(fold)).toEqual([]);
   });
 
-  it('nothing fails and no donor is caught before the comparator has run', () => {
+  it('nothing fails and no donor is convicted before the comparator has run', () => {
     const fold = foldFor(2, together(part(0), { 1: right, 2: similar, 3: wrong }), job);
     expect(outcomes(fold)).toEqual([]);
     for (const event of [compared(2, 0, right, true), compared(1, 0, wrong, false)])
       fold.add(...event);
-    expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], []]);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[[0, 1, 'ok', right]], []]);
     fold.add(...compared(2, 0, wrong, false));
-    expect(caught(fold)).toEqual([someIdentity(3)]);
+    expect(convicted(fold)).toEqual([someIdentity(3)]);
   });
 });
 
@@ -381,12 +381,12 @@ describe('with intervals', () => {
 
   it('a sample that has missed a fault neither outvotes a whole computation nor is blamed', () => {
     const fold = foldFor('intervals', [...missed, answer(3, 0)]);
-    expect([outcomes(fold), caught(fold)]).toEqual([[], []]);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[], []]);
     fold.add(...answer(2, 0));
-    expect([outcomes(fold), caught(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(1)]]);
+    expect([outcomes(fold), convicted(fold)]).toEqual([[[0, 1, 'ok', right]], [someIdentity(1)]]);
   });
 
-  it('results resumed from the checkpoints of a caught donor are reopened', () => {
+  it('results resumed from the checkpoints of a convicted donor are reopened', () => {
     const handedOver = [
       ...missed.slice(1),
       repeated(3, 0, 2, true),
@@ -397,7 +397,7 @@ describe('with intervals', () => {
       { checked: { how: 'intervals', provisional: true } },
     ]);
     for (const event of [answer(1, 1, wrong), answer(2, 1), answer(3, 1)]) fold.add(...event);
-    expect(fold.undecided(0, 1, 1)).toMatchObject([{ said: { disputed: true, answered: [] } }]);
+    expect(fold.undecided(0, 1, 1)).toMatchObject([{ votes: { disputed: true, answered: [] } }]);
   });
 });
 
@@ -410,21 +410,21 @@ describe('from manifest version 4 on', () => {
   const tied = (by: number, range: [number, number]) =>
     named({ kind: 'tied', range, round: 0 }, by);
 
-  it('a donor is caught only for losing more often than a flaky function explains', () => {
+  it('a donor is convicted only for losing more often than a flaky function explains', () => {
     const losses = Array.from({ length: lossesToConvict }, (_, n) => outvoted(n, 1, [2, 3]));
-    expect(caught(foldFor(2, losses.slice(1).flat(), current))).toEqual([]);
-    expect(caught(foldFor(2, losses.flat(), current))).toEqual([someIdentity(1)]);
+    expect(convicted(foldFor(2, losses.slice(1).flat(), current))).toEqual([]);
+    expect(convicted(foldFor(2, losses.flat(), current))).toEqual([someIdentity(1)]);
     const inTurn = Array.from({ length: 10 * lossesToConvict }, (_, n) =>
       outvoted(n, 1 + (n % 2), [2 - (n % 2), 3]),
     );
-    expect(caught(foldFor(2, inTurn.flat(), current))).toEqual([]);
+    expect(convicted(foldFor(2, inTurn.flat(), current))).toEqual([]);
   });
 
   it('one lost vote withdraws unconfirmed results, without an accusation', () => {
     const job = { ...current, known: [someIdentity(1)] };
     expect(foldFor('adaptive', [answer(1, 50)], job).isDecided(50, 51)).toBe(true);
     const fold = foldFor('adaptive', [answer(1, 50), ...outvoted(0, 1, [2, 3])], job);
-    expect([fold.isDecided(50, 51), caught(fold)]).toEqual([false, []]);
+    expect([fold.isDecided(50, 51), convicted(fold)]).toEqual([false, []]);
   });
 
   it('what only suspects have agreed on waits for another donor, unless there is none', () => {
@@ -437,7 +437,7 @@ describe('from manifest version 4 on', () => {
       ],
       current,
     );
-    expect([fold.isDecided(0, 1), caught(fold)]).toEqual([false, []]);
+    expect([fold.isDecided(0, 1), convicted(fold)]).toEqual([false, []]);
     for (const by of [1, 2]) fold.add(...tied(by, part(0)));
     expect(fold.isDecided(0, 1)).toBe(true);
   });
@@ -462,7 +462,7 @@ describe('from manifest version 4 on', () => {
       recomputed(part(n), right),
     ]);
     const fold = foldFor(2, parts.flat(), current);
-    expect([outcomes(fold), caught(fold)]).toEqual([
+    expect([outcomes(fold), convicted(fold)]).toEqual([
       parts.map((_, n) => [...part(n), 'ok', right]),
       [],
     ]);
@@ -472,7 +472,7 @@ describe('from manifest version 4 on', () => {
     const after = (...events: Named[]) =>
       foldFor(2, [...together([0, 2], { 0: wrong, 1: right, 2: right }), ...events], current);
     const isSplit = (fold: JobFold) =>
-      fold.undecided(0, 2, 9).map(({ said }) => said?.split === true);
+      fold.undecided(0, 2, 9).map(({ votes }) => votes?.split === true);
     expect(isSplit(after())).toEqual([false]);
     expect(outcomes(after(recomputed([0, 2], right)))).toEqual([[0, 2, 'ok', right]]);
     expect(isSplit(after(recomputed([0, 2], hexNumber(7))))).toEqual([true, true]);
@@ -492,7 +492,7 @@ describe('from manifest version 4 on', () => {
     expect(fold.undecided(0, 2, 9)).toMatchObject([{ range: [0, 2] }]);
     fold.add(...tied(1, [0, 2]));
     expect(fold.undecided(0, 2, 9)).toMatchObject(
-      [0, 1].map((n) => ({ range: part(n), said: { split: true } })),
+      [0, 1].map((n) => ({ range: part(n), votes: { split: true } })),
     );
     expect(fold.failed).toBe(0);
   });
@@ -513,7 +513,7 @@ describe('from manifest version 4 on', () => {
 });
 
 it('the order and repetition of events change nothing', () => {
-  const people: Readonly<Record<number, (n: number) => string>> = {
+  const donors: Readonly<Record<number, (n: number) => string>> = {
     0: (n) => (n % 4 === 0 ? wrong : right),
     1: () => right,
     2: () => right,
@@ -536,9 +536,9 @@ it('the order and repetition of events change nothing', () => {
     .map((parts) =>
       parts.flatMap(([n, who, sealed]) =>
         sealed
-          ? together(part(n), Object.fromEntries(who.map((by) => [by, people[by]!(n)])))
+          ? together(part(n), Object.fromEntries(who.map((by) => [by, donors[by]!(n)])))
           : who.map((by) =>
-              named(computed([n, n + 1 + (n % 2)], { resultHash: people[by]!(n) }), by),
+              named(computed([n, n + 1 + (n % 2)], { resultHash: donors[by]!(n) }), by),
             ),
       ),
     );
@@ -548,8 +548,8 @@ it('the order and repetition of events change nothing', () => {
     surplus: fold.surplus,
     undecided: fold
       .undecided(0, items, items)
-      .map(({ range, said }) => [range, said?.disputed, said?.answered.toSorted()]),
-    people: fold.votes!.donors().toSorted((a, b) => (a.identity < b.identity ? -1 : 1)),
+      .map(({ range, votes }) => [range, votes?.disputed, votes?.answered.toSorted()]),
+    donors: fold.votes!.donors().toSorted((a, b) => (a.identity < b.identity ? -1 : 1)),
     contributors: fold.contributors(99),
   });
   const known: IdentityId[] = [someIdentity(2), someIdentity(4)];
@@ -558,10 +558,10 @@ it('the order and repetition of events change nothing', () => {
     .array(fc.tuple(person, fc.nat(24), person, fc.boolean()), { minLength: 20, maxLength: 40 })
     .map((all) =>
       all.flatMap(([by, n, of, same]) => [
-        compared(by, n, people[of]!(n), same),
+        compared(by, n, donors[of]!(n), same),
         repeated(by, n, of, same),
-        recomputed(part(n), people[of]!(n)),
-        answer(by, n, people[of]!(n), { resumed: true }),
+        recomputed(part(n), donors[of]!(n)),
+        answer(by, n, donors[of]!(n), { resumed: true }),
         named({ kind: 'tied', range: [n, n + 1 + (n % 2)], round: 0 }, by),
       ]),
     );

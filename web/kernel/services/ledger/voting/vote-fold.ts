@@ -1,10 +1,10 @@
 // Decides by vote which results of a checked job count (rule 14). Like the rest of the fold it
 // depends only on the set of events. There are three steps, and none depends on a later one:
 //
-//   1. trusted: agreed with others often enough, in sealed results (track-records.ts)
-//   2. caught:  loses more votes than a flaky function explains (convictions.ts)
-//   3. verdict: the result with a quorum, ignoring caught donors. A part without one is split,
-//               and a single item without one fails
+//   1. trusted:   agreed with others often enough, in sealed results (track-records.ts)
+//   2. convicted: loses more votes than a flaky function explains (convictions.ts)
+//   3. verdict:   the result with a quorum, ignoring convicted donors. A part without one is split,
+//                 and a single item without one fails
 import type { Evidence } from '../../../lib/verification/liar-evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { differingResultsMax } from '../../../limits.ts';
@@ -25,7 +25,7 @@ import {
   authorsOf,
   beginsIn,
   byId,
-  campsOf,
+  agreeingSetsOf,
   computedAt,
   emptyPart,
   independentResults,
@@ -77,7 +77,7 @@ export class Votes {
     (part) => this.#voteStatus(part),
   );
   readonly #alone = new Set<CheckedPart>();
-  readonly #unsteady = new Set<CheckedPart>();
+  readonly #nondeterministic = new Set<CheckedPart>();
   readonly #rows = new Map<number, CheckedPart>();
   /** Parts in which a donor has yet to run the comparator. */
   readonly #comparing = new Set<CheckedPart>();
@@ -85,10 +85,10 @@ export class Votes {
   readonly #passed = new Map<IdentityId, number>();
   /** The row of each donor's latest result for a part that was decided alone. */
   readonly #checkedAt = new Map<IdentityId, number>();
-  #problem = '';
+  #comparatorError = '';
   /** How many different results fail a part. It depends on the number of donors. */
   #differingMin = 0;
-  #judged: DonorJudgement = { caught: new Set(), suspected: new Set(), distrusted: new Set() };
+  #judged: DonorJudgement = { convicted: new Set(), suspected: new Set(), distrusted: new Set() };
   /** Undefined where one lost vote convicts (strict-convictions.ts). */
   readonly #convictions: Convictions | undefined;
   readonly #byItem: boolean;
@@ -119,10 +119,11 @@ export class Votes {
     else if (body.kind === 'compared') {
       const key = opinionKey(identity, body.resultHash);
       part.opinions?.set(key, body.same && part.opinions.get(key) !== false);
-      if (body.problem !== undefined && body.problem > this.#problem) this.#problem = body.problem;
+      if (body.problem !== undefined && body.problem > this.#comparatorError)
+        this.#comparatorError = body.problem;
     } else {
       part.sampled?.repeated.push({ ...event, body });
-      // The part is re-evaluated if the interval's author is caught.
+      // The part is re-evaluated if the interval's author is convicted.
       this.#partFor(body.by, body);
     }
     return this.#reevaluate(part);
@@ -131,7 +132,7 @@ export class Votes {
   addResult(id: EventId, row: number, event: ComputedEvent): VerdictChange[] {
     const { body, identity } = event;
     const part = this.#partFor(identity, body);
-    // The part is re-evaluated if an earlier author of its lane is caught.
+    // The part is re-evaluated if an earlier author of its lane is convicted.
     for (const author of body.lane?.authors ?? []) this.#partFor(author, body);
     this.#rows.set(row, part);
     if (this.#alone.has(part) && body.opens === undefined) this.#checkedAt.set(identity, row);
@@ -150,10 +151,10 @@ export class Votes {
   }
 
   /** How the computed event in `row` counts; undefined if it does not. */
-  of(row: number): 'ok' | 'unsteady' | undefined {
+  of(row: number): 'ok' | 'nondeterministic' | undefined {
     const verdict = this.#rows.get(row)?.verdict;
     if (verdict?.rows.includes(row) !== true) return undefined;
-    return verdict.how === 'unsteady' ? 'unsteady' : 'ok';
+    return verdict.how === 'nondeterministic' ? 'nondeterministic' : 'ok';
   }
 
   /** Who agrees with the computed event in `row`, which counts or was accepted. */
@@ -162,25 +163,25 @@ export class Votes {
     job: { readonly ended: boolean; readonly open: boolean },
   ): NonNullable<DecidedSpan['checked']> {
     const part = this.#rows.get(row)!;
-    const { how, camp: winners = [] } = part.verdict ?? {};
+    const { how, agreeing: winners = [] } = part.verdict ?? {};
     const has = (results: readonly DonorResult[]) => results.some((result) => result.row === row);
     // An accepted result outlives its verdict, as when its donors come under suspicion. They still
     // agreed on it.
-    const camp =
+    const agreeing =
       has(winners) || !this.#byItem
         ? winners
-        : (campsOf(part, [...votersOf(part).values()])
+        : (agreeingSetsOf(part, [...votersOf(part).values()])
             .map(independentResults)
             .find(has) ?? []);
-    const own = camp.find((result) => result.row === row);
-    const others = own === undefined ? [] : camp.filter((result) => result !== own);
+    const own = agreeing.find((result) => result.row === row);
+    const others = own === undefined ? [] : agreeing.filter((result) => result !== own);
     const near = this.manifest.close === undefined ? undefined : own?.event.body.near;
     // An open job may never end, so there it is enough that the author has passed a later check.
     const awaitsChecks = job.open
       ? this.#awaitsCheck(part)
       : how === 'alone' || how === 'intervals';
     return {
-      unsteady: how === 'unsteady',
+      nondeterministic: how === 'nondeterministic',
       how: others.length === 0 ? 'alone' : how === 'intervals' ? how : 'agreed',
       provisional: !job.ended && (awaitsChecks || this.#awaitsSubmitter(part)),
       ...(near !== undefined && { near }),
@@ -201,7 +202,7 @@ export class Votes {
   closingChecks(decides: (row: number, range: Range) => boolean): ClosingCheck[] {
     const latest = new Map<IdentityId, readonly [CheckedPart, DonorResult]>();
     for (const part of this.#alone) {
-      const result = part.verdict!.camp[0]!;
+      const result = part.verdict!.agreeing[0]!;
       if (!this.#awaitsCheck(part) || !decides(result.row, part.range)) continue;
       const before = latest.get(result.event.identity);
       const later = before === undefined ? 1 : computedAt(part, result) - computedAt(...before);
@@ -238,7 +239,7 @@ export class Votes {
       const own = part.results.get(self);
       if (own === undefined || uncomparedBy(part, own).length > 0) return [];
       const answered = [...part.results.keys()].filter(
-        (identity) => !this.#judged.caught.has(identity),
+        (identity) => !this.#judged.convicted.has(identity),
       );
       // For its second run, the submitter counts as a further donor.
       const pending = awaitsSecondRun(this.manifest, part) ? this.manifest.submitter : undefined;
@@ -255,8 +256,8 @@ export class Votes {
   }
 
   /** Items on which donors could not agree. */
-  get unsteady(): Range[] {
-    return [...this.#unsteady].map(({ range }) => range);
+  get nondeterministic(): Range[] {
+    return [...this.#nondeterministic].map(({ range }) => range);
   }
 
   /**
@@ -279,11 +280,11 @@ export class Votes {
   /** With `within`, only the parts that begin in these ranges are counted. */
   findings(within: readonly Range[] = [[0, Infinity]]): Findings {
     const parts = [...this.#parts.values()].filter(beginsIn(within));
-    return { ...findingsIn(parts), disputed: this.#tied().length, problem: this.#problem };
+    return { ...findingsIn(parts), disputed: this.#tied().length, problem: this.#comparatorError };
   }
 
   evidence(within: readonly Range[] = [[0, Infinity]]): Evidence[] {
-    return this.#convictions?.evidence(this.#judged.caught, beginsIn(within)) ?? [];
+    return this.#convictions?.evidence(this.#judged.convicted, beginsIn(within)) ?? [];
   }
 
   /** What the job waits for because results differ; '' if none do. */
@@ -291,13 +292,13 @@ export class Votes {
     const tied = this.#tied();
     return tied.length === 0
       ? ''
-      : (disagreementCause(tied, this.#problem) ??
+      : (disagreementCause(tied, this.#comparatorError) ??
           'Some results differ and need another donor to break the tie.');
   }
 
   /** Why donors could not agree on items, if it is not the job's function. */
   get nondeterminismCause(): string | undefined {
-    return disagreementCause([...this.#unsteady], this.#problem);
+    return disagreementCause([...this.#nondeterministic], this.#comparatorError);
   }
 
   donorStatus(identity: IdentityId): DonorRecord {
@@ -305,13 +306,13 @@ export class Votes {
       identity,
       agreed: this.#records.agreedOf(identity),
       known: this.#isTrusted(identity),
-      caught: this.#judged.caught.has(identity),
+      convicted: this.#judged.convicted.has(identity),
       again: this.#withdrawnItems(identity),
     };
   }
 
-  get caught(): readonly IdentityId[] {
-    return [...this.#judged.caught];
+  get convicted(): readonly IdentityId[] {
+    return [...this.#judged.convicted];
   }
 
   donors(): DonorRecord[] {
@@ -361,7 +362,7 @@ export class Votes {
   /** Whether the part rests on one donor who has passed no check since. */
   #awaitsCheck(part: CheckedPart): boolean {
     if (!this.#hasClosingChecks || part.verdict?.how !== 'alone') return false;
-    const result = part.verdict.camp[0]!;
+    const result = part.verdict.agreeing[0]!;
     const { identity } = result.event;
     return (
       identity !== this.manifest.submitter && computedAt(part, result) > this.#passedAt(identity)
@@ -393,19 +394,19 @@ export class Votes {
     const results = allResults(part);
     return (
       part.relayed.size > 0 ||
-      part.sampled.repeated.some(({ body }) => !body.same || this.#judged.caught.has(body.by)) ||
+      part.sampled.repeated.some(({ body }) => !body.same || this.#judged.convicted.has(body.by)) ||
       results.some(
-        ({ key, event }) => key !== results[0]!.key || this.#judged.caught.has(event.identity),
+        ({ key, event }) => key !== results[0]!.key || this.#judged.convicted.has(event.identity),
       )
     );
   }
 
   /**
-   * The number of items that counted on this caught donor's results, with no other support than
-   * from caught donors.
+   * The number of items that counted on this convicted donor's results, with no other support than
+   * from convicted donors.
    */
   #withdrawnItems(identity: IdentityId): number {
-    if (!this.#judged.caught.has(identity)) return 0;
+    if (!this.#judged.convicted.has(identity)) return 0;
     let items = 0;
     for (const part of this.#partsOf.get(identity)!) {
       const own = part.results.get(identity);
@@ -419,7 +420,7 @@ export class Votes {
       const counted = this.#records.isSealed(part, own)
         ? others.length + 1 >= this.#quorum
         : this.#records.hasEarnedTrust(identity) || part.sampled !== undefined;
-      if (counted && others.every((other) => this.#judged.caught.has(other)))
+      if (counted && others.every((other) => this.#judged.convicted.has(other)))
         items += part.range[1] - part.range[0];
     }
     return items;
@@ -464,7 +465,7 @@ export class Votes {
     if (judge) {
       const before = this.#judged;
       this.#judged = this.#convictions?.judge() ?? this.#outvoted();
-      for (const level of ['caught', 'suspected', 'distrusted'] as const)
+      for (const level of ['convicted', 'suspected', 'distrusted'] as const)
         changed(before[level], this.#judged[level]).forEach(invalidate);
     }
     return [...stale].flatMap((each) => this.#decide(each) ?? []);
@@ -474,10 +475,10 @@ export class Votes {
     const outvoted = convictOutvoted(
       new Map([...this.#disputed].map((part) => [part, this.#counted(part)])),
     );
-    const caught = new Set(
+    const convicted = new Set(
       [...outvoted].filter((identity) => !this.#byItem || identity !== this.manifest.submitter),
     );
-    return { caught, suspected: caught, distrusted: caught };
+    return { convicted, suspected: convicted, distrusted: convicted };
   }
 
   /**
@@ -489,7 +490,7 @@ export class Votes {
     const results = this.#eligible(
       part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part),
     );
-    if (results.length < this.#quorum || campsOf(part, results).length < 2) return false;
+    if (results.length < this.#quorum || agreeingSetsOf(part, results).length < 2) return false;
     const answersMax = isSingle(part) ? this.#differingMin : this.#quorum + 1;
     const isSettling = this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
     return isDeclaredTied(this.manifest, part) || (results.length >= answersMax && !isSettling);
@@ -497,7 +498,7 @@ export class Votes {
 
   #eligible(results: readonly DonorResult[]): DonorResult[] {
     return results.filter(
-      (result) => !authorsOf(result).some((author) => this.#judged.caught.has(author)),
+      (result) => !authorsOf(result).some((author) => this.#judged.convicted.has(author)),
     );
   }
 
@@ -519,50 +520,50 @@ export class Votes {
         this.#records.hasEarnedTrust(result.event.identity) || this.#records.isSealed(part, result),
     );
     if (reliable.length === 0 || reliable.length === results.length) return reliable;
-    const camps = campsOf(part, reliable);
+    const agreeingSets = agreeingSetsOf(part, reliable);
     // There may be only newcomers left for a closing check. It takes two of them to object.
     const objections = this.#hasClosingChecks
-      ? results.filter((result) => opinionOf(part, result, camps[0]![0]!) === false)
+      ? results.filter((result) => opinionOf(part, result, agreeingSets[0]![0]!) === false)
       : [];
-    return camps.length > 1 || objections.length >= 2 ? results : reliable;
+    return agreeingSets.length > 1 || objections.length >= 2 ? results : reliable;
   }
 
   #differs(part: CheckedPart): boolean {
-    return part.results.size > 1 && campsOf(part, this.#counted(part)).length > 1;
+    return part.results.size > 1 && agreeingSetsOf(part, this.#counted(part)).length > 1;
   }
 
   #verdictOf(part: CheckedPart): PartVerdict | undefined {
     if (part.relayed.size > 0) {
-      const camps = campsOf(part, this.#eligible([...votersOf(part).values()])).map(
+      const agreeingSets = agreeingSetsOf(part, this.#eligible([...votersOf(part).values()])).map(
         independentResults,
       );
       const winner = winnerOf(
         this.manifest,
         part,
-        camps.toSorted((a, b) => b.length - a.length),
+        agreeingSets.toSorted((a, b) => b.length - a.length),
       );
       return winner && verdictFor('agreed', winner);
     }
     if (part.sampled !== undefined && part.results.size < this.#quorum) {
-      const [camp = []] = campsOf(part, [
+      const [agreeing = []] = agreeingSetsOf(part, [
         ...new Map([...part.sampled.results, ...part.results]).values(),
       ]);
-      if (camp.length < this.#quorum || this.#isDoubted(part)) return undefined;
+      if (agreeing.length < this.#quorum || this.#isDoubted(part)) return undefined;
       // The donor who did most of the work decides, because parts are sized by that event's time.
-      const [longest] = camp.toSorted((a, b) => b.event.body.tookMs - a.event.body.tookMs);
-      return { how: 'intervals', camp, rows: [longest!.row] };
+      const [longest] = agreeing.toSorted((a, b) => b.event.body.tookMs - a.event.body.tookMs);
+      return { how: 'intervals', agreeing, rows: [longest!.row] };
     }
     const counted = this.#counted(part);
     const ignored = isDeclaredTied(this.manifest, part)
-      ? this.#judged.caught
+      ? this.#judged.convicted
       : this.#judged.suspected;
     const results = counted.filter(({ event }) => !ignored.has(event.identity));
     if (results.length === 0) return undefined;
-    // If no donor disagrees, an agreement with a donor who was caught elsewhere still stands.
-    const camps = campsOf(part, this.#differs(part) ? results : counted);
-    const largest = camps[0]!;
-    const next = camps[1];
-    const winner = winnerOf(this.manifest, part, camps);
+    // If no donor disagrees, an agreement with a donor who was convicted elsewhere still stands.
+    const agreeingSets = agreeingSetsOf(part, this.#differs(part) ? results : counted);
+    const largest = agreeingSets[0]!;
+    const next = agreeingSets[1];
+    const winner = winnerOf(this.manifest, part, agreeingSets);
     if (winner !== undefined) return verdictFor('agreed', winner);
     if (next === undefined) {
       const { hasFailures, event } = largest[0]!;
@@ -572,11 +573,12 @@ export class Votes {
         : this.#records.hasEarnedTrust(event.identity);
       return isLone && !hasFailures ? verdictFor('alone', largest) : undefined;
     }
-    if (this.#byItem || largest.length > 1 || camps.length < this.#differingMin) return undefined;
+    if (this.#byItem || largest.length > 1 || agreeingSets.length < this.#differingMin)
+      return undefined;
     const rejectAll = results.filter((own) =>
       results.every((other) => other === own || opinionOf(part, own, other) === false),
     );
-    return rejectAll.length >= 2 ? verdictFor('unsteady', largest) : undefined;
+    return rejectAll.length >= 2 ? verdictFor('nondeterministic', largest) : undefined;
   }
 
   #decide(part: CheckedPart): VerdictChange | undefined {
@@ -584,15 +586,19 @@ export class Votes {
     let verdict = this.#verdictOf(part);
     const isExhausted = verdict === undefined && this.#isExhausted(part);
     if (isExhausted && isSingle(part))
-      verdict = verdictFor('unsteady', [...votersOf(part).values()].toSorted(byId).slice(0, 1));
+      verdict = verdictFor(
+        'nondeterministic',
+        [...votersOf(part).values()].toSorted(byId).slice(0, 1),
+      );
     part.verdict = verdict;
     this.open.set(part, verdict !== undefined ? 'decided' : isExhausted ? 'split' : 'voting');
     toggle(this.#alone, part, verdict?.how === 'alone');
-    toggle(this.#unsteady, part, verdict?.how === 'unsteady');
+    toggle(this.#nondeterministic, part, verdict?.how === 'nondeterministic');
     const [was, is] = [before?.rows ?? [], verdict?.rows ?? []];
     const withdrawn =
       was.some((row) => !is.includes(row)) ||
-      (before !== undefined && (before.how === 'unsteady') !== (verdict?.how === 'unsteady'));
+      (before !== undefined &&
+        (before.how === 'nondeterministic') !== (verdict?.how === 'nondeterministic'));
     const added = is.filter((row) => !was.includes(row));
     if (!withdrawn && added.length === 0) return undefined;
     const { batch, range, round } = part;

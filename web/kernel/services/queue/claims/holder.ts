@@ -55,9 +55,9 @@ export type LockReply =
   | LockRefusal;
 /** The holder does not have it, or no longer does. */
 export const isGone = ({ why }: LockRefusal): boolean => why !== 'leased';
-const refusal = (why: 'decided' | 'unknown', retryMs = 0): LockRefusal => ({
+const refusal = (reason: 'decided' | 'unknown', retryMs = 0): LockRefusal => ({
   granted: false,
-  why,
+  why: reason,
   retryMs,
   owner: null,
 });
@@ -120,11 +120,11 @@ export class RecordHolder {
   async load(): Promise<void> {
     if (!this.#isLeaderTab) return;
     const { storage, clock } = this.platform;
-    const kept = await storage.entries('records', '');
+    const stored = await storage.entries('records', '');
     const locks = await storage.entries('locks', '');
     const lastLeader = await storage.get('meta', leaderTabKey);
-    if (!kept.ok || !locks.ok) return;
-    for (const [key, bytes] of kept.value) {
+    if (!stored.ok || !locks.ok) return;
+    for (const [key, bytes] of stored.value) {
       if (!isHex64(key)) continue;
       const id = recordId(key);
       const held = v.safeParse(
@@ -216,13 +216,13 @@ export class RecordHolder {
     const canStore = local || (this.platform.storage.durable && this.#isLeaderTab);
     const fresh: QueuedRecord[] = [];
     const ops: WriteOp[] = [];
-    let kept = 0;
-    let why = '';
+    let stored = 0;
+    let cause = '';
     let refused = 0;
     const quota = this.quotaLeft(head.job);
     const refuse = (reason: string) => {
       refused++;
-      if (why === '') why = reason;
+      if (cause === '') cause = reason;
     };
     for (const { record: id, range, slice: sent } of functions) {
       if (this.records.hasEnded(id)) continue;
@@ -230,10 +230,10 @@ export class RecordHolder {
       const slice = index >= 0 ? sent : null;
       const existing = this.records.get(id);
       if (existing !== undefined && (slice === null || existing.slice !== null)) {
-        kept++;
+        stored++;
         continue;
       }
-      const problem =
+      const error =
         validateLabel(record, this.itemsOf) ??
         (existing === undefined && !this.records.hasCapacity(head.job, charged, fresh.length)
           ? 'Too many parts are queued already.'
@@ -243,8 +243,8 @@ export class RecordHolder {
         (slice !== null && !(await this.#isValidSlice(id, record, slice, index))
           ? 'The slice does not belong to the part.'
           : undefined);
-      if (problem !== undefined) {
-        refuse(problem);
+      if (error !== undefined) {
+        refuse(error);
         continue;
       }
       fresh.push({ id, record, slice, charged });
@@ -271,10 +271,10 @@ export class RecordHolder {
         if (entry.slice !== null) this.#pendingDeletes.add(entry.id);
         continue;
       }
-      kept++;
+      stored++;
       added.push(entry);
     }
-    return { kept, refused, why, added };
+    return { kept: stored, refused, why: cause, added };
   }
 
   /**

@@ -93,7 +93,7 @@ export class RecordAppender {
     if (inOrder.some(([first], at) => at > 0 && first < inOrder[at - 1]![1]))
       throw new FaultError('malformed', 'Parts of one append may not overlap.');
     const silent = new Set<StoreId>();
-    let why = 'No store is available to hold them.';
+    let reason = 'No store is available to hold them.';
     for (let attempts = 0; attempts < 3; attempts++) {
       const lineage = `${this.context.self.peer}.${++this.#appends}`;
       const holders = chooseHolders(`${job} ${lineage}`, this.group.candidates(silent));
@@ -134,10 +134,10 @@ export class RecordAppender {
       for (const { store, outcome } of replies) {
         if (outcome.ok) continue;
         silent.add(store);
-        why = outcome.fault.message;
+        reason = outcome.fault.message;
       }
     }
-    throw new FaultError('unreachable', `The parts could not be queued: ${why}`);
+    throw new FaultError('unreachable', `The parts could not be queued: ${reason}`);
   }
 
   /** Sends a member the labels of records that it may lack, without slices. */

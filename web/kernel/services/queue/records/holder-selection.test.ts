@@ -11,11 +11,11 @@ import {
 const candidate = (n: number, more: Partial<HolderCandidate> = {}): HolderCandidate => ({
   store: storeId(n.toString(16).padStart(32, '0')),
   identity: identityId(n.toString(16).padStart(64, '0')),
-  keeps: true,
+  storesData: true,
   durable: true,
   ...more,
 });
-const watcher = (n: number) => candidate(n, { keeps: false });
+const watcher = (n: number) => candidate(n, { storesData: false });
 
 describe('the holders of a record', () => {
   it('are chosen by the number of donors, ignoring other members', () => {
@@ -75,13 +75,13 @@ describe('the holders of a record', () => {
       chooseHolders('job', [
         watcher(2),
         watcher(3),
-        candidate(4, { keeps: false, durable: false }),
+        candidate(4, { storesData: false, durable: false }),
       ]).toSorted(),
     ).toEqual([watcher(2).store, watcher(3).store]);
   });
 
   it('are the tab itself when it is alone and has no durable store', () => {
-    const alone = candidate(1, { keeps: false, durable: false });
+    const alone = candidate(1, { storesData: false, durable: false });
     expect(chooseHolders('job', [alone])).toEqual([alone.store]);
   });
 

@@ -16,7 +16,7 @@ export interface HolderCandidate {
   readonly store: StoreId;
   readonly identity: IdentityId;
   /** Whether it donates and its store is durable. */
-  readonly keeps: boolean;
+  readonly storesData: boolean;
   readonly durable: boolean;
 }
 
@@ -42,7 +42,7 @@ export function chooseHolders(key: string, candidates: readonly HolderCandidate[
       .filter(({ identity }) => !seen.has(identity) && seen.add(identity));
   };
   const keepers = distinct(
-    candidates.filter(({ keeps }) => keeps),
+    candidates.filter(({ storesData }) => storesData),
     [],
   );
   let chosen = keepers;
@@ -50,7 +50,7 @@ export function chooseHolders(key: string, candidates: readonly HolderCandidate[
     chosen = [
       ...keepers,
       ...distinct(
-        candidates.filter(({ keeps, durable }) => durable && !keeps),
+        candidates.filter(({ storesData, durable }) => durable && !storesData),
         keepers,
       ),
     ];

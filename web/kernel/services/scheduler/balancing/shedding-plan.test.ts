@@ -47,19 +47,19 @@ describe('a donor sheds', () => {
       kind: 'tail',
       record: record(1),
       keep: 61,
-      pieces: 1,
+      partCount: 1,
     });
     expect(planShedding(situation({ idleElsewhere: 3 }))).toEqual({
       kind: 'tail',
       record: record(1),
       keep: 41,
-      pieces: 3,
+      partCount: 3,
     });
     expect(planShedding(situation({ idleElsewhere: 0, idleHere: 1 }))).toEqual({
       kind: 'tail',
       record: record(1),
       keep: 61,
-      pieces: 1,
+      partCount: 1,
     });
   });
 
@@ -122,7 +122,7 @@ describe('a donor sheds', () => {
       planShedding(situation({ held: [held(1, { finished: 98, items: 100, itemMs: 60_000 })] })),
     ).toMatchObject({
       keep: 99,
-      pieces: 1,
+      partCount: 1,
     });
   });
 
@@ -135,22 +135,23 @@ describe('a donor sheds', () => {
         fc.integer({ min: 1, max: 30 }),
         (finished, more, itemMs, idle) => {
           const items = finished + more;
-          const gift = planShedding(
+          const contribution = planShedding(
             situation({ idleElsewhere: idle, held: [held(1, { finished, items, itemMs })] }),
           );
-          if (gift === undefined) return true;
-          if (gift.kind !== 'tail') return false;
-          const given = items - gift.keep;
+          if (contribution === undefined) return true;
+          if (contribution.kind !== 'tail') return false;
+          const given = items - contribution.keep;
           const fair =
-            gift.keep > finished &&
+            contribution.keep > finished &&
             given >= 1 &&
             given <= more - 1 &&
-            gift.pieces >= 1 &&
-            gift.pieces <= Math.min(idle, shedPartsMax, given);
+            contribution.partCount >= 1 &&
+            contribution.partCount <= Math.min(idle, shedPartsMax, given);
           return (
             fair &&
             given * itemMs >= shedMsMin &&
-            gift.keep - finished + 1 >= Math.floor((more - 1) / (gift.pieces + 1))
+            contribution.keep - finished + 1 >=
+              Math.floor((more - 1) / (contribution.partCount + 1))
           );
         },
       ),
@@ -160,13 +161,13 @@ describe('a donor sheds', () => {
 });
 
 describe('a tail', () => {
-  const pieces = [
+  const spans = [
     { range: [0, 10] as Range, round: 0 },
     { range: [20, 30] as Range, round: 2 },
   ];
 
   it('starts after the retained items, across gaps', () => {
-    const ranges = pieces.map(({ range }) => range);
+    const ranges = spans.map(({ range }) => range);
     expect([0, 9, 10, 15, 20, 99].map((keep) => endAfter(ranges, keep))).toEqual([
       0, 9, 20, 25, 30, 30,
     ]);
@@ -174,15 +175,15 @@ describe('a tail', () => {
 
   it('and its head add up to the whole', () => {
     for (let at = 0; at <= 31; at++)
-      expect(countSpanItems(spansBefore(pieces, at)) + countSpanItems(spansFrom(pieces, at))).toBe(
+      expect(countSpanItems(spansBefore(spans, at)) + countSpanItems(spansFrom(spans, at))).toBe(
         20,
       );
-    expect(spansBefore(pieces, 25)).toEqual([pieces[0], { range: [20, 25], round: 2 }]);
-    expect(spansFrom(pieces, 25)).toEqual([{ range: [25, 30], round: 2 }]);
+    expect(spansBefore(spans, 25)).toEqual([spans[0], { range: [20, 25], round: 2 }]);
+    expect(spansFrom(spans, 25)).toEqual([{ range: [25, 30], round: 2 }]);
   });
 
   it('is split into parts of one round each', () => {
-    expect([...splitIntoParts(pieces, 3)]).toEqual([
+    expect([...splitIntoParts(spans, 3)]).toEqual([
       [
         0,
         [
@@ -198,7 +199,7 @@ describe('a tail', () => {
         ],
       ],
     ]);
-    expect([...splitIntoParts(pieces, 1)]).toEqual([
+    expect([...splitIntoParts(spans, 1)]).toEqual([
       [0, [[0, 10]]],
       [2, [[20, 30]]],
     ]);

@@ -52,12 +52,12 @@ export interface SheddingInputs {
 
 export type SheddingPlan =
   | { readonly kind: 'whole'; readonly records: readonly RecordId[] }
-  /** Retains the first `keep` items, and sheds the rest in up to `pieces` parts. */
+  /** Retains the first `keep` items, and sheds the rest in up to `partCount` parts. */
   | {
       readonly kind: 'tail';
       readonly record: RecordId;
       readonly keep: number;
-      readonly pieces: number;
+      readonly partCount: number;
     };
 
 export function planShedding({
@@ -91,10 +91,15 @@ export function planShedding({
   }
   if (longest === undefined) return undefined;
   const left = unstartedOf(longest);
-  const pieces = Math.min(idle, shedPartsMax, left, Math.max(1, Math.floor(longestMs / minMs) - 1));
-  const shed = Math.ceil((left * pieces) / (pieces + 1));
+  const partCount = Math.min(
+    idle,
+    shedPartsMax,
+    left,
+    Math.max(1, Math.floor(longestMs / minMs) - 1),
+  );
+  const shed = Math.ceil((left * partCount) / (partCount + 1));
   if (shed * longest.itemMs < minMs) return undefined;
-  return { kind: 'tail', record: longest.record, keep: longest.items - shed, pieces };
+  return { kind: 'tail', record: longest.record, keep: longest.items - shed, partCount };
 }
 
 /** How many items have not started. One is in progress. */
@@ -119,31 +124,31 @@ export interface RoundRange {
 }
 
 /** The spans before item `at`; below, the spans from it on. */
-export const spansBefore = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
-  pieces.flatMap((span) =>
+export const spansBefore = <T extends RoundRange>(spans: readonly T[], at: number): T[] =>
+  spans.flatMap((span) =>
     span.range[0] < at
       ? [{ ...span, range: [span.range[0], Math.min(at, span.range[1])] as const }]
       : [],
   );
-export const spansFrom = <T extends RoundRange>(pieces: readonly T[], at: number): T[] =>
-  pieces.flatMap((span) =>
+export const spansFrom = <T extends RoundRange>(spans: readonly T[], at: number): T[] =>
+  spans.flatMap((span) =>
     span.range[1] > at
       ? [{ ...span, range: [Math.max(at, span.range[0]), span.range[1]] as const }]
       : [],
   );
-export const countSpanItems = (pieces: readonly { readonly range: Range }[]) =>
-  pieces.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
+export const countSpanItems = (spans: readonly { readonly range: Range }[]) =>
+  spans.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
 
 /**
  * Splits the spans into about `count` parts, grouped by round, because one append has one round.
  */
 export function splitIntoParts(
-  pieces: readonly RoundRange[],
+  spans: readonly RoundRange[],
   count: number,
 ): Map<number, [number, number][]> {
-  const size = Math.max(1, Math.ceil(countSpanItems(pieces) / count));
+  const size = Math.max(1, Math.ceil(countSpanItems(spans) / count));
   const byRound = new Map<number, [number, number][]>();
-  for (const { range, round } of pieces) {
+  for (const { range, round } of spans) {
     const ranges = byRound.get(round) ?? [];
     byRound.set(round, ranges);
     for (let first = range[0]; first < range[1]; first += size)

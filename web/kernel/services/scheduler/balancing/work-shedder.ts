@@ -145,7 +145,7 @@ export class WorkShedder<T extends SheddablePart> {
         );
       case 'tail': {
         const one = sheddable.find(({ claim }) => claim.record === plan.record)!;
-        one.shedding = this.#shedTail(one, plan.keep, plan.pieces).finally(
+        one.shedding = this.#shedTail(one, plan.keep, plan.partCount).finally(
           () => (one.shedding = undefined),
         );
       }
@@ -201,7 +201,7 @@ export class WorkShedder<T extends SheddablePart> {
     return Math.max(0, ...first.map(({ record }) => now - (this.#runningSince.get(record) ?? now)));
   }
 
-  async #shedTail(one: T, keep: number, pieces: number): Promise<void> {
+  async #shedTail(one: T, keep: number, partCount: number): Promise<void> {
     const ranges = one.runnable!.map(({ range }) => range);
     const { record } = one.claim;
     const reply = await this.context.ask(executorContract, 'runs', 'update', {
@@ -213,7 +213,7 @@ export class WorkShedder<T extends SheddablePart> {
     const until = one.shedFrom ?? ranges.at(-1)![1];
     one.shortenedTo = end;
     if (end >= until) return;
-    if (await this.append(one.job.id, spansBefore(spansFrom(one.runnable!, end), until), pieces))
+    if (await this.append(one.job.id, spansBefore(spansFrom(one.runnable!, end), until), partCount))
       one.shedFrom = end;
   }
 

@@ -39,7 +39,7 @@ export interface CheckpointedRun {
     readonly item: number;
     readonly step: number;
     readonly objects: ObjectId[];
-    readonly journey: string;
+    readonly history: string;
     readonly receipts: Checkpoint[];
   }[];
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
@@ -120,10 +120,10 @@ export class CheckpointManager {
     const chosen = (await policy?.choose(current)) ?? current;
     return chosen.map((one) => {
       const receipts = receiptsOf(one, found.ok ? found.value.body.ends : [], policy !== undefined);
-      const journey = computeTimeByDonor(receipts)
+      const history = computeTimeByDonor(receipts)
         .map(({ by, ms }) => `${formatDurationLong(ms)} with ${nameOf(by)}`)
         .join(', ');
-      return { item: one.item, step: one.step, objects: objectsOf(one), journey, receipts };
+      return { item: one.item, step: one.step, objects: objectsOf(one), history, receipts };
     });
   }
 }

@@ -9,7 +9,7 @@ export interface RoundSpan {
   readonly round: number;
   readonly shard?: EventId | undefined;
   /** Present if votes are cast on exactly this range. */
-  readonly said?: PartVotes | undefined;
+  readonly votes?: PartVotes | undefined;
 }
 
 export interface PlannedEvent {
@@ -49,9 +49,9 @@ export function planComputedEvents(
 /** Joins neighbours of the same round and shard, unless one is being voted on. */
 function joinAdjacent(spans: readonly RoundSpan[]): RoundSpan[] {
   const result: RoundSpan[] = [];
-  for (const { range, round, shard, said } of spans) {
+  for (const { range, round, shard, votes } of spans) {
     const before = result.at(-1);
-    const isVotedOn = said !== undefined || before?.said !== undefined;
+    const isVotedOn = votes !== undefined || before?.votes !== undefined;
     if (
       before !== undefined &&
       !isVotedOn &&
@@ -60,7 +60,7 @@ function joinAdjacent(spans: readonly RoundSpan[]): RoundSpan[] {
       before.range[1] === range[0]
     )
       result[result.length - 1] = { range: [before.range[0], range[1]], round, shard };
-    else result.push({ range, round, shard, said });
+    else result.push({ range, round, shard, votes });
   }
   return result;
 }

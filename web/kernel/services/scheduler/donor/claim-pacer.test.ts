@@ -23,7 +23,7 @@ test('does not pause until a claim fails', () => {
 test.each([
   ['the queue was empty', 0, emptyQueuePauseMs],
   ['others were faster', 3, failedClaimPauseMs],
-])('resumes once after the pause if %s', async (_why, waiting, pauseMs) => {
+])('resumes once after the pause if %s', async (_reason, waiting, pauseMs) => {
   const { clock, pace, went, began } = paced();
   pace.onClaimFailed({ waiting, tried: true });
   expect([pace.ready(), pace.ready()]).toEqual([false, false]);

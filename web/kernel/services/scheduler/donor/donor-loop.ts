@@ -266,7 +266,7 @@ export class DonorLoop {
       claimed: this.#claimed.size,
       jobs: [...this.#jobs.values()],
       isExcluded: (job) => this.#excluded(job) !== '',
-      backoffReasonOf: (id) => this.#backoff.get(id)?.why,
+      backoffReasonOf: (id) => this.#backoff.get(id)?.reason,
       claimable: this.#waiting,
     });
   }
@@ -341,7 +341,7 @@ export class DonorLoop {
   }
 
   async #stopIfRevoked(claimedPart: ClaimedPart): Promise<void> {
-    if ((await lookUpUndecided(this.context, claimedPart.claim))?.pieces.length === 0)
+    if ((await lookUpUndecided(this.context, claimedPart.claim))?.spans.length === 0)
       this.#stopRuns((other) => other === claimedPart);
   }
 
@@ -481,11 +481,11 @@ export class DonorLoop {
     const { claim, job } = claimedPart;
     const found = await lookUpUndecided(this.context, claim);
     if (found === undefined) return { kind: 'error' };
-    const { pieces } = found;
-    if (pieces.length === 0 || wasSplit(claim.range, pieces)) return { kind: 'exhausted' };
+    const { spans } = found;
+    if (spans.length === 0 || wasSplit(claim.range, spans)) return { kind: 'exhausted' };
     const checked = isVoted(job.manifest);
     const runnable = checked
-      ? this.#verifier.filterRunnable(job.id, pieces)
+      ? this.#verifier.filterRunnable(job.id, spans)
       : await this.#deferral.filterRunnable(job, claim.record, found, () =>
           this.#pendingItems(job.id),
         );
@@ -543,7 +543,7 @@ export class DonorLoop {
     // Until the shed tail has been appended, this part covers all items.
     await claimedPart.shedding;
     const owed =
-      claimedPart.shedFrom === undefined ? pieces : spansBefore(pieces, claimedPart.shedFrom);
+      claimedPart.shedFrom === undefined ? spans : spansBefore(spans, claimedPart.shedFrom);
     // A checked part stays in the queue until enough donors have computed it.
     if (checked && committed)
       return {
@@ -662,7 +662,7 @@ export class DonorLoop {
   ): Promise<PartOutcome> {
     const { claim, shedFrom } = claimedPart;
     const found = await lookUpUndecided(this.context, claim);
-    const undecided = found?.pieces;
+    const undecided = found?.spans;
     if (hasFailures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
       this.#backoff.backOff(claim.job, 'broken', 'Items that fail here succeed on other donors.');
     const left =
@@ -687,12 +687,12 @@ export class DonorLoop {
   #endClaim(claim: Claim, outcome: PartOutcome): void {
     const { how, avoidMs } = claimEndingOf(outcome);
     if (how === 'done') this.#deferral.delete(claim.record);
-    const heir = this.migrator.takeTarget(claim.record);
+    const successor = this.migrator.takeTarget(claim.record);
     void this.context.ask(queueContract, 'claims', 'delete', {
       record: claim.record,
       how,
       avoidMs,
-      ...(heir && { heir }),
+      ...(successor && { successor }),
     });
   }
 }

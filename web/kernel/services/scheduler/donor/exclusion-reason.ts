@@ -21,15 +21,15 @@ export const yieldsToForcedJob = (
 
 /** The submitter of an unchecked job has rejected this donor's results. */
 const isVoided = (
-  { manifest, caught }: Pick<JobSummary, 'manifest' | 'caught'>,
+  { manifest, convicted }: Pick<JobSummary, 'manifest' | 'convicted'>,
   self: IdentityId,
-) => caught?.includes(self) === true && !isVoted(manifest);
+) => convicted?.includes(self) === true && !isVoted(manifest);
 
 /**
  * Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run.
  */
 export const exclusionCodeOf = (
-  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'>,
+  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'convicted'>,
   resources: ResourceState | undefined,
   self: IdentityId,
 ) =>
@@ -49,7 +49,9 @@ const exclusiveJobOf = (resources: ResourceState | undefined) =>
 export interface ExclusionFacts {
   readonly self: IdentityId;
   /** Undefined if it is not known here. */
-  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'> | undefined;
+  readonly job:
+    | Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'convicted'>
+    | undefined;
   readonly hasWork: boolean;
   /** Undefined until the first resource state is published. */
   readonly resources:

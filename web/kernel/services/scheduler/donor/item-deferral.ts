@@ -48,7 +48,7 @@ export class ItemDeferral {
   async filterRunnable(
     { id, manifest }: JobSummary,
     record: RecordId,
-    { pieces, long, tallies, items }: UndecidedItems,
+    { spans, long, tallies, items }: UndecidedItems,
     pending: () => number,
   ): Promise<UndecidedRange[]> {
     const { peer, identity: self } = this.bus.self;
@@ -57,8 +57,8 @@ export class ItemDeferral {
     const tooLong = itemsTooLongHere(long, idleSeconds);
     const candidates = (
       tooLong.length > 0 && this.#deferredMs(record) < longDeferralMsMax
-        ? withoutItems(pieces, tooLong)
-        : pieces
+        ? withoutItems(spans, tooLong)
+        : spans
     ).slice(0, undecidedSpansMax);
     const allowedBeside = (running: readonly { readonly identity: IdentityId }[]) =>
       itemsAllowed({

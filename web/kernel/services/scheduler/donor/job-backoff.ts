@@ -10,7 +10,7 @@ interface BackoffEntry {
   readonly times: number;
   readonly code: JobBackoffCode;
   /** A message for the donor. */
-  readonly why: string;
+  readonly reason: string;
 }
 
 export class JobBackoff {
@@ -19,13 +19,18 @@ export class JobBackoff {
   constructor(private readonly clock: Clock) {}
 
   /** The delay grows with each consecutive failure, from `firstMs` to `msMax`. */
-  backOff(job: JobId, code: JobBackoffCode, why: string, firstMs = 1_000, msMax = 30_000): void {
+  backOff(job: JobId, code: JobBackoffCode, reason: string, firstMs = 1_000, msMax = 30_000): void {
     const times = (this.#entries.get(job)?.times ?? 0) + 1;
-    this.backOffFor(job, backoffMs(times, firstMs, msMax), times, code, why);
+    this.backOffFor(job, backoffMs(times, firstMs, msMax), times, code, reason);
   }
 
-  backOffFor(job: JobId, ms: number, times: number, code: JobBackoffCode, why: string): void {
-    this.#entries.set(job, { until: this.clock.now() + ms, times, code, why: why.slice(0, 200) });
+  backOffFor(job: JobId, ms: number, times: number, code: JobBackoffCode, reason: string): void {
+    this.#entries.set(job, {
+      until: this.clock.now() + ms,
+      times,
+      code,
+      reason: reason.slice(0, 200),
+    });
   }
 
   /** Called when a part of the job has succeeded. */

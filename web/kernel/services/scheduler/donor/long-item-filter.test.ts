@@ -14,12 +14,12 @@ test('defers only items that ran for longer than the machine stays idle', () => 
 });
 
 test('removes deferred items from the spans to run', () => {
-  const pieces = [
+  const spans = [
     { range: [0, 5] as const, round: 0 },
     { range: [7, 8] as const, round: 1 },
   ];
-  expect(withoutItems(pieces, [])).toEqual(pieces);
-  expect(withoutItems(pieces, [0, 3, 7])).toEqual([
+  expect(withoutItems(spans, [])).toEqual(spans);
+  expect(withoutItems(spans, [0, 3, 7])).toEqual([
     { range: [1, 3], round: 0 },
     { range: [4, 5], round: 0 },
   ]);

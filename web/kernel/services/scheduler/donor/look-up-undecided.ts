@@ -12,7 +12,7 @@ import type { UndecidedRange } from '../planning/append-plan.ts';
 export const undecidedSpansMax = 1_024;
 
 export interface UndecidedItems {
-  readonly pieces: UndecidedRange[];
+  readonly spans: UndecidedRange[];
   /** The items that were interrupted repeatedly. */
   readonly long: readonly LongItem[];
   /** Those that have yielded to another job. */
@@ -36,12 +36,12 @@ export async function lookUpUndecided(
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.
   const { undecided, long, preempted = [], tallies = [], items = 0 } = reply.value.body;
-  const pieces = undecided.flatMap((span) => {
+  const spans = undecided.flatMap((span) => {
     const [first, end]: Range = [
       Math.max(span.range[0], range[0]),
       Math.min(span.range[1], range[1]),
     ];
     return first < end ? [{ ...span, range: [first, end] as Range }] : [];
   });
-  return { pieces, long, preempted, tallies, items };
+  return { spans, long, preempted, tallies, items };
 }

@@ -13,7 +13,7 @@ export interface RetryFacts {
   readonly tallies: readonly DonorTally[];
 }
 
-function standingOf(
+function recordOf(
   donor: IdentityId,
   tallies: readonly DonorTally[],
 ): 'proven' | 'untested' | 'failing' {
@@ -30,20 +30,19 @@ export const isUnreliable = (donor: IdentityId, tallies: readonly DonorTally[]):
 export function leavesToOthers({ self, failedBy, able, tallies }: RetryFacts): boolean {
   const others = able
     .filter(({ identity }) => !failedBy.includes(identity))
-    .map(({ identity, isRunning }) => ({ standing: standingOf(identity, tallies), isRunning }));
+    .map(({ identity, isRunning }) => ({ record: recordOf(identity, tallies), isRunning }));
   // Even a donor that is alone for now has shown that others can do better.
   if (failedBy.includes(self)) return others.length > 0 || isUnreliable(self, tallies);
-  switch (standingOf(self, tallies)) {
+  switch (recordOf(self, tallies)) {
     case 'proven':
       return false;
     case 'failing':
-      return others.some(({ standing }) => standing !== 'failing');
+      return others.some(({ record }) => record !== 'failing');
     case 'untested':
       return (
         failedBy.length + 1 >= itemAttemptsMax &&
         others.some(
-          ({ standing, isRunning }) =>
-            standing === 'proven' || (standing === 'untested' && isRunning),
+          ({ record, isRunning }) => record === 'proven' || (record === 'untested' && isRunning),
         )
       );
   }
@@ -57,10 +56,10 @@ export function awaitsPausedDonor(
   { self, failedBy, tallies }: RetryFacts,
   paused: readonly IdentityId[],
 ): boolean {
-  const standing = standingOf(self, tallies);
-  if (standing === 'proven' || (standing === 'untested' && failedBy.length + 1 < itemAttemptsMax))
+  const record = recordOf(self, tallies);
+  if (record === 'proven' || (record === 'untested' && failedBy.length + 1 < itemAttemptsMax))
     return false;
   return paused.some(
-    (donor) => !failedBy.includes(donor) && standingOf(donor, tallies) !== 'failing',
+    (donor) => !failedBy.includes(donor) && recordOf(donor, tallies) !== 'failing',
   );
 }

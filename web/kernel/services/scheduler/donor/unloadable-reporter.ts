@@ -32,7 +32,7 @@ export class UnloadableReporter {
   async report(job: JobId, message: string, hasOtherDonors: boolean): Promise<void> {
     const now = this.clock.now();
     const previous = this.#reports.get(job) ?? { times: 0, at: -Infinity };
-    const why = 'The code of the waiting job cannot be loaded here.';
+    const reason = 'The code of the waiting job cannot be loaded here.';
     // Parts that were claimed ahead end in the same way at the same time. They count as one report.
     if (hasOtherDonors && now - previous.at < retryMs) return;
     const times = previous.times + 1;
@@ -42,7 +42,7 @@ export class UnloadableReporter {
       last ? unloadableBackoffMs : hasOtherDonors ? retryMs : aloneRetryMs,
       times,
       'unloadable',
-      why,
+      reason,
     );
     if (times > itemAttemptsMax || (last && times < itemAttemptsMax)) return;
     this.#reports.set(job, { times, at: now });

@@ -16,7 +16,7 @@ export interface UndecidedRange {
    * Set if a donor has voted on exactly these items, so others must compute them together as well
    * (rule 14).
    */
-  readonly said?: PartVotes | undefined;
+  readonly votes?: PartVotes | undefined;
   readonly shard?: EventId | undefined;
 }
 
@@ -99,8 +99,8 @@ export function overdueAfterMs(
 /** Whether a record's part was split (rule 14). The resulting ranges need their own records. */
 export const wasSplit = ([first, end]: Range, undecided: readonly UndecidedRange[]): boolean =>
   undecided.some(
-    ({ range, said }) =>
-      said?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first,
+    ({ range, votes }) =>
+      votes?.split && first <= range[0] && range[1] <= end && range[1] - range[0] < end - first,
   );
 
 /**
@@ -114,7 +114,7 @@ export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
   let remaining = open.reduce((sum, { range: [first, end] }) => sum + end - first, 0);
   let appended = 0;
   const byRound = new Map<number, Range[]>();
-  for (const { range, round, failedBy, said } of open) {
+  for (const { range, round, failedBy, votes } of open) {
     let first = range[0];
     while (first < range[1] && inputs.waiting + appended < ahead) {
       const timed = nextPartSize(
@@ -127,7 +127,7 @@ export function planAppends(inputs: AppendPlanInputs): PlannedAppend[] {
       const sized = inputs.recent.length === 0 ? timed : Math.max(timed, inputs.partItemsMin ?? 1);
       const items = failedBy.length > 0 ? Math.min(sized, retryItems) : sized;
       const end =
-        said === undefined
+        votes === undefined
           ? Math.min(range[1], first + items, Math.max(first + 1, batchEnd(inputs.batches, first)))
           : range[1];
       let ranges = byRound.get(round);

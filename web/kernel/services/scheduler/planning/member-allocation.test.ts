@@ -96,7 +96,7 @@ describe('a steward', () => {
   /** A steward in a group of three, the messages that it sends, and the members that decline. */
   function steward(declining: ReadonlySet<string>) {
     const clock = new VirtualClock();
-    const said: string[] = [];
+    const messages: string[] = [];
     const [self, ann, bob] = [member(1, 1), member(2, 1), member(3, 1)];
     const words = new Allocations();
     const context = {
@@ -109,7 +109,7 @@ describe('a steward', () => {
         { jobs }: Told,
         { peer }: { peer: PeerId },
       ) => {
-        said.push(
+        messages.push(
           ...jobs.map(({ allocated }) => `${peer === ann.peer ? 'ann' : 'bob'} ${allocated}`),
         );
         const declined = jobs.flatMap((one) =>
@@ -121,7 +121,7 @@ describe('a steward', () => {
     const allocator = new Allocator(context, words, () => declining.has(self.peer));
     words.setMembers([self, ann, bob]);
     allocator.setMembers([self, ann, bob]);
-    return { clock, said, words, allocator };
+    return { clock, messages, words, allocator };
   }
   type Told = {
     readonly jobs: readonly { readonly job: typeof job; readonly allocated: boolean }[];
@@ -129,10 +129,10 @@ describe('a steward', () => {
 
   it('replaces a member that declines, and asks it again after a while', async () => {
     const declining = new Set([member(1, 1).peer, member(2, 1).peer]);
-    const { clock, said, words, allocator } = steward(declining);
+    const { clock, messages, words, allocator } = steward(declining);
     allocator.update(job, 1);
     await clock.advance(1);
-    expect(said).toEqual(['ann true', 'bob true', 'ann false']);
+    expect(messages).toEqual(['ann true', 'bob true', 'ann false']);
     expect(words.allocated(job)).toBeNull();
     // With more parts than willing workers there is no replacement, and no member is asked
     // repeatedly.
@@ -140,12 +140,12 @@ describe('a steward', () => {
       allocator.update(job, 9);
       await clock.advance(1_000);
     }
-    expect(said).toHaveLength(3);
+    expect(messages).toHaveLength(3);
     declining.clear();
     await clock.advance(declineCooldownMs);
     allocator.update(job, 9);
     await clock.advance(1);
-    expect(said.slice(3)).toEqual(['ann true']);
+    expect(messages.slice(3)).toEqual(['ann true']);
     expect(words.allocated(job)).toBe(true);
   });
 });

@@ -12,7 +12,7 @@ import { uncovered } from '../../../lib/collections/uncovered-ranges.ts';
 
 const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 const range: JobInput = { kind: 'range', items: 10_000_000, offset: 0 };
-const piece = (first: number, end: number, round = 0, failedBy: number[] = []) => ({
+const span = (first: number, end: number, round = 0, failedBy: number[] = []) => ({
   range: [first, end] as Range,
   round,
   failedBy: failedBy.map((n) => identityId(hex(n))),
@@ -154,7 +154,7 @@ describe('the steward', () => {
   });
 
   it('appends as many parts as should wait, from the first open item on', () => {
-    const [append, ...more] = planAppends(situation({ undecided: [piece(0, 1_000)] }));
+    const [append, ...more] = planAppends(situation({ undecided: [span(0, 1_000)] }));
     expect(more).toEqual([]);
     expect(append!.ranges).toHaveLength(partsAhead(2, 1));
     expect(append!.ranges[0]![0]).toBe(0);
@@ -162,11 +162,11 @@ describe('the steward', () => {
   });
 
   it('does nothing while enough is waiting, or everything is queued', () => {
-    expect(planAppends(situation({ undecided: [piece(0, 1_000)], waiting: 4 }))).toEqual([]);
+    expect(planAppends(situation({ undecided: [span(0, 1_000)], waiting: 4 }))).toEqual([]);
     expect(
       planAppends(
         situation({
-          undecided: [piece(5, 15)],
+          undecided: [span(5, 15)],
           queued: [
             [10, 20],
             [0, 10],
@@ -177,7 +177,7 @@ describe('the steward', () => {
   });
 
   it('appends again what only lost records cover', () => {
-    const [append] = planAppends(situation({ undecided: [piece(0, 30)], queued: [[10, 30]] }));
+    const [append] = planAppends(situation({ undecided: [span(0, 30)], queued: [[10, 30]] }));
     expect(
       append!.ranges.flatMap(([first, end]) =>
         Array.from({ length: end - first }, (_, i) => first + i),
@@ -189,7 +189,7 @@ describe('the steward', () => {
     const plan = planAppends(
       situation({
         recent: [{ items: 100, tookMs: 100 }],
-        undecided: [piece(0, 10, 0, [1]), piece(10, 40, 1)],
+        undecided: [span(0, 10, 0, [1]), span(10, 40, 1)],
       }),
     );
     expect(plan).toEqual([
@@ -223,7 +223,7 @@ describe('the steward', () => {
           else merged.push([item, item + 1]);
         }
         const open = uncovered(
-          merged.map(([first, end]) => piece(first, end)),
+          merged.map(([first, end]) => span(first, end)),
           queued,
         ).map((one) => one.range);
         for (let item = 0; item < 240; item++) {

@@ -122,10 +122,14 @@ export function concludeAudit(
 function acceptances(
   pending: readonly DecidedSpan[],
   select: (range: Range) => [number, number][],
-  unsteady?: true,
+  nondeterministic?: true,
 ): EventBody[] {
   const spans = pending.flatMap(({ range, event }) =>
-    select(range).map((subset) => ({ range: subset, event, ...(unsteady && { unsteady }) })),
+    select(range).map((subset) => ({
+      range: subset,
+      event,
+      ...(nondeterministic && { unsteady: nondeterministic }),
+    })),
   );
   return chunks(spans, acceptedSpansMax).map((subset) => ({ kind: 'accepted', spans: subset }));
 }

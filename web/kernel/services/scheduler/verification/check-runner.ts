@@ -76,7 +76,7 @@ export class CheckRunner {
 /** Whether a finished check holds for all its items, and the first error if there was one. */
 export function checkVerdictOf({ runs }: CheckOutcome): {
   readonly same: boolean;
-  readonly problem: string | undefined;
+  readonly error: string | undefined;
 } {
   const blobs = runs.map(({ bytes }) => decodeResultBlob(bytes)!);
   const yes = encodeValue(true);
@@ -85,6 +85,6 @@ export function checkVerdictOf({ runs }: CheckOutcome): {
     same: blobs.every(({ values }) =>
       values.ends.every((_, index) => equalBytes(slicePacked(values, index, index + 1).bytes, yes)),
     ),
-    problem: error && `${error.name}: ${error.message}`,
+    error: error && `${error.name}: ${error.message}`,
   };
 }

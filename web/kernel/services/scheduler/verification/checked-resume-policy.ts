@@ -41,7 +41,7 @@ export class CheckedResumePolicy implements ResumePolicy {
     private readonly present: ReadonlySet<IdentityId>,
   ) {
     this.#byIntervals = job.manifest.redundancy === 'intervals';
-    this.#isDisputed = spans.some(({ said }) => said?.disputed);
+    this.#isDisputed = spans.some(({ votes }) => votes?.disputed);
     this.saveEveryMs = this.#byIntervals ? intervalMs : undefined;
   }
 
@@ -52,7 +52,7 @@ export class CheckedResumePolicy implements ResumePolicy {
         ({ item, lane }) => lane === undefined && span.range[0] <= item && item < span.range[1],
       );
       const sampled =
-        this.#byIntervals && span.said?.disputed !== true
+        this.#byIntervals && span.votes?.disputed !== true
           ? await this.#verifyBySampling(inSpan, span)
           : undefined;
       chosen.push(...(sampled ?? inSpan.filter((one) => this.#isOwnWork(one))));
@@ -102,14 +102,14 @@ export class CheckedResumePolicy implements ResumePolicy {
   }
 
   #factsOf(item: number): LaneFacts {
-    const { said } = this.spans.find(({ range }) => range[0] <= item && item < range[1]) ?? {};
-    const { manifest, caught = [] } = this.job;
+    const { votes } = this.spans.find(({ range }) => range[0] <= item && item < range[1]) ?? {};
+    const { manifest, convicted = [] } = this.job;
     return {
       self: this.context.self.identity,
       quorum: quorumOf(manifest),
-      said,
+      votes,
       present: this.present,
-      caught,
+      convicted,
     };
   }
 
@@ -123,7 +123,7 @@ export class CheckedResumePolicy implements ResumePolicy {
     found: readonly Checkpoint[],
     span: UndecidedRange,
   ): Promise<Checkpoint[] | undefined> {
-    const usable = found.filter(({ by }) => !this.job.caught?.includes(by));
+    const usable = found.filter(({ by }) => !this.job.convicted?.includes(by));
     const heads = usable.filter(({ item }, index) => usable[index - 1]?.item !== item);
     for (const head of heads)
       if (!this.#isOwn(head) && !(await this.#verifyInterval(head, span))) return undefined;

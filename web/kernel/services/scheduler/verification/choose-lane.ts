@@ -10,10 +10,10 @@ import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 export interface LaneFacts {
   readonly self: IdentityId;
   readonly quorum: number;
-  readonly said: PartVotes | undefined;
+  readonly votes: PartVotes | undefined;
   /** Members of the group. Their lanes are left to them while there are others. */
   readonly present: ReadonlySet<IdentityId>;
-  readonly caught: readonly IdentityId[];
+  readonly convicted: readonly IdentityId[];
 }
 
 export interface LaneChoice {
@@ -28,10 +28,10 @@ export interface LaneChoice {
  */
 export function usedAuthorsOf({
   self,
-  said,
+  votes,
   present,
-}: Pick<LaneFacts, 'self' | 'said' | 'present'>): ReadonlySet<IdentityId> {
-  const { answered = [], seals = [], lanes = [] } = said ?? {};
+}: Pick<LaneFacts, 'self' | 'votes' | 'present'>): ReadonlySet<IdentityId> {
+  const { answered = [], seals = [], lanes = [] } = votes ?? {};
   const sealers = seals
     .map(({ identity }) => identity)
     .filter((identity) => identity !== self && present.has(identity));
@@ -40,12 +40,12 @@ export function usedAuthorsOf({
 
 /** `checkpoints` are those of one item, with the furthest of each lane first. */
 export function chooseLane(checkpoints: readonly Checkpoint[], facts: LaneFacts): LaneChoice {
-  const { self, quorum, said, present, caught } = facts;
+  const { self, quorum, votes, present, convicted } = facts;
   const lanes = lanesIn(checkpoints);
   const number =
     Math.max(
       -1,
-      ...[...lanes.map(({ lane }) => lane), ...(said?.lanes ?? [])].map((lane) => lane.number),
+      ...[...lanes.map(({ lane }) => lane), ...(votes?.lanes ?? [])].map((lane) => lane.number),
     ) + 1;
   const fresh = {
     lane: { number: Math.min(number, Number.MAX_SAFE_INTEGER), authors: [self] },
@@ -57,13 +57,13 @@ export function chooseLane(checkpoints: readonly Checkpoint[], facts: LaneFacts)
   if (used.has(self))
     return lanes.find(({ lane }) => lane.authors.every((author) => author === self)) ?? fresh;
   const open = lanes.filter(
-    ({ lane }) => !lane.authors.some((author) => used.has(author) || caught.includes(author)),
+    ({ lane }) => !lane.authors.some((author) => used.has(author) || convicted.includes(author)),
   );
   const own = open.find(({ lane }) => lane.authors.includes(self));
   if (own !== undefined) return own;
   const finished =
-    (said?.lanes?.length ?? 0) +
-    [...used].filter((one) => !said?.lanes?.some(({ authors }) => authors.includes(one))).length;
+    (votes?.lanes?.length ?? 0) +
+    [...used].filter((one) => !votes?.lanes?.some(({ authors }) => authors.includes(one))).length;
   if (finished + open.length < quorum) return fresh;
   const attended = ({ lane }: LaneChoice) =>
     lane.authors.filter((author) => present.has(author)).length;

@@ -44,8 +44,8 @@ export class CommitReveal {
   filterRunnable(job: JobId, spans: readonly UndecidedRange[]): UndecidedRange[] {
     if (this.#sealed.size >= sealedAheadMax) return [];
     return spans.filter(
-      ({ range, round, said }) =>
-        said?.answered.includes(this.context.self.identity) !== true &&
+      ({ range, round, votes }) =>
+        votes?.answered.includes(this.context.self.identity) !== true &&
         !this.#sealed.has(keyOf(job, range, round)),
     );
   }
@@ -74,23 +74,23 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await this.context.ask(ledgerContract, 'people', 'get', {
+      const reputation = await this.context.ask(ledgerContract, 'donors', 'get', {
         job,
         identity: self.identity,
         at,
       });
       const isTrusted = reputation.ok && reputation.value.body.known;
-      const { said } = await this.#votes(job, run, answer);
+      const { votes } = await this.#votes(job, run, answer);
       const others =
-        said?.seals.some(
-          ({ identity }) => identity !== self.identity && !said.answered.includes(identity),
+        votes?.seals.some(
+          ({ identity }) => identity !== self.identity && !votes.answered.includes(identity),
         ) === true;
       // A trusted donor seals only if another donor needs its agreement.
-      const isSplit = spans.some((span) => span.said?.split && span.range[0] === answer.range[0]);
+      const isSplit = spans.some((span) => span.votes?.split && span.range[0] === answer.range[0]);
       const lane = from.sharedLane(answer.range);
       // A shared lane's last checkpoint gives the result away, so a seal would hide nothing.
-      const isPublic = lane !== undefined || said?.lanes !== undefined;
-      if (said?.disputed === true || isPublic || (isTrusted && !others && !isSplit)) {
+      const isPublic = lane !== undefined || votes?.lanes !== undefined;
+      if (votes?.disputed === true || isPublic || (isTrusted && !others && !isSplit)) {
         if (!(await this.committer.publish(job, manifest, record, run, [{ ...answer, lane }])))
           return false;
         if (isTrusted) void this.checks.maybeSpotCheck(summary);
@@ -133,23 +133,23 @@ export class CommitReveal {
       if (job === undefined || wasStopped(job)) this.#sealed.delete(key);
       if (!this.#sealed.has(key) || sealed.opening) continue;
       sealed.opening = true;
-      const { said, decided } = await this.#votes(sealed.job, sealed.run, sealed.answer);
+      const { votes, decided } = await this.#votes(sealed.job, sealed.run, sealed.answer);
       // A trusted donor's result decides the part immediately. This one is revealed anyway: it may
       // differ, and it adds to this donor's reputation. If this tab's seal is missing, the part has
       // moved to another shard.
-      const hasMoved = said?.seals.some(({ event }) => event === sealed.seal) !== true;
-      if (hasMoved || (await this.#reveal(sealed, said)) || decided) this.#sealed.delete(key);
+      const hasMoved = votes?.seals.some(({ event }) => event === sealed.seal) !== true;
+      if (hasMoved || (await this.#reveal(sealed, votes)) || decided) this.#sealed.delete(key);
       else sealed.opening = false;
     }
   }
 
   async #reveal(
     { job, manifest, record, run, answer, salt, seal }: SealedResult,
-    said: PartVotes,
+    votes: PartVotes,
   ): Promise<boolean> {
-    const byIdentity = new Map(said.seals.map(({ identity, event }) => [identity, event]));
+    const byIdentity = new Map(votes.seals.map(({ identity, event }) => [identity, event]));
     byIdentity.set(this.context.self.identity, seal);
-    if (byIdentity.size < quorumOf(manifest) && !said.disputed && said.lanes === undefined)
+    if (byIdentity.size < quorumOf(manifest) && !votes.disputed && votes.lanes === undefined)
       return false;
     const others = [...byIdentity.values()]
       .filter((event) => event !== seal)
@@ -163,14 +163,14 @@ export class CommitReveal {
     job: JobId,
     { batch }: FinishedRun,
     { range, round }: PlannedResult,
-  ): Promise<{ said: PartVotes | null; decided: boolean }> {
+  ): Promise<{ votes: PartVotes | null; decided: boolean }> {
     const reply = await this.context.ask(ledgerContract, 'votes', 'get', {
       job,
       ...(batch !== null && { batch }),
       range: [...range],
       round,
     });
-    return reply.ok ? reply.value.body : { said: null, decided: false };
+    return reply.ok ? reply.value.body : { votes: null, decided: false };
   }
 }
 

@@ -11,7 +11,7 @@ import { spotCheckShare } from '../../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
 import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { problemCharsMax } from '../../../protocol/jobs/ledger-event.ts';
+import { comparatorErrorCharsMax } from '../../../protocol/jobs/ledger-event.ts';
 import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -72,7 +72,7 @@ export class SpotChecks {
     const { identity } = this.context.self;
     const hasTasks =
       !hasUndecidedItems(job) || votesByItem(job.manifest) || job.manifest.comparator !== undefined;
-    if (!hasTasks || job.caught?.includes(identity)) return;
+    if (!hasTasks || job.convicted?.includes(identity)) return;
     const reply = await this.context.ask(ledgerContract, 'votes', 'query', { job: job.id });
     if (!reply.ok) return;
     const keyOf = ({ round, range }: RoundSpan) => `${job.id} ${round} ${range.join(' ')}`;
@@ -107,7 +107,7 @@ export class SpotChecks {
     for (const part of reply.value.body.closing) {
       if (part.answered.includes(identity)) continue;
       const eligible = donors.filter(
-        (donor) => !part.answered.includes(donor) && !job.caught?.includes(donor),
+        (donor) => !part.answered.includes(donor) && !job.convicted?.includes(donor),
       );
       const waitMs =
         rendezvousRank(keyOf(part), identity, eligible) *
@@ -126,7 +126,7 @@ export class SpotChecks {
     if (this.#poll?.job !== job.id || now > this.#poll.at + staggerMs)
       this.#poll = { job: job.id, at: now, willing: this.#willingAmong(job, donors) };
     return (await this.#poll.willing).some(
-      (identity) => !answered.includes(identity) && !job.caught?.includes(identity),
+      (identity) => !answered.includes(identity) && !job.convicted?.includes(identity),
     );
   }
 
@@ -187,15 +187,15 @@ export class SpotChecks {
   async #compare(job: JobSummary, { own, other, ...part }: Comparison): Promise<boolean> {
     const outcome = await this.runs.run(job, [part.range], { kind: 'comparison', own, other });
     if (outcome.ended !== 'finished' && outcome.ended !== 'unloadable') return false;
-    const { same, problem } =
+    const { same, error } =
       outcome.ended === 'finished'
         ? checkVerdictOf(outcome)
-        : { same: false, problem: outcome.message };
+        : { same: false, error: outcome.message };
     const body = {
       ...part,
       resultHash: other.resultHash,
       same,
-      ...(problem !== undefined && { problem: problem.slice(0, problemCharsMax) }),
+      ...(error !== undefined && { problem: error.slice(0, comparatorErrorCharsMax) }),
     };
     return (await this.committer.announce(job.id, { kind: 'compared', ...body })) !== undefined;
   }

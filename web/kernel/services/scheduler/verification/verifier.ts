@@ -62,16 +62,16 @@ export class Verifier {
   }
 
   /** The spans that this tab should compute. */
-  filterRunnable(job: JobId, pieces: readonly UndecidedRange[]): UndecidedRange[] {
+  filterRunnable(job: JobId, spans: readonly UndecidedRange[]): UndecidedRange[] {
     return this.commitReveal
-      .filterRunnable(job, pieces)
+      .filterRunnable(job, spans)
       .filter((span) => !this.#defersToOthers(job, span));
   }
 
-  #defersToOthers(job: JobId, { range, round, said }: UndecidedRange): boolean {
-    if (said?.lanes === undefined) return false;
+  #defersToOthers(job: JobId, { range, round, votes }: UndecidedRange): boolean {
+    if (votes?.lanes === undefined) return false;
     const self = this.context.self.identity;
-    const used = usedAuthorsOf({ self, said, present: this.#present });
+    const used = usedAuthorsOf({ self, votes, present: this.#present });
     const hasOthers = this.#members.some(
       ({ identity, offer }) => offer !== null && offer.state !== 'off' && !used.has(identity),
     );
@@ -87,13 +87,13 @@ export class Verifier {
     return new Set(this.#members.map(({ identity }) => identity));
   }
 
-  createResumePolicy(job: JobSummary, pieces: readonly UndecidedRange[]): CheckedResumePolicy {
+  createResumePolicy(job: JobSummary, spans: readonly UndecidedRange[]): CheckedResumePolicy {
     return new CheckedResumePolicy(
       this.context,
       this.committer,
       this.#runs,
       job,
-      pieces,
+      spans,
       this.#present,
     );
   }
@@ -105,9 +105,9 @@ export class Verifier {
   async waitUntilSettled(claim: Claim): Promise<boolean> {
     const { clock } = this.context.platform;
     for (const until = clock.now() + settleMsMax; ;) {
-      const left = (await lookUpUndecided(this.context, claim))?.pieces;
+      const left = (await lookUpUndecided(this.context, claim))?.spans;
       if (left !== undefined && wasSplit(claim.range, left)) return true;
-      if (!left?.some(({ said }) => said?.settling) || clock.now() >= until)
+      if (!left?.some(({ votes }) => votes?.settling) || clock.now() >= until)
         return left?.length === 0;
       if (!(await this.context.scope.sleep(settlePollMs))) return false;
     }

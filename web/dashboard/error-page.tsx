@@ -1,18 +1,18 @@
 import { createRoot } from 'react-dom/client';
 
 /** Why Lull cannot work in this browser or at this address, and what the user can do about it. */
-export interface StartupProblem {
+export interface StartupFailure {
   readonly what: string;
   readonly toDo: string;
 }
 
 /** Replaces the whole page, since nothing else would work. */
-export function renderProblem(root: HTMLElement, problem: StartupProblem): void {
-  document.title = `${problem.what} · Lull`;
-  createRoot(root).render(<ProblemPage {...problem} />);
+export function renderErrorPage(root: HTMLElement, error: StartupFailure): void {
+  document.title = `${error.what} · Lull`;
+  createRoot(root).render(<ErrorPage {...error} />);
 }
 
-export function ProblemPage({ what, toDo }: StartupProblem) {
+export function ErrorPage({ what, toDo }: StartupFailure) {
   return (
     <main className="problem">
       <img src="/icons/lull.svg" alt="" width={44} height={44} />
