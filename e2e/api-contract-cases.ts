@@ -195,6 +195,7 @@ export const cases: readonly ApiContractCase[] = [
         source: await job.source(),
         findings: await job.findings(),
         spans: (await job.overview()).spans.length,
+        status: typeof (await job.status()).message,
         standing: typeof (await job.standing()).sentence,
       };
     },
@@ -208,6 +209,7 @@ export const cases: readonly ApiContractCase[] = [
       source: { runtime: 'js', code: 'export default (row) => row.a + row.b', reduce: null },
       findings: [],
       spans: expect.any(Number),
+      status: 'string',
       standing: 'string',
     },
   },

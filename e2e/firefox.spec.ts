@@ -99,7 +99,7 @@ test('Chromium and Firefox differ in the last digits: the job says so, and both 
   expect(await close.evaluate((job) => job.done)).toBe('done');
   const same = await submit({ compare: { sameEngine: true } });
   await expect
-    .poll(() => same.evaluate(async (job) => (await job.standing()).sentence), {
+    .poll(() => same.evaluate(async (job) => (await job.status()).message), {
       timeout: 60_000,
     })
     .toContain('another browser engine');

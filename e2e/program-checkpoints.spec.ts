@@ -71,8 +71,8 @@ async function submit(
  */
 const saved = (page: Page, job: string) =>
   page.evaluate(async (id) => {
-    const [history] = (await globalThis.lull.job(id)!.standing()).journeys ?? [];
-    return (history?.stretches ?? []).reduce((sum, { ms }) => sum + ms, 0);
+    const [history] = (await globalThis.lull.job(id)!.status()).histories ?? [];
+    return (history?.runs ?? []).reduce((sum, { ms }) => sum + ms, 0);
   }, job);
 
 /** Lets the page compute for `ms`, and returns the actual time. */

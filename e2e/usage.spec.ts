@@ -47,11 +47,12 @@ test("an app's calls are charged to their callers", async () => {
   );
   for (const page of [submitterPage, submitterPage, ...donorPages])
     await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
-  const taken = await usageAt(submitterPage, { of, by: 'taker' });
+  const taken = await usageAt(submitterPage, { of, by: 'submitter' });
   expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
   expect(taken.total).toMatchObject({ users: 3, cost: 2 });
   expect(taken.total.outputBytes).toBeGreaterThanOrEqual(4_000);
-  for (const donor of donorPages) expect(await usageAt(donor, { of, by: 'taker' })).toEqual(taken);
+  for (const donor of donorPages)
+    expect(await usageAt(donor, { of, by: 'submitter' })).toEqual(taken);
   await submitterPage.evaluate((id) => globalThis.lull.app(id).end(), of);
 });
 

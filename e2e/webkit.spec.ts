@@ -30,9 +30,7 @@ test('a donor in WebKit runs JavaScript without WebAssembly, and declines Python
     return (await globalThis.lull.submit({ name: 'Endless', runtime: 'python', code, inputs })).id;
   });
   await expect
-    .poll(() =>
-      tab.evaluate(async (job) => (await globalThis.lull.job(job)!.standing()).sentence, id),
-    )
+    .poll(() => tab.evaluate(async (job) => (await globalThis.lull.job(job)!.status()).message, id))
     .toContain('missing the runtime');
   await expect
     .poll(() => tab.evaluate(() => document.body.textContent))

@@ -2,7 +2,9 @@
 // plain data.
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../values/table-cell.ts';
-import type { Overview, Result, Standing } from '../sdk/types.ts';
+import type { Overview } from '../sdk/overview-types.ts';
+import type { Result } from '../sdk/types.ts';
+import type { JobStatus, Standing } from '../sdk/status-types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
 import type { Inputs } from './data.ts';
 import type { MethodDescriptor } from './method.ts';
@@ -57,6 +59,8 @@ export interface JobMethods<Value = unknown> {
    * Which members work on the job, and why the others do not. Queries every member of the group,
    * and takes up to two seconds if one does not respond.
    */
+  status(): Promise<JobStatus>;
+  /** @deprecated Use `status`. */
   standing(): Promise<Standing>;
   /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
   findings(): Promise<Finding[]>;
@@ -123,6 +127,7 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
       returns: object,
     },
   },
+  status: { costly: true },
   standing: {
     costly: true,
     http: {

@@ -274,7 +274,7 @@ export class EmbedHost {
       case 'usage': {
         const { identity } = this.#lull.self;
         const [{ taker = identity, ...options }] = argsOf(method, args);
-        if (taker !== identity)
+        if (taker !== identity || (options.submitter ?? identity) !== identity)
           throw new LullError('refused', 'This client cannot read the usage of other identities.');
         return this.#lull.usage({ ...options, taker: identity });
       }

@@ -8,12 +8,14 @@ import type { MemberState } from '../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
 import type { Limits, ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import type { Running } from '../kernel/protocol/contracts/executor.ts';
+import type { Constraint } from './status-types.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
 
 export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
 export type { JobSpec } from '../api/job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
+export type * from './status-types.ts';
 export type { TableOptions } from '../text/table/options.ts';
 
 export type JobState =
@@ -67,79 +69,6 @@ export type Result<Value = unknown> =
   | (Outcome & { readonly value: Value })
   /** An item that has failed permanently. */
   | (Outcome & { readonly error: ItemFailure });
-
-/** What one member of the group is doing for a job. */
-export interface MemberStanding {
-  readonly peer: PeerId;
-  readonly identity: IdentityId;
-  readonly name: string;
-  readonly self: boolean;
-  /** False if the member did not respond in time. Nothing else is then known about it. */
-  readonly answered: boolean;
-  /**
-   * Whether the job's steward has allocated this member to the job; null if no steward has decided.
-   */
-  readonly allocated: boolean | null;
-  /** How many parts the member has claimed, including running ones. */
-  readonly claimed: number;
-  readonly runs: readonly {
-    readonly range: readonly [first: number, end: number];
-    readonly items: number;
-    readonly finished: number;
-  }[];
-  /** A message that says why the member does not work on the job; '' if it does. */
-  readonly why: string;
-}
-
-/** How many members have the same reason: `{ members: 3, words: 'in use by their owner' }`. */
-export interface Constraint {
-  readonly members: number;
-  readonly words: string;
-}
-
-/** A job's status in this page's group, as reported by the members and the ledger. */
-export interface Standing {
-  readonly members: readonly MemberStanding[];
-  /** How many members each reason keeps from working on the job, the largest number first. */
-  readonly constraints: readonly Constraint[];
-  /** The constraints as a message; '' if there are none. */
-  readonly sentence: string;
-  /** How many parts in the group's queue are unclaimed, and how many are claimed. */
-  readonly waiting: number;
-  readonly claimed: number;
-  /** How many unfinished items are leased to other groups. */
-  readonly lentItems: number;
-  /** The name of the group that coordinates the job, if it is not this page's. */
-  readonly homeGroup?: string;
-  /**
-   * The history of each unfinished item that has a checkpoint, in item order. Absent if this
-   * browser knows of none.
-   */
-  readonly journeys?: readonly Journey[];
-}
-
-/** Who has computed an unfinished item so far, and for how long. */
-export interface Journey {
-  readonly item: number;
-  readonly stretches: readonly {
-    readonly identity: IdentityId;
-    readonly name: string;
-    readonly ms: number;
-  }[];
-  /** Live status from the donor that is computing the item. Absent while no donor is. */
-  readonly now?: {
-    readonly name: string;
-    /** 0 to 1; null if the code reports none. */
-    readonly progress: number | null;
-    readonly moving: boolean;
-    /**
-     * The work that would be lost if that donor crashed now, and if it crashed just before its next
-     * checkpoint.
-     */
-    readonly unsavedMs: number;
-    readonly unsavedMsMax: number;
-  };
-}
 
 export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobMethods<Value> {
   readonly id: JobId | string;
@@ -306,7 +235,8 @@ export interface GroupInfo {
 export interface Metrics {
   readonly resources: ResourceState;
   readonly running: readonly Running[];
-  readonly given: {
+  /** What this page has computed for jobs. */
+  readonly contributed: {
     readonly parts: number;
     readonly items: number;
     readonly cpuMs: number;
@@ -325,10 +255,14 @@ export interface Metrics {
   /**
    * How many members of the group, this one included, cannot compute at all, by reason, the largest
    * number first. This is what jobs usually wait for. For reasons specific to one job, such as its
-   * memory or a donor's choice, use `job.standing()`.
+   * memory or a donor's choice, use `job.status()`.
    */
   readonly constraints: readonly Constraint[];
   /** The constraints as a message; '' if there are none. */
+  readonly message: string;
+  /** @deprecated Use `contributed`. */
+  readonly given: Metrics['contributed'];
+  /** @deprecated Use `message`. */
   readonly sentence: string;
 }
 

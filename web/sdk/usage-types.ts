@@ -4,13 +4,19 @@ export interface UsageOptions {
   /** The id of one job or app. Default: all that this browser has known. */
   readonly of?: string | undefined;
   /**
-   * What to group the rows by. Default: 'giver' with `of`, otherwise 'job', which includes apps.
+   * What to group the rows by. Default: by donor with `of`, otherwise 'job', which includes apps.
+   * 'giver' and 'taker' are deprecated names of 'donor' and 'submitter'.
    */
-  readonly by?: 'job' | 'giver' | 'taker' | 'team' | 'month' | undefined;
+  readonly by?: 'job' | 'donor' | 'submitter' | 'team' | 'month' | 'giver' | 'taker' | undefined;
   /** Only this month, in UTC: '2026-03'. */
   readonly month?: string | undefined;
-  /** Only what this identity contributed (`giver`) or consumed (`taker`). */
+  /** Only what this identity contributed. */
+  readonly donor?: string | undefined;
+  /** Only what this identity's jobs and calls consumed. */
+  readonly submitter?: string | undefined;
+  /** @deprecated Use `donor`. */
   readonly giver?: string | undefined;
+  /** @deprecated Use `submitter`. */
   readonly taker?: string | undefined;
   /** For `by: 'team'`, the teams' links. A team's members can be identified only with its link. */
   readonly teams?: readonly string[] | undefined;
@@ -53,6 +59,7 @@ export interface UsageRow extends Amounts {
 }
 
 export interface Usage {
+  /** The option as it was passed. The default with `of` is reported as 'giver'. */
   readonly by: NonNullable<UsageOptions['by']>;
   readonly rows: readonly UsageRow[];
   readonly total: Amounts;

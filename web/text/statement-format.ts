@@ -31,10 +31,12 @@ const allColumns: readonly Column[] = [
 
 export const usageRowTitles: Readonly<Record<Usage['by'], string>> = {
   job: 'Job or app',
-  giver: 'Donated by',
-  taker: 'Used by',
+  donor: 'Donated by',
+  submitter: 'Used by',
   team: 'Team',
   month: 'Month',
+  giver: 'Donated by',
+  taker: 'Used by',
 };
 
 /**

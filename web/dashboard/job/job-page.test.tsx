@@ -329,7 +329,7 @@ test('a long item is moved to another donor', async () => {
     script: () => ({ steps: 100, stepMs: 5_000, seed: 1 }),
   });
   const job = await net.map(1, { checkpoints: true, limits: { itemMs: 3_600_000 } });
-  await net.eventually(async () => (await net.settle(job.standing())).journeys !== undefined);
+  await net.eventually(async () => (await net.settle(job.status())).histories !== undefined);
   const [busy, free] = [1, 0].map(
     (runs) => net.tabs.slice(1).find(({ started }) => started.length === runs)!.lull.self.name,
   );

@@ -188,7 +188,7 @@ function FoundJob({ job }: { job: Job }) {
           }
         />
       ) : null}
-      <StatusNotice job={job} mine={mine} waitsFor={idle ? (status?.sentence ?? '') : ''} />
+      <StatusNotice job={job} mine={mine} waitsFor={idle ? (status?.message ?? '') : ''} />
       {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
       <LongItemsCard
         job={job}

@@ -12,10 +12,11 @@ import { UsageTable } from './usage-table.tsx';
 
 const pollEveryMs = 5_000;
 const monthsOffered = 13;
+const groupings = ['job', 'donor', 'submitter', 'team', 'month'] as const;
 const scopes = {
   all: 'The whole network',
-  giver: 'What you donated',
-  taker: 'What you used',
+  donor: 'What you donated',
+  submitter: 'What you used',
 } as const;
 
 /** The usage of one job or app. */
@@ -56,7 +57,7 @@ function Statement({ of }: { of: string | undefined }) {
   const { lull, team: teams } = useDeps();
   const { team } = useTeam();
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
-  const [by, setBy] = useState<Usage['by']>(of === undefined ? 'job' : 'giver');
+  const [by, setBy] = useState<Usage['by']>(of === undefined ? 'job' : 'donor');
   const [scope, setScope] = useState<keyof typeof scopes>('all');
   const [month, setMonth] = useState('');
   const months = useMemo(() => lastMonths(), []);
@@ -72,9 +73,9 @@ function Statement({ of }: { of: string | undefined }) {
     });
   }, [lull, of, by, month, scope, self, team, teams]);
   const { value: usage, error } = usePolled(load, pollEveryMs);
-  const rowChoices = Object.entries(usageRowTitles).filter(
-    ([key]) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null),
-  );
+  const rowChoices = groupings
+    .filter((key) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null))
+    .map((key): [string, string] => [key, usageRowTitles[key]]);
   return (
     <div className="stack statement-body">
       <div className="statement-choices">

@@ -14,7 +14,7 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   await net.settle((await net.map(3, { name: 'mine' }, donor)).done);
   await page.shows('Time donated15 s15 items computedJobs helped1of 1 person');
   await page.shows(/Thank you for donating 12\ss to other people’s jobs/);
-  await page.shows(`Parts done${donor.lull.metrics().given.parts}`);
+  await page.shows(`Parts done${donor.lull.metrics().contributed.parts}`);
   expect(await copiedBy(page, 'Copy summary')).toMatch(`${name} donated 12 s`);
   expect(await page.download('Download CSV')).toMatch(`${theirs.id},theirs,`);
 
@@ -23,7 +23,7 @@ test("a donor's figures and statements tell its own jobs from other people's, an
   expect(await card.download('Save as CSV')).toMatch(`${theirs.id},theirs,`);
   const json: unknown = JSON.parse(await card.download('Save as JSON'));
   expect(json).toMatchObject({ by: 'job', total: { calls: 15, cpuMs: 15_000 } });
-  await card.fill('Rows', 'taker');
+  await card.fill('Rows', 'submitter');
   await card.shows(`${submitter.lull.self.name}1212 s`);
   const choose = async (field: string, option: string | RegExp) =>
     card.fill(field, (await card.find('option', option)).getAttribute('value')!);

@@ -48,7 +48,7 @@ export function UsageTable({ usage }: { usage: Usage }) {
             {rows.slice(0, shown).map((row) => (
               <tr key={row.id}>
                 <td>
-                  {by === 'giver' || by === 'taker' ? (
+                  {by === 'donor' || by === 'submitter' ? (
                     <PeerName identity={row.id} self={self} />
                   ) : (
                     <bdi title={row.name}>{row.name}</bdi>

@@ -24,7 +24,7 @@ export class KernelMonitor {
   #membersKey = '';
   #resources: ResourceState | undefined;
   #running: readonly Running[] = [];
-  #contribution: Metrics['given'] = { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0 };
+  #contribution: Metrics['contributed'] = { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0 };
   #lastHandover: Metrics['handOver'];
   #generation = 0;
 
@@ -70,12 +70,16 @@ export class KernelMonitor {
   metrics(): Metrics {
     if (this.#resources === undefined)
       throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
+    const { constraints, message } = groupConstraintsOf(this.members);
     return {
       resources: this.#resources,
       running: this.#running,
-      given: this.#contribution,
+      contributed: this.#contribution,
       ...(this.#lastHandover && { handOver: this.#lastHandover }),
-      ...groupConstraintsOf(this.members),
+      constraints,
+      message,
+      given: this.#contribution,
+      sentence: message,
     };
   }
 }

@@ -52,6 +52,7 @@ import { ResultStreams } from '../results/result-streams.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
+import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus } from '../status/job-status.ts';
 import type {
   Inputs,
@@ -61,6 +62,7 @@ import type {
   Progress,
   ReduceOptions,
   Result,
+  JobStatus,
   Standing,
 } from '../types.ts';
 import type { Finding } from '../usage-types.ts';
@@ -326,12 +328,16 @@ export class JobHandle implements Job {
     );
   }
 
-  async standing(): Promise<Standing> {
+  async status(): Promise<JobStatus> {
     const { away, home } = await this.#loadedSummary();
     return {
       ...(await queryJobStatus(this.host.bus(), this.#id())),
       ...(away && { homeGroup: groupNameOf(home) }),
     };
+  }
+
+  async standing(): Promise<Standing> {
+    return toStanding(await this.status());
   }
 
   async findings(): Promise<Finding[]> {

@@ -70,7 +70,9 @@ test('a job of an older version fails with a reason at the limit of page loads, 
   const job = await net.settle(net.tabs[0]!.lull.find(await net.submit(net.tabs[0]!, 900)));
   for (let loads = 0; loads < 2 * actorsPerJobMax && job.state !== 'failed'; loads++) {
     const donor = net.tabs[1]!;
-    await net.eventually(() => donor.lull.metrics().given.parts > 0 || job.state === 'failed');
+    await net.eventually(
+      () => donor.lull.metrics().contributed.parts > 0 || job.state === 'failed',
+    );
     await reload(net, donor);
   }
   await net.clock.advance(5_000);

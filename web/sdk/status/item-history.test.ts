@@ -19,10 +19,10 @@ test('lists the time that each donor spent on an item in its latest round', () =
       minutes(crow, 90, 0),
     ]),
   ).toEqual([
-    { item: 0, stretches: [{ identity: otter, name: nameOf(otter), ms: 60_000 }] },
+    { item: 0, runs: [{ identity: otter, name: nameOf(otter), ms: 60_000 }] },
     {
       item: 3,
-      stretches: [
+      runs: [
         { identity: otter, name: nameOf(otter), ms: 12 * 60_000 },
         { identity: crow, name: nameOf(crow), ms: 40 * 60_000 },
       ],

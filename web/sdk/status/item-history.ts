@@ -4,11 +4,11 @@ import {
   computeTimeByDonor,
   type Checkpoint,
 } from '../../kernel/protocol/checkpoints/checkpoint.ts';
-import type { Journey } from '../types.ts';
+import type { ItemHistory } from '../types.ts';
 
 export function itemHistoriesOf(
   checkpoints: readonly Pick<Checkpoint, 'item' | 'round' | 'step' | 'by'>[],
-): Journey[] {
+): ItemHistory[] {
   const items = [...new Set(checkpoints.map(({ item }) => item))].toSorted((a, b) => a - b);
   return items.map((item) => {
     const all = checkpoints.filter((one) => one.item === item);
@@ -16,7 +16,7 @@ export function itemHistoriesOf(
     const runs = computeTimeByDonor(all.filter((one) => one.round === round));
     return {
       item,
-      stretches: runs.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })),
+      runs: runs.map(({ by, ms }) => ({ identity: by, name: nameOf(by), ms })),
     };
   });
 }

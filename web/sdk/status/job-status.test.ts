@@ -42,14 +42,14 @@ it('a waiting job reports how many members each constraint excludes, from any me
     }),
   );
   await group.clock.advance(3_000);
-  const { members, constraints, sentence, waiting } = await group.clock.finish(job.standing());
+  const { members, constraints, message, waiting } = await group.clock.finish(job.status());
   expect(constraints).toEqual([
     { members: 2, words: 'their owner chose not to run it' },
     { members: 1, words: 'not donating' },
     { members: 1, words: 'not enough memory' },
     { members: 1, words: 'paused by their owner' },
   ]);
-  expect(sentence).toBe(
+  expect(message).toBe(
     '2 members: their owner chose not to run it; 1: not donating; 1: not enough memory; 1: paused by their owner.',
   );
   expect(waiting).toBeGreaterThan(0);
@@ -64,30 +64,42 @@ it('a waiting job reports how many members each constraint excludes, from any me
       { members: 1, words: 'not donating' },
       { members: 1, words: 'paused by their owner' },
     ],
-    sentence: '1 member: not donating; 1: paused by their owner.',
+    message: '1 member: not donating; 1: paused by their owner.',
   });
+
+  // The deprecated names give the same.
+  expect(await group.clock.finish(job.standing())).toStrictEqual({
+    members: members.map(({ reason, ...member }) => ({ ...member, why: reason })),
+    constraints,
+    sentence: message,
+    waiting,
+    claimed: 0,
+    lentItems: 0,
+  });
+  const metrics = lull.metrics();
+  expect(metrics).toMatchObject({ given: metrics.contributed, sentence: metrics.message });
 
   const other = lullOf(group, paused);
   await group.clock.until(() => other.job(String(job.id)) !== undefined, 5_000, 'the job');
-  expect((await group.clock.finish(other.job(String(job.id))!.standing())).sentence).toBe(sentence);
+  expect((await group.clock.finish(other.job(String(job.id))!.status())).message).toBe(message);
 
   // An eligible donor runs the job, and is not reported as excluded.
   const helper = await donor('helper', {});
   await group.clock.until(() => job.progress.committed > 0, 20_000, 'work');
-  const working = (await group.clock.finish(job.standing())).members.find(
+  const working = (await group.clock.finish(job.status())).members.find(
     ({ peer }) => peer === helper.kernel.self.peer,
   )!;
-  expect(working).toMatchObject({ answered: true, why: '' });
+  expect(working).toMatchObject({ answered: true, reason: '' });
   expect(working.runs.length).toBeGreaterThan(0);
   await group.crash(helper);
-  const silent = await group.clock.finish(job.standing());
+  const silent = await group.clock.finish(job.status());
   expect(silent.members.find(({ peer }) => peer === helper.kernel.self.peer)).toMatchObject({
     answered: false,
-    why: 'This member has not responded.',
+    reason: 'This member has not responded.',
   });
-  expect(silent.sentence).toContain('1: not responding');
+  expect(silent.message).toContain('1: not responding');
   await group.clock.until(
-    () => lull.metrics().sentence.includes('not responding'),
+    () => lull.metrics().message.includes('not responding'),
     10_000,
     'the suspicion',
   );

@@ -1,4 +1,4 @@
-// Implements job.standing(): queries every member of this page's group for what it is doing for the
+// Implements job.status(): queries every member of this page's group for what it is doing for the
 // job.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
@@ -16,12 +16,12 @@ import {
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
-import type { Journey, Metrics, MemberStanding, Standing } from '../types.ts';
+import type { ItemHistory, Metrics, MemberStatus, JobStatus } from '../types.ts';
 
 type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
 const silent: ExclusionCode = 'silent';
 
-export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
+export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
   const { members, waiting, claimed, lentItems } = valueOf(
     await bus.ask(schedulerContract, 'standings', 'query', { job }),
     'The members could not be queried',
@@ -38,13 +38,13 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
   );
   const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
   return {
-    members: members.map((member) => toMemberStanding(member, bus.self.peer)),
+    members: members.map((member) => toMemberStatus(member, bus.self.peer)),
     constraints,
-    sentence: formatConstraints(constraints),
+    message: formatConstraints(constraints),
     waiting,
     claimed,
-    lentItems,
-    ...(histories.length > 0 && { journeys: histories }),
+    leasedItems: lentItems,
+    ...(histories.length > 0 && { histories }),
   };
 }
 
@@ -52,10 +52,10 @@ export async function queryJobStatus(bus: Bus, job: JobId): Promise<Standing> {
 async function withLiveProgress(
   bus: Bus,
   job: JobId,
-  histories: readonly Journey[],
+  histories: readonly ItemHistory[],
   members: readonly MemberReply[],
-): Promise<Journey[]> {
-  const present = new Map<number, Journey['now']>();
+): Promise<ItemHistory[]> {
+  const present = new Map<number, ItemHistory['now']>();
   const working =
     histories.length === 0
       ? []
@@ -82,9 +82,9 @@ async function withLiveProgress(
 /** What keeps members from working at all, according to their offers. */
 export function groupConstraintsOf(
   members: readonly Member[],
-): Pick<Metrics, 'constraints' | 'sentence'> {
+): Pick<Metrics, 'constraints' | 'message'> {
   const constraints = constraintsOf(members.map(codeOf));
-  return { constraints, sentence: formatConstraints(constraints) };
+  return { constraints, message: formatConstraints(constraints) };
 }
 
 function codeOf({ status, offer }: Member): string {
@@ -94,7 +94,7 @@ function codeOf({ status, offer }: Member): string {
   return offer === null || offer.reason === '' ? starting : offer.reason;
 }
 
-function toMemberStanding({ peer, identity, standing }: MemberReply, self: string): MemberStanding {
+function toMemberStatus({ peer, identity, standing }: MemberReply, self: string): MemberStatus {
   return {
     peer,
     identity,
@@ -104,6 +104,6 @@ function toMemberStanding({ peer, identity, standing }: MemberReply, self: strin
     allocated: standing?.allocated ?? null,
     claimed: standing?.claimed ?? 0,
     runs: standing?.runs.map(({ range, items, finished }) => ({ range, items, finished })) ?? [],
-    why: exclusionMessage(standing?.excludedBy ?? silent),
+    reason: exclusionMessage(standing?.excludedBy ?? silent),
   };
 }

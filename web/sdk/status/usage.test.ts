@@ -51,17 +51,17 @@ async function groupOf(seed: string, ofBob: StartOptions = {}, ofAll: StartOptio
     for (const peer of [submitter, ann, bob]) await group.ended(peer, job, 120_000);
     return job;
   };
-  return { group, taker: submitter, ann, bob, usage, run };
+  return { group, submitter, ann, bob, usage, run };
 }
 
 test('donors, the submitter and a newcomer read the same statement, however it is grouped', async () => {
-  const { group, taker, ann, usage, run } = await groupOf('sums');
+  const { group, submitter, ann, usage, run } = await groupOf('sums');
   const team = { key: 'ab'.repeat(32), name: 'Lab', network: 'public' };
   await ann.kernel.bus.ask(schedulerContract, 'team', 'replace', {
     mark: teamMarkOf(bytesOfHex(team.key), ann.kernel.self.identity),
   });
   await run(10);
-  const { total } = await usage(taker);
+  const { total } = await usage(submitter);
   expect(total).toMatchObject({
     calls: 10,
     cpuMs: 10_000,
@@ -70,10 +70,10 @@ test('donors, the submitter and a newcomer read the same statement, however it i
     unmetered: 0,
     cost: 11,
   });
-  for (const by of ['giver', 'taker', 'month'] as const)
-    expect(await usage(ann, { by })).toEqual(await usage(taker, { by }));
-  const contributed = await usage(ann, { giver: ann.kernel.self.identity });
-  const { rows } = await usage(taker, {
+  for (const by of ['donor', 'submitter', 'month'] as const)
+    expect(await usage(ann, { by })).toEqual(await usage(submitter, { by }));
+  const contributed = await usage(ann, { donor: ann.kernel.self.identity });
+  const { rows } = await usage(submitter, {
     by: 'team',
     teams: [`https://site/usage${teamFragment(team)}`],
   });
@@ -81,28 +81,48 @@ test('donors, the submitter and a newcomer read the same statement, however it i
   expect(rows).toContainEqual(
     expect.objectContaining({ id: '', calls: 10 - contributed.total.calls! }),
   );
-  expect((await usage(taker, { month: '1999-01' })).rows).toEqual([]);
+  expect((await usage(submitter, { month: '1999-01' })).rows).toEqual([]);
+
+  for (const [name, deprecated, party, other] of [
+    ['donor', 'giver', ann, submitter],
+    ['submitter', 'taker', submitter, ann],
+  ] as const) {
+    const { identity } = party.kernel.self;
+    const own = await usage(ann, { by: name, [name]: identity });
+    expect(own.rows).toMatchObject([{ id: identity }]);
+    expect(await usage(ann, { by: deprecated, [deprecated]: identity })).toEqual({
+      ...own,
+      by: deprecated,
+    });
+    const others = { [name]: other.kernel.self.identity };
+    expect((await usage(ann, others)).rows).toEqual([]);
+    await expect(usage(ann, { ...others, [deprecated]: identity })).rejects.toThrow(
+      'must not differ',
+    );
+  }
   const newcomer = await group.start('newcomer');
-  await group.joined([newcomer, taker], 1);
+  await group.joined([newcomer, submitter], 1);
   await group.clock.finish(catchUpAllJobs(newcomer.kernel.bus));
   expect((await usage(newcomer)).total).toEqual(total);
-  await expect(usage(taker, { month: 'March' })).rejects.toThrow('2026-03');
-  await expect(usage(taker, { of: '0'.repeat(64) })).rejects.toMatchObject({ code: 'not-found' });
+  await expect(usage(submitter, { month: 'March' })).rejects.toThrow('2026-03');
+  await expect(usage(submitter, { of: '0'.repeat(64) })).rejects.toMatchObject({
+    code: 'not-found',
+  });
 });
 
 test('every donor in a quorum is credited', async () => {
-  const { taker, usage, run } = await groupOf('checked');
+  const { submitter, usage, run } = await groupOf('checked');
   const of = await run(4, { v: 2, redundancy: 2 });
-  expect((await usage(taker, { of })).rows).toMatchObject([
+  expect((await usage(submitter, { of })).rows).toMatchObject([
     { calls: 4, unmetered: 0 },
     { calls: 4, unmetered: 0 },
   ]);
 });
 
 test('a receipt that is forged or replayed earns nothing', async () => {
-  const { group, taker, bob, usage, run } = await groupOf('forged');
+  const { group, submitter, bob, usage, run } = await groupOf('forged');
   const [job, other] = [await run(6), await run(1)];
-  const before = await usage(taker, { by: 'giver' });
+  const before = await usage(submitter, { by: 'donor' });
   const { bus, self } = bob.kernel;
   const [signed] = unwrap(
     await bus.ask(ledgerContract, 'forks', 'lookup', {
@@ -121,7 +141,7 @@ test('a receipt that is forged or replayed earns nothing', async () => {
         'events',
         'insert',
         { job: to, events },
-        { peer: taker.kernel.self.peer },
+        { peer: submitter.kernel.self.peer },
       ),
     );
     return unwrap(reply).body.refused[0]?.why;
@@ -134,27 +154,27 @@ test('a receipt that is forged or replayed earns nothing', async () => {
       bus.ask(ledgerContract, 'events', 'create', { job, body: event.body }),
     ),
   );
-  expect(await usage(taker, { by: 'giver' })).toEqual(before);
+  expect(await usage(submitter, { by: 'donor' })).toEqual(before);
 });
 
 test('statements outlive their jobs, including cancelled ones, without having been requested', async () => {
-  const { group, taker, usage, run } = await groupOf('kept');
+  const { group, submitter, usage, run } = await groupOf('kept');
   await run(3);
   await group.clock.advance(61_000);
   const job = await run(4);
   await group.clock.finish(
-    taker.kernel.bus.ask(ledgerContract, 'events', 'create', {
+    submitter.kernel.bus.ask(ledgerContract, 'events', 'create', {
       job,
       body: { kind: 'setting', version: 1, cancelled: true },
     }),
   );
   await group.clock.advance(1_000);
-  await group.crash(taker);
+  await group.crash(submitter);
   const again = await group.start('taker');
   expect((await usage(again, { of: job })).total).toMatchObject({ calls: 4, unmetered: 0 });
   const later = new TestGroup({ seed: 'kept', script: () => 'hang' });
   await later.clock.advance(30 * 86_400_000);
-  const back = await later.start('taker', { storage: () => taker.storage });
+  const back = await later.start('taker', { storage: () => submitter.storage });
   await later.clock.until(
     async () => (await later.summary(back, job)) === undefined,
     120_000,
@@ -212,17 +232,17 @@ test('each donor of an item that moved is credited, also by a newcomer who saw o
   ]);
   expect(total.calls).toBe(1);
   for (const [i, donor] of donors.entries())
-    expect((await usage(donor, { giver: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
+    expect((await usage(donor, { donor: donor.kernel.self.identity })).rows).toEqual([taken[i]]);
 });
 
 test("after a cancel all peers have the submitter's statement, and only the submitter can sign it", async () => {
-  const { group, taker, ann, bob, usage, run } = await groupOf('cancel');
+  const { group, submitter, ann, bob, usage, run } = await groupOf('cancel');
   const other = await run(1);
-  const of = await group.submit(taker, 200);
+  const of = await group.submit(submitter, 200);
   await group.clock.advance(10_000);
   const cancel = (job: JobId) =>
     group.clock.finish(
-      taker.kernel.bus.ask(ledgerContract, 'events', 'create', {
+      submitter.kernel.bus.ask(ledgerContract, 'events', 'create', {
         job,
         body: { kind: 'setting', version: 1, cancelled: true },
       }),
@@ -233,9 +253,9 @@ test("after a cancel all peers have the submitter's statement, and only the subm
   await group.clock.advance(20_000);
   for (const job of [of, other]) await cancel(job);
   await group.clock.advance(2_000);
-  const taken = await usage(taker, { of });
+  const taken = await usage(submitter, { of });
   expect(taken.total.calls).toBeGreaterThan(early.total.calls!);
-  await group.crash(taker);
+  await group.crash(submitter);
   const back = await group.start('bob');
   await group.joined([back, ann], 1);
   await group.ended(back, of, 30_000);
@@ -268,19 +288,19 @@ test("after a cancel all peers have the submitter's statement, and only the subm
 test('a slow donor is named, and the job does not wait for its last part', async () => {
   const runWith = async (without: string[]) => {
     let begun = 0;
-    const { group, taker, bob, run } = await groupOf(
+    const { group, submitter, bob, run } = await groupOf(
       'slow',
       { script: () => ({ ms: ++begun <= 4 ? 9_000 : 25_000, value: 'result' }) },
       { without },
     );
     const began = group.clock.now();
     const job = await run(44);
-    return { group, taker, bob, job, tookMs: group.clock.now() - began };
+    return { group, submitter, bob, job, tookMs: group.clock.now() - began };
   };
-  const { group, taker, bob, job, tookMs } = await runWith([]);
+  const { group, submitter, bob, job, tookMs } = await runWith([]);
   expect(tookMs).toBeLessThan(36_000 + leaseMs);
   expect((await runWith(['usage'])).tookMs).toBeGreaterThan(60_000);
-  const findings = await group.clock.finish(jobFindings(taker.kernel.bus, job, true));
+  const findings = await group.clock.finish(jobFindings(submitter.kernel.bus, job, true));
   expect(findings.map(({ sentence }) => sentence.replace(/^[34] /, ''))).toEqual([
     `items with ${nameOf(bob.kernel.self.identity)} took nine times as long as elsewhere.`,
   ]);
@@ -299,7 +319,7 @@ test('an app has a line for each caller, and its owner keeps the statement when 
   for (const each of [app, app, lullOf(group, keeper).app(app.id)])
     await clock.finish(each.call(1));
   const usage = (peer: TestPeer) =>
-    clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'taker' }));
+    clock.finish(usageOf(peer.kernel.bus, rates, { of: app.id, by: 'submitter' }));
   const contributed = await usage(keeper);
   expect(contributed).toMatchObject({ total: { calls: 3, users: 2 }, complete: true });
   expect(contributed.rows).toContainEqual(
@@ -311,10 +331,10 @@ test('an app has a line for each caller, and its owner keeps the statement when 
 
 test('an item that hangs is named while it runs', async () => {
   const script = (item: number) => ({ ms: item === 50 ? 50_000 : 1_000, value: 'result' });
-  const { group, taker } = await groupOf('overdue', {}, { script });
-  const job = await group.submit(taker, 60, undefined, true, { itemMs: 60_000 });
+  const { group, submitter } = await groupOf('overdue', {}, { script });
+  const job = await group.submit(submitter, 60, undefined, true, { itemMs: 60_000 });
   const running = async () =>
-    (await jobFindings(taker.kernel.bus, job, false)).filter((finding) => finding.running);
+    (await jobFindings(submitter.kernel.bus, job, false)).filter((finding) => finding.running);
   let found: Awaited<ReturnType<typeof running>> = [];
   for (let looks = 0; looks < 30 && found.length === 0; looks++) {
     await group.clock.advance(2_000);
@@ -324,7 +344,7 @@ test('an item that hangs is named while it runs', async () => {
   expect(found[0]!.sentence).toMatch(
     /^An item with \S+ is still running, after 1\d times as long as others took\.$/,
   );
-  await group.ended(taker, job, 120_000);
+  await group.ended(submitter, job, 120_000);
   expect(await group.clock.finish(running())).toEqual([]);
 });
 

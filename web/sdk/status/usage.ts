@@ -27,11 +27,13 @@ const optionsSchema = v.strictObject({
   of: v.optional(hashSchema),
   by: v.optional(
     v.picklist(
-      ['job', 'giver', 'taker', 'team', 'month'],
-      'one of job, giver, taker, team and month',
+      ['job', 'donor', 'submitter', 'team', 'month', 'giver', 'taker'],
+      'one of job, donor, submitter, team and month',
     ),
   ),
   month: v.optional(v.pipe(v.string(), v.regex(/^\d{4}-(0[1-9]|1[0-2])$/, 'written as 2026-03'))),
+  donor: v.optional(identityIdSchema),
+  submitter: v.optional(identityIdSchema),
   giver: v.optional(identityIdSchema),
   taker: v.optional(identityIdSchema),
   teams: v.optional(listOf(v.string(), 100), []),
@@ -47,13 +49,19 @@ export async function usageOf(
 ): Promise<Usage> {
   const parsed = parse(optionsSchema, options);
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
+  // The default keeps its deprecated name, because scripts read it in JSON and as a CSV header.
   const { of, by = of === undefined ? 'job' : 'giver', month, giver, taker } = parsed.output;
+  const { donor = giver, submitter = taker } = parsed.output;
+  if ((giver ?? donor) !== donor || (taker ?? submitter) !== submitter)
+    throw badInput(
+      'Invalid usage options: giver and taker must not differ from donor and submitter.',
+    );
   const teams = parsed.output.teams.map(teamIn);
   const reply = await bus.ask(
     usageContract,
     'statements',
     'query',
-    { of, party: giver ?? taker },
+    { of, party: donor ?? submitter },
     { timeoutMs },
   );
   const { statements } = valueOf(reply, 'The usage could not be computed').body;
@@ -62,8 +70,8 @@ export async function usageOf(
 
   const matchesFilter = (line: UsageLine) =>
     (month ?? line.month) === line.month &&
-    (giver ?? line.giver) === line.giver &&
-    (taker ?? line.taker) === line.taker;
+    (donor ?? line.giver) === line.giver &&
+    (submitter ?? line.taker) === line.taker;
   const sums = new Map<string, Label & { used: ResourceUsage }>();
   let total: ResourceUsage = { calls: 0, cpuMs: 0, unmetered: 0 };
   let complete =
@@ -71,7 +79,7 @@ export async function usageOf(
   // Unread bundles may contain any donor.
   const mayMatch = (lines: readonly UsageLine[]) =>
     lines.length === 0 ||
-    lines.some((line) => matchesFilter({ ...line, giver: giver ?? line.giver }));
+    lines.some((line) => matchesFilter({ ...line, giver: donor ?? line.giver }));
   if (statements.some(({ unread, lines }) => unread !== undefined && mayMatch(lines)))
     complete = false;
   for (const statement of statements)
@@ -109,9 +117,10 @@ export async function settleUsage(bus: Bus, of: string): Promise<void> {
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {
-  return by === 'job'
-    ? statement
-    : { id: line[by], name: by === 'month' ? line.month : nameOf(line[by]) };
+  if (by === 'job') return statement;
+  if (by === 'month') return { id: line.month, name: line.month };
+  const id = by === 'donor' || by === 'giver' ? line.giver : line.taker;
+  return { id, name: nameOf(id) };
 }
 
 function teamIn(link: string): Team {

@@ -18,8 +18,7 @@ export const usage: CommandDefinition<UsageCommand> = {
   examples: ['lull usage --by month', 'lull usage $JOB --csv'],
   flags: {
     Statement: {
-      '--by <rows>':
-        'Group by job, giver (donor), team or month. Default: job, or giver with an id.',
+      '--by <rows>': 'Group by job, donor, team or month. Default: job, or donor with an id.',
       '--month <month>': 'Show only this month, such as 2026-03.',
       '--team <link>': 'Include this team with --by team. Repeatable.',
       '--files': 'With a job id, also show reads and writes per file.',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
-import type { MemberStanding, Standing } from '../../../sdk/types.ts';
+import type { MemberStatus, JobStatus } from '../../../sdk/types.ts';
 import {
   memberActivityOf,
   formatItemHistory,
@@ -9,7 +9,7 @@ import {
 } from './group-status-format.ts';
 
 const identity = identityId('1'.repeat(64));
-const member: MemberStanding = {
+const member: MemberStatus = {
   peer: makePeerId(identity, new Uint8Array(8)),
   identity,
   name: 'teal-heron',
@@ -18,15 +18,15 @@ const member: MemberStanding = {
   allocated: true,
   claimed: 0,
   runs: [],
-  why: 'It works on other jobs.',
+  reason: 'It works on other jobs.',
 };
-const status: Standing = {
+const status: JobStatus = {
   members: [member],
   constraints: [],
-  sentence: '',
+  message: '',
   waiting: 3,
   claimed: 0,
-  lentItems: 0,
+  leasedItems: 0,
 };
 const runs = [
   { range: [0, 20] as const, items: 20, finished: 4 },
@@ -46,7 +46,7 @@ it('describes a member that is running parts, holding parts, idle or silent', ()
     more: 'It works on other jobs.',
   });
   expect(
-    memberActivityOf({ ...member, answered: false, why: 'It has not answered.' }),
+    memberActivityOf({ ...member, answered: false, reason: 'It has not answered.' }),
   ).toMatchObject({ tone: 'coral', word: 'silent' });
 });
 
@@ -57,7 +57,7 @@ it('summarises the queue', () => {
   expect(formatQueueStatus({ ...status, claimed: 2 })).toMatch(
     /^The members that hold parts are not responding\./,
   );
-  expect(formatQueueStatus({ ...status, lentItems: 7 })).toMatch(
+  expect(formatQueueStatus({ ...status, leasedItems: 7 })).toMatch(
     /^No member of this group is working on the job\./,
   );
   expect(
@@ -66,7 +66,7 @@ it('summarises the queue', () => {
       members: [{ ...member, claimed: 2 }, member],
       waiting: 1,
       claimed: 1,
-      lentItems: 200,
+      leasedItems: 200,
     }),
   ).toBe(
     "1 of 2 members is working on the job. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
@@ -76,7 +76,7 @@ it('summarises the queue', () => {
 it('a job has no workers only if nothing is claimed or leased', () => {
   expect(hasNoWorkers(status)).toBe(true);
   expect(hasNoWorkers({ ...status, claimed: 1 })).toBe(false);
-  expect(hasNoWorkers({ ...status, lentItems: 5 })).toBe(false);
+  expect(hasNoWorkers({ ...status, leasedItems: 5 })).toBe(false);
   expect(hasNoWorkers({ ...status, homeGroup: 'Elm' })).toBe(false);
   expect(hasNoWorkers({ ...status, members: [{ ...member, claimed: 1 }] })).toBe(false);
 });
@@ -88,6 +88,6 @@ it('lists the donors of a long item', () => {
     ms: minutes * 60_000,
   });
   expect(
-    formatItemHistory({ item: 3, stretches: [with_('quiet-otter', 12), with_('brief-crow', 40)] }),
+    formatItemHistory({ item: 3, runs: [with_('quiet-otter', 12), with_('brief-crow', 40)] }),
   ).toBe('Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.');
 });

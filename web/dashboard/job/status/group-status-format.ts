@@ -1,5 +1,5 @@
 // Formats a job's status in the group: member activity, the queue and long items. Pure.
-import type { Journey, MemberStanding, Standing } from '../../../sdk/types.ts';
+import type { ItemHistory, MemberStatus, JobStatus } from '../../../sdk/types.ts';
 import type { Tone } from '../../components/widgets.tsx';
 import { count, duration, percent, plural, formatWholeSeconds } from '../../../text/format.ts';
 
@@ -12,8 +12,13 @@ export interface MemberActivity {
 }
 
 /** What one member is doing for the job. */
-export function memberActivityOf({ answered, runs, claimed, why }: MemberStanding): MemberActivity {
-  if (!answered) return { tone: 'coral', word: 'silent', more: why };
+export function memberActivityOf({
+  answered,
+  runs,
+  claimed,
+  reason,
+}: MemberStatus): MemberActivity {
+  if (!answered) return { tone: 'coral', word: 'silent', more: reason };
   if (runs.length > 0) {
     const items = runs.reduce((sum, run) => sum + run.items, 0);
     const finished = runs.reduce((sum, run) => sum + run.finished, 0);
@@ -31,38 +36,40 @@ export function memberActivityOf({ answered, runs, claimed, why }: MemberStandin
       word: `has ${plural(claimed, 'part')}`,
       more: 'Starting, or committing results.',
     };
-  return { tone: 'mute', word: 'nothing', more: why };
+  return { tone: 'mute', word: 'nothing', more: reason };
 }
 
 export function formatQueueStatus({
   members,
   waiting,
   claimed,
-  lentItems,
+  leasedItems,
   homeGroup,
-}: Standing): string {
+}: JobStatus): string {
   const working = members.filter((member) => member.claimed > 0).length;
   const who =
     working === 0
       ? claimed > 0
         ? 'The members that hold parts are not responding.'
-        : lentItems > 0 || homeGroup !== undefined
+        : leasedItems > 0 || homeGroup !== undefined
           ? 'No member of this group is working on the job.'
           : 'No member is working on the job.'
       : `${working} of ${plural(members.length, 'member')} ${working === 1 ? 'is' : 'are'} working on the job.`;
   const parts = `${plural(waiting, 'part waits', 'parts wait')} in this group's queue, ${claimed === 1 ? '1 is' : `${count(claimed)} are`} claimed.`;
   const leased =
-    lentItems === 0 ? '' : ` ${plural(lentItems, 'item is', 'items are')} leased to other groups.`;
+    leasedItems === 0
+      ? ''
+      : ` ${plural(leasedItems, 'item is', 'items are')} leased to other groups.`;
   const home = homeGroup === undefined ? '' : ` Group ${homeGroup} coordinates the job.`;
   return `${who} ${parts}${leased}${home}`;
 }
 
 /** 'Item 3 so far: 12 min with quiet-otter, 40 min with brief-crow.' */
-export const formatItemHistory = ({ item, stretches }: Journey): string =>
-  `Item ${item} so far: ${stretches.map(({ name, ms }) => `${duration(ms)} with ${name}`).join(', ')}.`;
+export const formatItemHistory = ({ item, runs }: ItemHistory): string =>
+  `Item ${item} so far: ${runs.map(({ name, ms }) => `${duration(ms)} with ${name}`).join(', ')}.`;
 
 /** The current donor of a long item, and the work lost if that donor vanishes. */
-export function formatCurrentRun({ now }: Journey): string {
+export function formatCurrentRun({ now }: ItemHistory): string {
   if (now === undefined) return 'Saved: the next donor resumes from the checkpoint.';
   const where = `Now with ${now.name}${now.progress === null ? '' : `, at ${percent(now.progress)}`}`;
   if (now.moving) return `${where}, and being copied to another donor while it runs.`;
@@ -74,8 +81,8 @@ export function formatCurrentRun({ now }: Journey): string {
  * True if nothing is claimed here or leased to another group. Only the job's home group can know
  * this.
  */
-export const hasNoWorkers = ({ members, claimed, lentItems, homeGroup }: Standing): boolean =>
+export const hasNoWorkers = ({ members, claimed, leasedItems, homeGroup }: JobStatus): boolean =>
   homeGroup === undefined &&
   claimed === 0 &&
-  lentItems === 0 &&
+  leasedItems === 0 &&
   members.every((member) => member.claimed === 0);

@@ -1,4 +1,4 @@
-import type { Job, Journey, Standing } from '../../../sdk/types.ts';
+import type { Job, ItemHistory, JobStatus } from '../../../sdk/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { plural } from '../../../text/format.ts';
@@ -6,7 +6,7 @@ import { formatItemHistory, formatCurrentRun } from './group-status-format.ts';
 
 const shownMax = 8;
 
-const computedMs = ({ stretches }: Journey) => stretches.reduce((sum, { ms }) => sum + ms, 0);
+const computedMs = ({ runs }: ItemHistory) => runs.reduce((sum, { ms }) => sum + ms, 0);
 
 /**
  * The longest unfinished items that have a checkpoint: their donors so far, and the work at risk if
@@ -18,11 +18,11 @@ export function LongItemsCard({
   mayMove,
 }: {
   job: Job;
-  status: Standing | null;
+  status: JobStatus | null;
   mayMove: boolean;
 }) {
   const { run, busy, error } = useCommand();
-  const histories = (status?.journeys ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
+  const histories = (status?.histories ?? []).toSorted((a, b) => computedMs(b) - computedMs(a));
   if (histories.length === 0) return null;
   // Sorted by index, so that rows do not swap under the pointer.
   const shown = histories.slice(0, shownMax).toSorted((a, b) => a.item - b.item);

@@ -1,4 +1,4 @@
-import type { MemberStanding, Standing } from '../../../sdk/types.ts';
+import type { MemberStatus, JobStatus } from '../../../sdk/types.ts';
 import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 
@@ -8,7 +8,7 @@ export function MembersCard({
   own,
   paused,
 }: {
-  status: Standing | null;
+  status: JobStatus | null;
   own: string | undefined;
   paused: boolean;
 }) {
@@ -22,8 +22,8 @@ export function MembersCard({
           <p className="sm">
             {paused ? 'The job is paused: no new parts start. ' : null}
             {formatQueueStatus(status)}
-            {paused || status.sentence === '' ? null : (
-              <span className="mute"> {status.sentence}</span>
+            {paused || status.message === '' ? null : (
+              <span className="mute"> {status.message}</span>
             )}
           </p>
           <div className="scroll">
@@ -59,7 +59,7 @@ const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>>
   false: ['mute', 'no'],
 };
 
-function MemberRow({ member, own }: { member: MemberStanding; own: string | undefined }) {
+function MemberRow({ member, own }: { member: MemberStatus; own: string | undefined }) {
   const { tone, word, more } = memberActivityOf(member);
   const allocated = allocations[String(member.allocated)];
   return (

@@ -1,6 +1,6 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Standing } from '../../../sdk/types.ts';
+import type { Job, JobStatus } from '../../../sdk/types.ts';
 import { usePolled } from '../../shell/use-polled.ts';
 import { hasNoWorkers } from './group-status-format.ts';
 
@@ -9,7 +9,7 @@ const pollMs = 2_500;
 
 export interface PolledGroupStatus {
   /** null until first loaded, and for an ended job. */
-  readonly status: Standing | null;
+  readonly status: JobStatus | null;
   /** No workers in the last two polls. One poll could just fall between two parts. */
   readonly idle: boolean;
 }
@@ -20,7 +20,7 @@ const none: PolledGroupStatus = { status: null, idle: false };
 function createPoller(job: Job): () => Promise<PolledGroupStatus> {
   let idlePolls = 0;
   return async () => {
-    const status = await job.standing();
+    const status = await job.status();
     idlePolls = hasNoWorkers(status) ? idlePolls + 1 : 0;
     return { status, idle: idlePolls >= 2 };
   };

@@ -40,9 +40,7 @@ test('donors in every group agree with the submitter, and each item counts once,
   expect(taken).toMatchObject({ complete: true, total: { calls: 120, unmetered: 0 } });
   for (const { kernel } of donors) {
     const donor = kernel.self.identity;
-    expect(
-      await net.settle(usageOf(kernel.bus, null, { by: 'giver', giver: donor })),
-    ).toMatchObject({
+    expect(await net.settle(usageOf(kernel.bus, null, { by: 'donor', donor }))).toMatchObject({
       complete: true,
       rows: [taken.rows.find(({ id }) => id === donor)],
     });
@@ -76,9 +74,7 @@ test.each([2, 'audited'] as const)(
     expect([taken.complete, taken.rows.length]).toEqual([true, donors.length]);
     for (const { kernel } of donors) {
       const donor = kernel.self.identity;
-      const contributed = await net.settle(
-        usageOf(kernel.bus, null, { by: 'giver', giver: donor }),
-      );
+      const contributed = await net.settle(usageOf(kernel.bus, null, { by: 'donor', donor }));
       expect(contributed).toMatchObject({
         complete: true,
         rows: [taken.rows.find(({ id }) => id === donor)],

@@ -1,0 +1,20 @@
+// Implements job.standing(): a job's status under the names that earlier clients and the gateway use.
+import type { JobStatus, Standing } from '../status-types.ts';
+
+export function toStanding({
+  members,
+  message,
+  leasedItems,
+  histories,
+  ...status
+}: JobStatus): Standing {
+  return {
+    members: members.map(({ reason, ...member }) => ({ ...member, why: reason })),
+    ...status,
+    sentence: message,
+    lentItems: leasedItems,
+    ...(histories && {
+      journeys: histories.map(({ runs, ...history }) => ({ ...history, stretches: runs })),
+    }),
+  };
+}
