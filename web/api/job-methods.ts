@@ -3,7 +3,7 @@
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../values/table-cell.ts';
 import type { Overview } from '../sdk/overview-types.ts';
-import type { Result } from '../sdk/types.ts';
+import type { Result } from '../sdk/result-types.ts';
 import type { JobStatus, Standing } from '../sdk/status-types.ts';
 import type { Finding } from '../sdk/usage-types.ts';
 import type { Inputs } from './data.ts';

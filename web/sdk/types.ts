@@ -8,6 +8,7 @@ import type { MemberState } from '../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../kernel/protocol/contracts/membership.ts';
 import type { Limits, ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import type { Running } from '../kernel/protocol/contracts/executor.ts';
+import type { Result } from './result-types.ts';
 import type { Constraint } from './status-types.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
 
@@ -15,6 +16,7 @@ export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
 export type { JobSpec } from '../api/job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
+export type { ItemFailure, Result } from './result-types.ts';
 export type * from './status-types.ts';
 export type { TableOptions } from '../text/table/options.ts';
 
@@ -40,35 +42,6 @@ export interface Progress {
   /** null while it is not known. */
   readonly etaSeconds: number | null;
 }
-
-export interface ItemFailure {
-  readonly message: string;
-  readonly name: string;
-  readonly stack: string;
-  readonly input: unknown;
-}
-
-interface Outcome {
-  readonly index: number;
-  readonly by: readonly string[];
-  /**
-   * Only in jobs with `redundancy`. 'agreed': all donors in `by` got this result. 'trusted': one
-   * donor with a good record did. 'intervals': another donor repeated samples of it. 'audited': a
-   * random sample of the results passed on the submitter's machine. 'pending': checks that may
-   * replace it are outstanding. 'disputed': all donors got different results.
-   */
-  readonly checked?: 'agreed' | 'trusted' | 'intervals' | 'audited' | 'pending' | 'disputed';
-  readonly tookMs: number;
-  /**
-   * What `task.log` and `console` wrote while the item ran, one entry per line. Absent if nothing
-   * was written.
-   */
-  readonly logs?: readonly string[];
-}
-export type Result<Value = unknown> =
-  | (Outcome & { readonly value: Value })
-  /** An item that has failed permanently. */
-  | (Outcome & { readonly error: ItemFailure });
 
 export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobMethods<Value> {
   readonly id: JobId | string;

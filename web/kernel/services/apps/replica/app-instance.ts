@@ -16,30 +16,17 @@ import {
   type AppManifest,
   type CallsCommand,
   type RevisionCommand,
-  type Revision,
   type Variables,
 } from '../../../protocol/app-schemas.ts';
 import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
-import type { UsageLine } from '../../../protocol/usage-schemas.ts';
 import type { CoreLeases } from './core-leases.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
 import type { AppObjects } from '../snapshots/app-object-store.ts';
+import type { AppResponses, SavedApp } from '../snapshots/saved-app.ts';
 import { AppSandbox } from './app-sandbox.ts';
 
 /** The size of the deduplication table. A retry from an evicted caller would be applied twice. */
 const callersMax = 1_000;
-
-export type AppResponses = readonly AppResponse[];
-
-/** The result of applying all entries so far. */
-export interface SavedApp {
-  /** null until the first call. */
-  readonly state: Uint8Array | null;
-  /** The last responses sent to each caller. */
-  readonly answered: readonly (readonly [caller: PeerId, number: number, answers: AppResponses])[];
-  readonly revision?: Revision | undefined;
-  readonly usage?: readonly UsageLine[] | undefined;
-}
 
 export interface AppInstanceDeps {
   readonly platform: Platform;

@@ -24,7 +24,8 @@ import {
   isLogWorthRetaining,
   type ReplacedLog,
 } from '../snapshots/hidden-state-check.ts';
-import { AppInstance, hasSameSandboxSettings, type AppResponses } from './app-instance.ts';
+import { AppInstance, hasSameSandboxSettings } from './app-instance.ts';
+import type { AppResponses } from '../snapshots/saved-app.ts';
 import { parseAppManifest, revisionOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { uncommittedBytesMax } from '../raft/log-quota.ts';
 import type { AppLog } from '../raft/log-store.ts';

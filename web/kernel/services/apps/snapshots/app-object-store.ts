@@ -32,7 +32,7 @@ import {
 import { usageLineSchema, usageLinesMax } from '../../../protocol/usage-schemas.ts';
 import type { Bus } from '../../../service.ts';
 import * as v from 'valibot';
-import type { SavedApp } from '../replica/app-instance.ts';
+import type { SavedApp } from './saved-app.ts';
 
 /** Includes the app's id, so that one app cannot have another's state dropped. */
 const snapshotMediaType = (app: AppId) => `application/x-lull-app-state.${app}`;

@@ -6,7 +6,8 @@
 // or check an app's custom `save`.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app-schemas.ts';
-import type { AppInstance, SavedApp } from '../replica/app-instance.ts';
+import type { AppInstance } from '../replica/app-instance.ts';
+import type { SavedApp } from './saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
 import type { ScratchInstances } from '../replica/scratch-instances.ts';
 

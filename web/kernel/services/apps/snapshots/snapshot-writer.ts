@@ -2,7 +2,8 @@
 // snapshot can refer to it if it has not changed.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
-import type { AppInstanceDeps, SavedApp } from '../replica/app-instance.ts';
+import type { AppInstanceDeps } from '../replica/app-instance.ts';
+import type { SavedApp } from './saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
 import type { ScratchInstances } from '../replica/scratch-instances.ts';
 
