@@ -341,6 +341,16 @@ test('the architecture page draws the dependencies of the services, without thos
   ).toEqual(edges.toSorted());
 });
 
+test("outside formats/, a manifest's version only picks an engine's semantics", () => {
+  const readers = code
+    .filter((file) => !isTest(file) && !/^(e2e|web\/(sim|kernel\/formats))\//.test(file))
+    .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
+  expect(readers).toEqual([
+    'web/kernel/protocol/jobs/clock-and-seed-semantics.ts',
+    'web/sdk/jobs/job-handle.ts',
+  ]);
+});
+
 test('the kernel knows nothing of pandas or NumPy', () => {
   const wrong = code
     .filter((file) => file.startsWith('web/kernel/') && !isTest(file))

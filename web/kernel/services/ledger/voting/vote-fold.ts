@@ -7,7 +7,6 @@
 //                 and a single item without one fails
 import type { Evidence } from '../../../lib/verification/liar-evidence.ts';
 import type { EventId, IdentityId, JobId } from '../../../lib/ids.ts';
-import { differingResultsMax } from '../../../limits.ts';
 import { quorumOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedSpan } from '../../../protocol/contracts/ledger.ts';
 import {
@@ -48,10 +47,12 @@ import {
 import { convictOutvoted } from './strict-convictions.ts';
 import { Convictions, type DonorJudgement } from './convictions.ts';
 import { disagreementCause, findingsIn } from './findings-summary.ts';
+import { legacyVotingRules } from './legacy-voting-rules.ts';
 import { OpenParts } from './open-parts.ts';
 import type { ComputedEvent } from '../events/packed-events.ts';
 import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
+import { currentVotingRules, type VotingRules } from './voting-rules.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
 
 /** An event about a part other than a result. */
@@ -91,7 +92,7 @@ export class Votes {
   #judged: DonorJudgement = { convicted: new Set(), suspected: new Set(), distrusted: new Set() };
   /** Undefined where one lost vote convicts (strict-convictions.ts). */
   readonly #convictions: Convictions | undefined;
-  readonly #byItem: boolean;
+  readonly #rules: VotingRules;
   readonly #quorum: number;
   readonly #hasClosingChecks: boolean;
   readonly #records: TrackRecords;
@@ -103,9 +104,8 @@ export class Votes {
   ) {
     const { redundancy } = manifest;
     this.#quorum = quorumOf(manifest);
-    this.#byItem = votesByItem(manifest);
-    this.#convictions =
-      this.#byItem && redundancy !== 'intervals' ? new Convictions(manifest) : undefined;
+    this.#rules = votesByItem(manifest) ? currentVotingRules(manifest) : legacyVotingRules;
+    this.#convictions = this.#rules.convictsByOneVote ? undefined : new Convictions(manifest);
     this.#hasClosingChecks = redundancy === 'adaptive' && manifest.votes === 2;
     this.#records = new TrackRecords(manifest, job);
   }
@@ -164,15 +164,9 @@ export class Votes {
   ): NonNullable<DecidedSpan['checked']> {
     const part = this.#rows.get(row)!;
     const { how, agreeing: winners = [] } = part.verdict ?? {};
-    const has = (results: readonly DonorResult[]) => results.some((result) => result.row === row);
-    // An accepted result outlives its verdict, as when its donors come under suspicion. They still
-    // agreed on it.
-    const agreeing =
-      has(winners) || !this.#byItem
-        ? winners
-        : (agreeingSetsOf(part, [...votersOf(part).values()])
-            .map(independentResults)
-            .find(has) ?? []);
+    const agreeing = winners.some((result) => result.row === row)
+      ? winners
+      : this.#rules.formerAgreement(part, row);
     const own = agreeing.find((result) => result.row === row);
     const others = own === undefined ? [] : agreeing.filter((result) => result !== own);
     const near = this.manifest.close === undefined ? undefined : own?.event.body.near;
@@ -183,7 +177,7 @@ export class Votes {
     return {
       nondeterministic: how === 'nondeterministic',
       how: others.length === 0 ? 'alone' : how === 'intervals' ? how : 'agreed',
-      provisional: !job.ended && (awaitsChecks || this.#awaitsSubmitter(part)),
+      provisional: !job.ended && (awaitsChecks || this.#rules.awaitsSubmitter(part)),
       ...(near !== undefined && { near }),
       range: partPositionOf(part).range,
       others: others.map((result) => ({ by: result.event.identity, ...storedResultOf(result) })),
@@ -235,7 +229,7 @@ export class Votes {
    * in `answered`, it is the tie-breaker.
    */
   tiesOf(self: IdentityId): ClosingCheck[] {
-    const ties = [...(this.#byItem ? this.open.voting : [])].flatMap((part) => {
+    const ties = [...(this.#rules.splitsTies ? this.open.voting : [])].flatMap((part) => {
       const own = part.results.get(self);
       if (own === undefined || uncomparedBy(part, own).length > 0) return [];
       const answered = [...part.results.keys()].filter(
@@ -332,14 +326,7 @@ export class Votes {
     const sealers = [...new Set(seals.map(({ identity }) => identity))];
     const opening =
       sealers.length >= this.#quorum && sealers.some((identity) => !part.results.has(identity));
-    // An unsealed result leaves a sealed one without a partner, so its author may compute the part
-    // again.
-    const needsSeal =
-      this.#byItem &&
-      !disputed &&
-      part.relayed.size === 0 &&
-      sealers.length > 0 &&
-      sealers.length < this.#quorum;
+    const needsSeal = !disputed && this.#rules.needsSeal(part, sealers.length);
     const results = (doubted ? [...part.results.values()] : allResults(part)).map(
       ({ event }) => event.identity,
     );
@@ -347,16 +334,6 @@ export class Votes {
     const settling = opening || this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
     const lanes = [...part.relayed.values()].map(({ event }) => event.body.lane!);
     return { seals, answered, disputed, settling, ...(lanes.length > 0 && { lanes }) };
-  }
-
-  /** Whether the submitter's own machine has sealed a result and not yet revealed it. */
-  #awaitsSubmitter({ seals, results }: CheckedPart): boolean {
-    const { submitter } = this.manifest;
-    return (
-      this.#byItem &&
-      !results.has(submitter) &&
-      [...seals.values()].some(({ identity }) => identity === submitter)
-    );
   }
 
   /** Whether the part rests on one donor who has passed no check since. */
@@ -447,9 +424,7 @@ export class Votes {
       for (const each of this.#partsOf.get(donor) ?? []) stale.add(each);
     };
     for (const donor of this.#records.recordAgreement(part)) invalidate(donor);
-    const differingMin = this.#byItem
-      ? Math.max(differingResultsMax, 2 * this.#quorum - 1)
-      : Math.min(differingResultsMax, Math.max(3, this.#partsOf.size));
+    const differingMin = this.#rules.differingMin(this.#partsOf.size);
     if (differingMin !== this.#differingMin) for (const each of this.#disputed) stale.add(each);
     this.#differingMin = differingMin;
     let judge = false;
@@ -475,9 +450,7 @@ export class Votes {
     const outvoted = convictOutvoted(
       new Map([...this.#disputed].map((part) => [part, this.#counted(part)])),
     );
-    const convicted = new Set(
-      [...outvoted].filter((identity) => !this.#byItem || identity !== this.manifest.submitter),
-    );
+    const convicted = new Set([...outvoted].filter((identity) => this.#rules.mayConvict(identity)));
     return { convicted, suspected: convicted, distrusted: convicted };
   }
 
@@ -486,7 +459,7 @@ export class Votes {
    * single one gets more.
    */
   #isExhausted(part: CheckedPart): boolean {
-    if (!this.#byItem || votersOf(part).size < this.#quorum) return false;
+    if (!this.#rules.splitsTies || votersOf(part).size < this.#quorum) return false;
     const results = this.#eligible(
       part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part),
     );
@@ -567,18 +540,14 @@ export class Votes {
     if (winner !== undefined) return verdictFor('agreed', winner);
     if (next === undefined) {
       const { hasFailures, event } = largest[0]!;
-      // A sealed result has a partner, which may still contradict it.
-      const isLone = this.#byItem
-        ? this.#isTrusted(event.identity) && event.body.opens === undefined
-        : this.#records.hasEarnedTrust(event.identity);
+      const isLone =
+        this.#records.hasEarnedTrust(event.identity) &&
+        this.#rules.countsAlone(largest[0]!, this.#judged.distrusted);
       return isLone && !hasFailures ? verdictFor('alone', largest) : undefined;
     }
-    if (this.#byItem || largest.length > 1 || agreeingSets.length < this.#differingMin)
-      return undefined;
-    const rejectAll = results.filter((own) =>
-      results.every((other) => other === own || opinionOf(part, own, other) === false),
-    );
-    return rejectAll.length >= 2 ? verdictFor('nondeterministic', largest) : undefined;
+    return this.#rules.failsWhole(part, results, agreeingSets, this.#differingMin)
+      ? verdictFor('nondeterministic', largest)
+      : undefined;
   }
 
   #decide(part: CheckedPart): VerdictChange | undefined {
