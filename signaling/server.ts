@@ -35,7 +35,7 @@ import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
 import type { Rates } from '../web/kernel/protocol/operator/price-schema.ts';
 
-export const directoryPath = '/directory';
+const directoryPath = '/directory';
 
 export interface ServerOptions extends PackageSources {
   /** 0 takes any free port. */

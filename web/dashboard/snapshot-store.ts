@@ -252,7 +252,7 @@ export function phaseOf({ members, signaling, signalingReason }: GroupView): Joi
 }
 
 /** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
-export function sampleRates(
+function sampleRates(
   rates: Readonly<Record<string, TimeSeries>>,
   jobs: readonly JobSummary[],
 ): Record<string, TimeSeries> {

@@ -186,7 +186,7 @@ test('a remote message is validated, and limited to member access', async () => 
   expect(await receive({ to: makeUri('g', self.peer, 'desk', '__proto__') })).toBe('unknown-uri');
   expect(await receive({ to: makeUri('g', 'group', 'desk', 'papers') })).toBe('ok');
   expect(await receive({ verb: 'delete' }, {})).toBe('refused');
-  security.grant(bob.identity, []);
+  security.setDenied([bob.identity]);
   expect(await receive()).toBe('refused');
 });
 
@@ -302,7 +302,7 @@ test('a remote response that violates the contract is malformed', async () => {
 });
 
 test('only local code registers services, each name once, and never a reserved name', () => {
-  const { dispatcher, desk, registered, bob, security } = setUp();
+  const { dispatcher, desk, registered, bob } = setUp();
   expect(registered).toMatchObject({ ok: true, value: { name: 'desk' } });
   expect(codeOf(dispatcher.register(desk))).toBe('conflict');
   const named = (name: string) => ({
@@ -327,7 +327,4 @@ test('only local code registers services, each name once, and never a reserved n
   expect(unnamed.ok && unnamed.value.name).toMatch(/^service-\d+$/);
   if (registered.ok) registered.value.remove();
   expect(codeOf(dispatcher.register(desk))).toBe('ok');
-  expect(codeOf(security.approveJob(bob.identity))).toBe('ok');
-  security.grant(bob.identity, ['join']);
-  expect(codeOf(security.approveJob(bob.identity))).toBe('refused');
 });

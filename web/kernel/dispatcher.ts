@@ -37,7 +37,7 @@ export interface RemoteSender {
 
 export const pendingPerServiceMax = 4_096;
 /** Per publication: in total, and for each remote peer. */
-export const subscriptionsMax = 1_024;
+const subscriptionsMax = 1_024;
 export const subscriptionsPerPeerMax = 64;
 
 interface PublicationTopic {

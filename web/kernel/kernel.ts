@@ -286,8 +286,7 @@ function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
     );
     void bus.ask(networkContract, 'links', 'query', {}).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
-        if (!security.may(identity, 'join'))
-          void bus.ask(networkContract, 'links', 'delete', { peer });
+        if (!security.admits(identity)) void bus.ask(networkContract, 'links', 'delete', { peer });
     });
   });
 }

@@ -10,7 +10,7 @@ export type PortListener = (
   path: readonly string[],
 ) => Promise<Reply>;
 
-export const servicesMax = 256;
+const servicesMax = 256;
 
 export interface Registration {
   readonly name: string;

@@ -132,7 +132,7 @@ export function readNumberType(read: WasmReader): number {
   return type;
 }
 
-export function skipLimits(read: WasmReader): void {
+function skipLimits(read: WasmReader): void {
   const flags = read.byte();
   read.skipLeb();
   if ((flags & 1) === 1) read.skipLeb();

@@ -11,7 +11,7 @@ import {
 
 const encoder = new TextEncoder();
 /** Longer output is also offered as a file. */
-export const shownCharactersMax = 8_000;
+const shownCharactersMax = 8_000;
 
 export interface ProgramOutput {
   /** Bytes if the output is not text. */

@@ -104,7 +104,7 @@ export class ErasureCoder {
 }
 
 /** @throws WebAssembly.CompileError if SIMD is missing or WebAssembly is not allowed */
-export function runnableOf(kernel: SimdKernel, memory: WebAssembly.Memory): RunnableKernel {
+function runnableOf(kernel: SimdKernel, memory: WebAssembly.Memory): RunnableKernel {
   const { exports } = new WebAssembly.Instance(new WebAssembly.Module(kernel.module), {
     lull: { memory },
   });

@@ -258,7 +258,7 @@ async function exportedPublicKey(pkcs8: Uint8Array<ArrayBuffer>): Promise<Uint8A
 const computedPublicKey = async (seed: Uint8Array): Promise<Uint8Array> =>
   (await import('@noble/ed25519')).getPublicKeyAsync(seed);
 
-export function webSigner(identity: IdentityId, working: CryptoKey): Signer {
+function webSigner(identity: IdentityId, working: CryptoKey): Signer {
   /** An LRU cache: importing a public key costs more than a verification. */
   const verifying = new Map<IdentityId, Promise<CryptoKey>>();
   const keyOf = (of: IdentityId) => {

@@ -26,7 +26,7 @@ export interface WorkerSandboxOptions {
   readonly url?: string;
 }
 
-export const framesMax = 64;
+const framesMax = 64;
 const frameUpMsMax = 15_000;
 /** If the site is cached, the server counts as down when it has not sent the page by then. */
 const fetchMsMax = 4_000;

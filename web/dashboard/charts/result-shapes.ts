@@ -72,7 +72,7 @@ export interface TileShape {
   readonly rgba: Uint8Array | Uint8ClampedArray;
 }
 
-export const barsMax = 20;
+const barsMax = 20;
 /** Browsers refuse larger canvases, or run out of memory. */
 const pictureSideMax = 16_384;
 
@@ -164,7 +164,7 @@ const noSummary: ReducedSummary = {
 export const rowsMax = 100;
 const tableColumnsMax = 20;
 
-export function drawingOf(value: unknown, title = ''): Drawing | null {
+function drawingOf(value: unknown, title = ''): Drawing | null {
   // Plotting programs put an XML declaration, a DOCTYPE and comments first.
   return typeof value === 'string' &&
     /^\s*(<\?xml|<!DOCTYPE svg|<!--|<svg[\s>])/.test(value) &&

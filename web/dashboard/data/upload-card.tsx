@@ -13,7 +13,7 @@ import { uploads, useUploads, type Upload } from './upload-queue.ts';
  * Uploads chosen or dropped files. Call it during the user's gesture, so that persistent storage
  * can be requested.
  */
-export function useUploadFiles(): (files: readonly File[]) => void {
+function useUploadFiles(): (files: readonly File[]) => void {
   const { lull, durable } = useDeps();
   const allowed = useSnapshot((snapshot) => snapshot.storageUsage?.allowedBytes ?? null);
   return (files) => {

@@ -5,7 +5,7 @@ import { wordlist } from '@scure/bip39/wordlists/english.js';
 
 export const phraseWordCount = 24;
 /** A phrase has about 150 characters; much longer input is rejected without parsing. */
-export const phraseCharsMax = 2_000;
+const phraseCharsMax = 2_000;
 
 export type PhraseParseResult =
   | { readonly ok: true; readonly seed: Uint8Array }

@@ -22,7 +22,7 @@ export const newerSiteVersion = ({
  * Whether a reload would disturb nobody. Data held only in memory, as in a browser's second tab,
  * would be lost.
  */
-export function isSafeToReload(
+function isSafeToReload(
   { self, resources, jobs, storageError, storageClosed }: DashboardSnapshot,
   nowMs: number,
 ): boolean {

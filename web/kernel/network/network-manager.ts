@@ -400,7 +400,7 @@ export class NetworkManager implements RemoteSender {
           : null,
       networkKey,
       admits: (identity) =>
-        security.may(identity, 'join')
+        security.admits(identity)
           ? undefined
           : 'This identity is blocked in this network. Ask the operator of the site.',
     });

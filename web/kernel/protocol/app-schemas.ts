@@ -172,7 +172,7 @@ export const callsStatement = (
 ): Uint8Array => encodeWire(['lull app calls v1', app, caller, number, calls]);
 
 /** A command in the replicated log. */
-export const logCommandSchema = v.variant('kind', [
+const logCommandSchema = v.variant('kind', [
   /** `at` and `chance` are the clock and the random numbers that the program sees. */
   v.strictObject({
     kind: v.literal('calls'),

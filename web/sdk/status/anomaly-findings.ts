@@ -28,7 +28,7 @@ function formatFactor(factor: number): string {
     : `${(factor >= 2.8 && smallNumbers[Math.round(factor) - 3]) || count(rounded)} times`;
 }
 
-export function formatFinding(
+function formatFinding(
   { donor, measure, than, factor, items, range, ongoing, running }: Omit<Finding, 'sentence'>,
   unit = 'items',
 ): string {

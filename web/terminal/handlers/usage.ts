@@ -28,7 +28,7 @@ export function printUsage(command: UsageCommand, context: CommandContext): Prom
   });
 }
 
-export function usageText(usage: Usage): string {
+function usageText(usage: Usage): string {
   const { by, rows, total, files = [] } = usage;
   if (rows.length === 0) return 'No usage has been recorded for this identity.\n';
   const columns = usageColumnsOf(usage);

@@ -30,7 +30,7 @@ export function progressLine(
   return parts.join('  ').slice(0, Math.max(0, columns - 1));
 }
 
-export function formatRemaining(seconds: number): string {
+function formatRemaining(seconds: number): string {
   if (seconds < 60) return `${Math.ceil(seconds)} s`;
   if (seconds < 3_600) return `${Math.ceil(seconds / 60)} min`;
   return `${Math.floor(seconds / 3_600)} h ${Math.ceil((seconds % 3_600) / 60)} min`;

@@ -1,7 +1,7 @@
 // The globals that the sandbox has and lacks, for the editor's completion and diagnostics.
 
 /** Globals that the sandbox lacks, with advice. */
-export const missingGlobals: Readonly<Record<string, string>> = {
+const missingGlobals: Readonly<Record<string, string>> = {
   fetch:
     'There is no network in the sandbox: put what the code needs into the input or the arguments.',
   XMLHttpRequest:

@@ -29,7 +29,7 @@ export function sharedPathOf(name: string): string {
 }
 
 /** The name by which the command line calls a program. */
-export const programName = (fileName: string): string =>
+const programName = (fileName: string): string =>
   fileName
     .replace(/^.*[\\/]/, '')
     .replace(/\.wasm$/i, '')

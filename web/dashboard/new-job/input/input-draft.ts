@@ -49,7 +49,7 @@ export const emptyInput: InputDraft = {
   chunkKiB: '64',
 };
 
-export const fileBytesMax = 1024 * 1024 * 1024;
+const fileBytesMax = 1024 * 1024 * 1024;
 const itemsMax = 10_000_000;
 const chunkKiBMax = 1024;
 

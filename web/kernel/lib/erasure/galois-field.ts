@@ -51,7 +51,7 @@ function fieldOf(bits: 4 | 8, polynomial: number): Field {
 /** x^4 + x + 1 */
 export const field16 = fieldOf(4, 0x13);
 /** x^8 + x^4 + x^3 + x^2 + 1 */
-export const field256 = fieldOf(8, 0x11d);
+const field256 = fieldOf(8, 0x11d);
 
 export const slicesMax = 255;
 

@@ -17,7 +17,7 @@ export type Row = readonly number[];
  * "Optimizing Cauchy Reed-Solomon Codes for Fault-Tolerant Network Storage Applications" (NCA
  * 2006). Dividing a row or a column keeps it any k of n. For k = 1 every row is 1: replication.
  */
-export function generatorRow(field: Field, k: number, index: number): Row {
+function generatorRow(field: Field, k: number, index: number): Row {
   const columns = Array.from({ length: k }, (_, column) => column);
   if (index < k) return columns.map((column) => (column === index ? 1 : 0));
   const row = columns.map((column) => field.multiply(k ^ column, field.inverse(index ^ column)));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { groupNameOf, nameCounts, nameOf } from './generated-names.ts';
+import { groupNameOf, nameOf } from './generated-names.ts';
 
 const hex = (seed: number) => {
   let digits = '';
@@ -10,7 +10,10 @@ const hex = (seed: number) => {
 
 describe('names', () => {
   it('has 128 adjectives and 256 nouns, each once, so that the digits of a key spread evenly', () => {
-    expect(nameCounts).toEqual({ adjectives: 128, nouns: 256, birds: 32 });
+    const ids = Array.from({ length: 1_024 }, (_, n) => n.toString(16).padStart(4, '0').repeat(16));
+    const words = (name: typeof groupNameOf, at: number) =>
+      new Set(ids.map((id) => name(id).split('-')[at])).size;
+    expect([words(nameOf, 0), words(nameOf, 1), words(groupNameOf, 0)]).toEqual([128, 256, 32]);
   });
 
   it('derives two words from an identity, and the same two from its peer ids', () => {

@@ -107,10 +107,3 @@ export function isTwoWordName(text: string): boolean {
 export function groupNameOf(group: string): string {
   return `${birds[numberAt(group, 0) % birds.length]}-${String(numberAt(group, 4) % 100).padStart(2, '0')}`;
 }
-
-/** For tests: how many words there are of each kind. */
-export const nameCounts = {
-  adjectives: new Set(adjectives).size,
-  nouns: new Set(nouns).size,
-  birds: new Set(birds).size,
-};

@@ -16,7 +16,7 @@ export interface MeteredUsage {
 
 const filesNamedMax = 32;
 const pathCharsMax = 200;
-export const otherFiles = '(other files)';
+const otherFiles = '(other files)';
 
 /** Time, input and output are not among these: the page counts them. */
 const sandboxResources: readonly Resource[] = [

@@ -16,9 +16,6 @@ export const lossWeight = Math.floor(1_000 * Math.log(liarLossRate / 0.5));
 export const winWeight = Math.floor(1_000 * Math.log((1 - liarLossRate) / 0.5));
 export const convictionWeight = Math.ceil(-1_000 * Math.log(falseConvictionRate));
 
-/** How many disputes a donor who wins none must lose to be convicted. */
-export const lossesToConvict = Math.ceil(convictionWeight / lossWeight);
-
 export interface Evidence {
   readonly identity: IdentityId;
   readonly weight: number;

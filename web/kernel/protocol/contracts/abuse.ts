@@ -24,7 +24,7 @@ import {
 } from '../schemas.ts';
 
 /** A list that failed validation. */
-export const refusedListSchema = v.strictObject({
+const refusedListSchema = v.strictObject({
   /** The peer that sent it; null for the server. */
   by: v.nullable(peerIdSchema),
   reason: text(200),
@@ -34,7 +34,7 @@ export const refusedListSchema = v.strictObject({
 export type RefusedList = v.InferOutput<typeof refusedListSchema>;
 export const refusedListsMax = 8;
 
-export const deniedSchema = v.strictObject({
+const deniedSchema = v.strictObject({
   /**
    * Whose signature a list must have. null if the site has no operator: then nothing is denied, and
    * reports go nowhere.

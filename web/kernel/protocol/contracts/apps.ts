@@ -35,7 +35,7 @@ const reasonSchema = text(reasonCharsMax);
  * The status of an app's replicas, as reported by the primary. The later history, term and entry
  * wins.
  */
-export const replicaSetStatusSchema = v.strictObject({
+const replicaSetStatusSchema = v.strictObject({
   term: natural,
   index: natural,
   primary: peerIdSchema,
@@ -59,7 +59,7 @@ export const appAnnouncementSchema = v.strictObject({
 export type AppAnnouncement = v.InferOutput<typeof appAnnouncementSchema>;
 
 /** What the owner changes. New `code` makes a new version. */
-export const appChangeSchema = v.strictObject({
+const appChangeSchema = v.strictObject({
   ...v.partial(
     v.pick(appManifestSchema, [
       'name',

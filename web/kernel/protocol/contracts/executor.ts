@@ -24,7 +24,7 @@ import {
 import { receiptsSchema } from '../checkpoints/donor-receipts.ts';
 import { usedSchema } from '../usage-schemas.ts';
 
-export const runningSchema = v.strictObject({
+const runningSchema = v.strictObject({
   job: jobIdSchema,
   record: recordIdSchema,
   range: rangeSchema,
@@ -41,7 +41,7 @@ export const runningSchema = v.strictObject({
 export type Running = v.InferOutput<typeof runningSchema>;
 
 /** How many items one trial run may have, and how many lines their code may log. */
-export const trialItemsMax = 16;
+const trialItemsMax = 16;
 export const trialLogsMax = 200;
 
 /**
@@ -82,7 +82,7 @@ export type SavedState = v.InferOutput<typeof savedStateSchema>;
  * How a run has ended, and its results. The values are in packed result blobs
  * (formats/result-blob-codec.ts).
  */
-export const runOutcomeSchema = v.strictObject({
+const runOutcomeSchema = v.strictObject({
   ended: v.picklist([
     'finished', // every item has an outcome
     'stopped', // the user came back, or the run was deleted

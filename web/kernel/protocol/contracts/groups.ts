@@ -29,7 +29,7 @@ export const groupAliasesMax = 16;
 export const groupMembersMax = 2 * groupPeersMax;
 
 /** A peer of another group. The identity is unverified until the handshake of a link proves it. */
-export const outsiderSchema = v.strictObject({
+const outsiderSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
@@ -39,7 +39,7 @@ export type RemotePeer = v.InferOutput<typeof outsiderSchema>;
 const detailsVersion = text(16);
 
 /** The rarely changing facts about a group. They are sent only to peers that lack this version. */
-export const groupDetailsSchema = v.strictObject({
+const groupDetailsSchema = v.strictObject({
   answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),
   members: listOf(outsiderSchema, groupMembersMax),
   /**
@@ -56,7 +56,7 @@ export type GroupDetails = v.InferOutput<typeof groupDetailsSchema>;
 export const detailsFromOtherBridge = '';
 
 /** What has changed in a group since version `of` of its details. */
-export const detailsChangeSchema = v.strictObject({
+const detailsChangeSchema = v.strictObject({
   of: detailsVersion,
   gone: listOf(peerIdSchema, groupMembersMax),
   /** New members, and members whose store has changed. */
@@ -67,7 +67,7 @@ export const detailsChangeSchema = v.strictObject({
 });
 export type DetailsChange = v.InferOutput<typeof detailsChangeSchema>;
 
-export const loadSchema = v.strictObject({
+const loadSchema = v.strictObject({
   /** Workers that may run and have nothing to run. */
   spareWorkers: natural,
   /** Parts that wait for a worker. */
@@ -85,7 +85,7 @@ export type MemberState = (typeof memberStates)[number];
 const statesText = v.pipe(text(groupMembersMax), v.regex(/^[0-7]*$/));
 
 /** What one side of a bridge reports about its own group. */
-export const bridgeWordsSchema = v.strictObject({
+const bridgeWordsSchema = v.strictObject({
   group: groupIdSchema,
   load: loadSchema,
   states: statesText,
@@ -99,7 +99,7 @@ export const bridgeWordsSchema = v.strictObject({
 export type BridgeReport = v.InferOutput<typeof bridgeWordsSchema>;
 
 /** What a bridge reports to its own members about one neighbour. */
-export const neighbourNewsSchema = v.strictObject({
+const neighbourNewsSchema = v.strictObject({
   group: groupIdSchema,
   /**
    * The neighbour's peers to which the sender has a live, authenticated link. If there are none, it
@@ -117,7 +117,7 @@ export const neighbourNewsSchema = v.strictObject({
 });
 export type NeighbourUpdate = v.InferOutput<typeof neighbourNewsSchema>;
 
-export const bridgeSchema = v.strictObject({
+const bridgeSchema = v.strictObject({
   /** A member of this group. */
   here: peerIdSchema,
   /** The peer in the other group that it has a link to. */
@@ -127,7 +127,7 @@ export const bridgeSchema = v.strictObject({
 });
 export type BridgeLink = v.InferOutput<typeof bridgeSchema>;
 
-export const neighbourSchema = v.strictObject({
+const neighbourSchema = v.strictObject({
   group: groupIdSchema,
   name: text(60),
   answersFor: listOf(groupIdSchema, groupAliasesMax),
@@ -145,7 +145,7 @@ export const neighbourSchema = v.strictObject({
 });
 export type Neighbour = v.InferOutput<typeof neighbourSchema>;
 
-export const groupsViewSchema = v.strictObject({
+const groupsViewSchema = v.strictObject({
   group: groupIdSchema,
   /** This group comes first. It is the home of all jobs whose home is one of these groups. */
   answersFor: v.pipe(listOf(groupIdSchema, groupAliasesMax), v.minLength(1)),

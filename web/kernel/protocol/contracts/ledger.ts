@@ -69,7 +69,7 @@ export const batchesPerReplyMax = 512;
 export const jobStates = ['queued', 'running', 'paused', 'done', 'failed', 'cancelled'] as const;
 
 /** The state of a job in short, for lists and decisions. The rest is in `jobs get`. */
-export const jobSummarySchema = v.strictObject({
+const jobSummarySchema = v.strictObject({
   id: jobIdSchema,
   manifest: jobManifestSchema,
   /**
@@ -131,7 +131,7 @@ export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
 export const isDormant = ({ away, sharding }: JobSummary): boolean =>
   away === true && (sharding?.here ?? 0) === 0;
 
-export const decidedSpanSchema = v.strictObject({
+const decidedSpanSchema = v.strictObject({
   range: rangeSchema,
   outcome: v.picklist(['ok', 'failed']),
   event: eventIdSchema,
@@ -176,7 +176,7 @@ export const decidedSpanSchema = v.strictObject({
 export type DecidedSpan = v.InferOutput<typeof decidedSpanSchema>;
 
 /** An item that donors had to interrupt repeatedly, and its longest run. */
-export const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
+const longItemSchema = v.strictObject({ item: natural, times: positive, ranMs: amount });
 export type LongItem = v.InferOutput<typeof longItemSchema>;
 export const longItemsPerReplyMax = 256;
 
@@ -191,10 +191,10 @@ const donorTallySchema = v.strictObject({
 });
 export type DonorTally = v.InferOutput<typeof donorTallySchema>;
 
-export const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
+const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
 /** How this tab's vector clock for a job compares with another group's. */
-export const relationSchema = v.strictObject({
+const relationSchema = v.strictObject({
   group: groupIdSchema,
   job: jobIdSchema,
   relation: v.picklist(clockRelations),

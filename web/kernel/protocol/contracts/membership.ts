@@ -16,7 +16,7 @@ import {
   text,
 } from '../schemas.ts';
 
-export const memberStatuses = ['alive', 'suspect'] as const;
+const memberStatuses = ['alive', 'suspect'] as const;
 
 export const memberSchema = v.strictObject({
   peer: peerIdSchema,
@@ -34,7 +34,7 @@ export type Member = v.InferOutput<typeof memberSchema>;
 export const storesForOthers = ({ store, offer }: Member): boolean =>
   store !== null && offer?.storage.keeps === true;
 
-export const groupViewSchema = v.strictObject({
+const groupViewSchema = v.strictObject({
   group: groupIdSchema,
   /** A readable name, derived from the id. */
   groupName: text(60),
@@ -54,7 +54,7 @@ export const lookingForOthers = 'Looking for others.';
  * A membership update, piggybacked on probes and their replies if the receiver does not have it
  * yet. A higher `incarnation` refutes a suspicion (SWIM).
  */
-export const rumourSchema = v.strictObject({
+const rumourSchema = v.strictObject({
   peer: peerIdSchema,
   identity: identityIdSchema,
   store: v.nullable(storeIdSchema),
@@ -85,7 +85,7 @@ const gossip = v.strictObject(gossipFields);
 const probe = v.strictObject({ ...gossipFields, all: v.optional(v.boolean()) });
 
 /** The directory's latest information about the neighbours of `group`. */
-export const neighbourhoodSchema = v.strictObject({
+const neighbourhoodSchema = v.strictObject({
   group: groupIdSchema,
   /** Groups that were merged into this one. */
   absorbed: listOf(groupIdSchema, groupAliasesMax - 1),

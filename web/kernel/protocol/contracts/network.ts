@@ -14,7 +14,7 @@ import {
   text,
 } from '../schemas.ts';
 
-export const linkSchema = v.strictObject({
+const linkSchema = v.strictObject({
   peer: peerIdSchema,
   /** Proven by the handshake. */
   identity: identityIdSchema,
@@ -26,7 +26,7 @@ export const linkSchema = v.strictObject({
 export type LinkInfo = v.InferOutput<typeof linkSchema>;
 
 /** A link's route: within one network, directly over the internet, or through a TURN server. */
-export const linkRoutes = ['local', 'internet', 'relay'] as const;
+const linkRoutes = ['local', 'internet', 'relay'] as const;
 export type LinkRoute = (typeof linkRoutes)[number];
 
 /**

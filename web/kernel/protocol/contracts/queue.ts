@@ -21,7 +21,7 @@ import {
   text,
 } from '../schemas.ts';
 
-export const claimSchema = v.strictObject({
+const claimSchema = v.strictObject({
   record: recordIdSchema,
   job: jobIdSchema,
   range: rangeSchema,
@@ -37,7 +37,7 @@ export const claimSchema = v.strictObject({
 });
 export type Claim = v.InferOutput<typeof claimSchema>;
 
-export const recordViewSchema = v.strictObject({
+const recordViewSchema = v.strictObject({
   record: recordIdSchema,
   range: rangeSchema,
   round: natural,
@@ -49,7 +49,7 @@ export const recordViewSchema = v.strictObject({
 export type RecordView = v.InferOutput<typeof recordViewSchema>;
 
 /** A peer that this tab has caught forging a slice or a label. */
-export const forgerySchema = v.strictObject({
+const forgerySchema = v.strictObject({
   /**
    * 'slice': a holder's slice does not belong to the record's body. 'label': a label contradicts
    * the body; its sender is named.

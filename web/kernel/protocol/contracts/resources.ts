@@ -31,7 +31,7 @@ const neverSchema = v.custom<string>(
  * Hours of the week in which computing is allowed, in local time. If `until` is before `from`, they
  * run past midnight; if both are equal, it is the whole day.
  */
-export const hoursSchema = v.strictObject({
+const hoursSchema = v.strictObject({
   /** 0 is Sunday. It is the day on which the hours begin. */
   days: v.pipe(listOf(v.pipe(natural, v.maxValue(6)), 7), v.minLength(1)),
   from: minute,
@@ -88,7 +88,7 @@ const reasonSchema = v.strictObject({
 export type Reason = v.InferOutput<typeof reasonSchema>;
 
 /** The machine's sensor values; null if the browser does not report one. */
-export const machineSignalsSchema = v.strictObject({
+const machineSignalsSchema = v.strictObject({
   battery: v.nullable(v.strictObject({ charging: v.boolean(), /** 0 to 1. */ level: amount })),
   /** Of the whole machine, our own work included. */
   pressure: v.nullable(v.picklist(['nominal', 'fair', 'serious', 'critical'])),
@@ -103,7 +103,7 @@ export const machineSignalsSchema = v.strictObject({
 });
 export type MachineSignals = v.InferOutput<typeof machineSignalsSchema>;
 
-export const resourceStateSchema = v.strictObject({
+const resourceStateSchema = v.strictObject({
   donating: v.boolean(),
   /** Null until the user has given or refused consent. */
   consent: v.nullable(v.boolean()),

@@ -72,7 +72,7 @@ export type Receipt = v.InferOutput<typeof receiptSchema>;
 
 export const statusRunsMax = 64;
 /** What one tab is doing for a job. */
-export const memberStatusSchema = v.strictObject({
+const memberStatusSchema = v.strictObject({
   known: v.boolean(),
   /**
    * Whether the job's steward has allocated this tab to it; null if no live steward has decided.

@@ -25,7 +25,7 @@ export const directoryFrameCharsMax = 64 * 1024;
  * The server's heartbeat interval. A client that receives nothing for three intervals reconnects.
  */
 export const directoryBeatEveryMs = 10_000;
-export const networkNameCharsMax = 128;
+const networkNameCharsMax = 128;
 
 const hexOfBytes = (count: number, name: string) =>
   v.pipe(v.string(), v.regex(new RegExp(`^[0-9a-f]{${2 * count}}$`), `not a ${name}`));
@@ -55,7 +55,7 @@ export const directoryJoinSchema = v.strictObject({
 export type DirectoryJoinMessage = v.InferOutput<typeof directoryJoinSchema>;
 
 /** A group may be larger than its limit until it is split. */
-export const directoryMembersMax = 2 * groupPeersMax;
+const directoryMembersMax = 2 * groupPeersMax;
 
 const neighbourhoodFields = {
   /** Groups that were merged into this one, which now represents them. */
@@ -70,7 +70,7 @@ const neighbourhoodFields = {
 };
 
 /** Why the server refuses a join. 'overloaded', 'taken' and 'too-late' may be temporary. */
-export const directoryRefusals = [
+const directoryRefusals = [
   'version',
   'malformed',
   'forged',

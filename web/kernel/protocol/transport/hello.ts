@@ -42,7 +42,7 @@ export const signedHelloSchema = v.strictObject({
   mac: v.optional(bytes(32)),
 });
 
-export const byeCodes = [
+const byeCodes = [
   'version', // no wire version in common
   'network', // another network
   'identity', // the proof is invalid

@@ -9,7 +9,7 @@ import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
 import type { SandboxHandle } from './sandbox-pool.ts';
 
-export const evaluationBytesMax = 256 * 1024 * 1024;
+const evaluationBytesMax = 256 * 1024 * 1024;
 export const localRunsMax = 2;
 
 export interface EvaluationRequest {

@@ -21,7 +21,7 @@ import { RunPublisher } from './run-publisher.ts';
 import { RunQueue } from './run-queue.ts';
 
 /** Waiting and running together. A tab claims far fewer ahead. */
-export const runsMax = 256;
+const runsMax = 256;
 const takedownJobsMax = 256;
 
 export const executorService: ServiceFactory<typeof executorContract> = (context) => {

@@ -44,12 +44,12 @@ import {
 /** The interval of 'tick'. Every second tick starts a protocol period. */
 export const tickEveryMs = probeEveryMs / 2;
 /** A tick this late means that this tab was frozen, so no member is blamed for the silence. */
-export const thawAfterMs = 1_500;
+const thawAfterMs = 1_500;
 export const membersMax = groupPeersMax * 2 - 1;
 export const tombstonesMax = 256;
-export const rumoursPerProbeMax = 12;
+const rumoursPerProbeMax = 12;
 export const rumoursMax = 64;
-export const helpersMax = 3;
+const helpersMax = 3;
 
 export class Swim {
   readonly #members = new Map<PeerId, MemberState>();

@@ -27,7 +27,7 @@ const ownLoadShare = 0.85;
 
 export const clearMsMin = 1_000;
 const clearMsDefault = 30_000;
-export const clearMsMax = 600_000;
+const clearMsMax = 600_000;
 /** After this long without being raised, a constraint returns to the default clear time. */
 const resetAfterMs = 60_000;
 

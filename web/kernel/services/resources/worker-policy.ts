@@ -34,9 +34,9 @@ export const inUseMs = 1_000;
  * A tab that has just been hidden waits this long. Otherwise flipping through tabs would start and
  * stop workers.
  */
-export const hiddenQuietMs = 1_000;
+const hiddenQuietMs = 1_000;
 /** How often the countdown is published while the tab is cooling. */
-export const countdownEveryMs = 1_000;
+const countdownEveryMs = 1_000;
 
 /** Timers cannot run for longer than some weeks. */
 const pauseRecheckMsMax = 3_600_000;

@@ -16,7 +16,7 @@ import { recordItemsMax } from '../../limits.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { shardRangesMax } from '../../protocol/jobs/shard.ts';
 
-export const shardMsMin = 10_000;
+const shardMsMin = 10_000;
 export const shardMsMax = 60_000;
 /** A group asks for its next shard while it still has this much work, so that it never runs dry. */
 const prefetchMs = 15_000;

@@ -25,7 +25,7 @@ const verifiedMax = 8 * appsMax;
 const isRoot = ({ manifest }: RegisteredApp, { members }: Certificate['history'], holder: string) =>
   [manifest.owner, ...members].some((root) => root.slice(0, 32) === holder.slice(0, 32));
 
-export async function verifyKeeperCertificate(
+async function verifyKeeperCertificate(
   signer: Signer,
   app: RegisteredApp,
   certificate: Certificate,

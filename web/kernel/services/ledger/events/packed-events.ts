@@ -53,7 +53,7 @@ const inColumns: ReadonlySet<string> = new Set<keyof ComputedBody>([
  * For each computed event, in this order: author, n, time less `since`, first item, number of
  * items, round, time taken, and 2 * rare + (has a record).
  */
-export const numbersPerEvent = 8;
+const numbersPerEvent = 8;
 export const authorBytes = 40;
 
 const packedSchema = v.strictObject({

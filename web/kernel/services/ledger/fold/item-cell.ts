@@ -46,7 +46,7 @@ export interface ItemCell {
   readonly decision: CellDecision | null;
 }
 
-export const failedDonorsMax = 16;
+const failedDonorsMax = 16;
 
 type CellFacts = Omit<ItemCell, 'decision'>;
 const emptyFacts: CellFacts = {

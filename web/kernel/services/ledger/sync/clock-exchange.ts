@@ -18,8 +18,8 @@ export type ClocksRequest = RequestOf<L, 'clocks', 'query'>;
 export type ClocksReply = ReplyOf<L, 'clocks', 'query'>;
 export type ForksRequest = RequestOf<L, 'forks', 'lookup'>;
 
-export const clocksPerExchangeMax = 256;
-export const jobsPerReplyMax = 64;
+const clocksPerExchangeMax = 256;
+const jobsPerReplyMax = 64;
 /** Clocks may take a third of a message, which leaves space for events in the reply. */
 const clockBytesMax = exchangeBytesMax / 3;
 /** The framing of each event or manifest. */
@@ -171,7 +171,7 @@ export function* batchSignedEvents(events: Iterable<SignedEvent>): Generator<Sig
 }
 
 /** Numbers at which two tables of digests differ. */
-export function differingNumbers(ours: Uint8Array, theirs: Uint8Array, from: number): number[] {
+function differingNumbers(ours: Uint8Array, theirs: Uint8Array, from: number): number[] {
   const numbers: number[] = [];
   for (let i = 0; 32 * i < Math.min(ours.length, theirs.length); i++) {
     for (let at = 32 * i; at < 32 * i + 32; at++) {

@@ -13,9 +13,12 @@ import {
   someIdentity,
   someJob,
 } from '../../../testing/fake-jobs.ts';
-import { lossesToConvict } from '../../../lib/verification/liar-evidence.ts';
+import { convictionWeight, lossWeight } from '../../../lib/verification/liar-evidence.ts';
 import { JobFold } from '../fold/job-fold.ts';
 import { sealOf } from '../../../lib/verification/result-seal.ts';
+
+/** How many disputes a donor who wins none must lose to be convicted. */
+const lossesToConvict = Math.ceil(convictionWeight / lossWeight);
 
 type Named = readonly [EventId, LedgerEvent];
 type Redundancy = JobManifest['redundancy'];

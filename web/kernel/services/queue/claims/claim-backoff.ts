@@ -12,7 +12,7 @@ import { holdersLostMs } from '../../../limits.ts';
 export type ClaimFailureKind = 'contended' | 'out-of-reach';
 
 const firstMs: Record<ClaimFailureKind, number> = { contended: 400, 'out-of-reach': 1_000 };
-export const claimBackoffMsMax: Record<ClaimFailureKind, number> = {
+const claimBackoffMsMax: Record<ClaimFailureKind, number> = {
   contended: 3_200,
   'out-of-reach': 30_000,
 };

@@ -65,7 +65,7 @@ const refusal = (reason: 'decided' | 'unknown', retryMs = 0): LockRefusal => ({
 /**
  * Why a label is invalid; undefined if it is valid. `itemsOf` gives the item count of known jobs.
  */
-export function validateLabel(
+function validateLabel(
   { job, range: [first, end], k, holders }: RecordLabel,
   itemsOf: (job: JobId) => number | undefined,
 ): string | undefined {

@@ -28,7 +28,7 @@ const labelBytes = 112;
 const notifyAttemptsMax = 3;
 
 /** The labels of one append as messages, with the slices of holder `index`, or without slices. */
-export function appendMessages(
+function appendMessages(
   entries: readonly { readonly record: RecordLabel; readonly sealed: EncodedRecord }[],
   index: number | null,
 ): Labels[] {

@@ -14,8 +14,8 @@ export interface QueuedRecord {
   readonly charged: string;
 }
 
-export const recordsMax = 200_000;
-export const recordsPerIdentityMax = 120_000;
+const recordsMax = 200_000;
+const recordsPerIdentityMax = 120_000;
 /**
  * A steward queues at most 1 024 waiting parts, and no identity may use up a job's whole capacity.
  */

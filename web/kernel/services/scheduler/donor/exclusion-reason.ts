@@ -14,7 +14,7 @@ export type JobBackoffCode = Extract<
 >;
 
 /** The donor is using the machine, and only their forced job runs. */
-export const yieldsToForcedJob = (
+const yieldsToForcedJob = (
   job: JobId,
   resources: Pick<ResourceState, 'anyway'> | undefined,
 ): boolean => resources?.anyway?.alone === true && resources.anyway.job !== job;

@@ -11,7 +11,7 @@ const sampleMax = 4;
 const threshold = 7;
 
 /** Samples that deviate together. */
-export class Episode {
+class Episode {
   items = 0;
   range: [number, number] = [Infinity, 0];
   readonly #deviations: number[] = [];
