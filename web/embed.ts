@@ -1,5 +1,8 @@
 // Entry point of /embed: runs a kernel for one page of another origin. It only wires the adapters,
 // the kernel and the public API to that page.
+//
+// The frame gives each site its own identity, never donates, and treats the page as untrusted. CORS
+// on Lull's own pages would expose the user's identity.
 import { browserClock } from './adapters/browser/browser-clock.ts';
 import { browserRandom } from './adapters/browser/browser-random.ts';
 import { codecClient } from './adapters/workers/codec-client.ts';

@@ -561,6 +561,44 @@ test('the wire schemas match their recorded hashes', () => {
   expect({ version: wireVersion, hashes }).toEqual(recorded);
 });
 
+test('the protocol page lists the requests that other tabs may send', () => {
+  // The requests of apps have a section of their own.
+  const listed = /^- `membership`: [^]*?\n\n/m
+    .exec(read('docs/protocol.md'))![0]
+    .replaceAll(/\([^)]*\)/g, '')
+    .split(/^- /m)
+    .flatMap((entry) => {
+      const [service, resources = ''] = entry.replaceAll('`', '').split(':');
+      return resources.split(';').flatMap((text) => {
+        const [resource, ...verbs] = text.match(/\w+/g) ?? [];
+        return service === 'apps' ? [] : verbs.map((verb) => `${service} ${resource} ${verb}`);
+      });
+    });
+  const declared = [
+    abuseContract,
+    blocksContract,
+    executorContract,
+    groupsContract,
+    ledgerContract,
+    membershipContract,
+    namesContract,
+    networkContract,
+    queueContract,
+    resourcesContract,
+    schedulerContract,
+    shardsContract,
+    trackerContract,
+    usageContract,
+  ]
+    .map(remoteOf)
+    .flatMap(({ name, resources }) =>
+      Object.entries(resources).flatMap(([resource, operations]) =>
+        Object.keys(operations).map((verb) => `${name} ${resource} ${verb}`),
+      ),
+    );
+  expect(listed.toSorted()).toEqual(declared.toSorted());
+});
+
 const schemasOf = (module: Record<string, unknown>) =>
   Object.fromEntries(
     Object.entries(module)

@@ -1,5 +1,7 @@
 // Starts a kernel for a site: in this process if possible, otherwise the site's own in a headless
 // browser.
+//
+// Both serve the messages of the /embed frame, so one client works with either.
 import type { Site } from '../adapters/server/site-config.ts';
 import { protocolVersion } from '../kernel/limits.ts';
 import type { Channel } from './channel.ts';

@@ -4,6 +4,8 @@
 // The row is encoded as a MessagePack map whose first key occurs twice: once with that metadata,
 // then with its value. Decoders keep the last occurrence, so tabs of every version read the plain
 // object, and a table needs no newer manifest.
+//
+// Rows describe themselves, so appended tables and trial runs need nothing from the manifest.
 import * as v from 'valibot';
 import type { TableCell } from './table-cell.ts';
 import { encodeValue } from '../kernel/lib/encoding/value-codec.ts';

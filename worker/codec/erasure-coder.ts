@@ -1,5 +1,8 @@
 // Runs the erasure code for a page, in the codec Worker. It is compiled to WebAssembly for each
 // matrix; without SIMD it runs in plain JavaScript.
+//
+// Pages are not allowed to compile, hence the Worker. Lull has its own erasure code because the npm
+// packages are about twenty times slower (docs/benchmarks.md).
 import {
   kernelFor,
   kernelMemoryPages,

@@ -1,6 +1,9 @@
 // Runs a command line as an app, as on a terminal: a call is written to the first program's
 // standard input, and the reply is everything printed until it waits for input again. The machine
 // is paused between calls, so its state depends only on the calls.
+//
+// Threads are scheduled by counting their steps, and each call supplies the clock and random
+// numbers, so replicas are identical byte for byte.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { CommandLine } from '../../web/values/wasi/command-line-parser.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';

@@ -1,4 +1,7 @@
 // Pings a busy sandbox, to detect that it has crashed or exceeded a time limit.
+//
+// Running out of memory is such a crash. The rest of the part is then rerun item by item, to
+// identify the cause.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import { flushEveryMs } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';

@@ -38,7 +38,11 @@ const serverDownMs = 30_000;
  * of small jobs.
  */
 const rewarmAfterMs = 100;
-/** A prestarted engine holds memory, so it does not wait for a job for ever. */
+/**
+ * After a Python job, a donor with a free core and no limit on its share of time prestarts an
+ * interpreter for the next job with the same memory limit. It holds memory, so it does not wait for
+ * a job for ever.
+ */
 const prestartedMsMax = 120_000;
 
 interface Frame {

@@ -3,7 +3,10 @@
 import type * as v from 'valibot';
 import type { Verb } from './transport/message.ts';
 
-/** 'local': only this tab. 'member': any authenticated member of the group. */
+/**
+ * 'local': only this tab. 'member': any authenticated peer of the network that is not denied,
+ * whatever its group. A handler that serves only its own group must check that itself.
+ */
 export type Access = 'local' | 'member';
 
 export interface Operation<Request = unknown, Response = unknown> {

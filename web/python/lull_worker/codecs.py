@@ -1,4 +1,8 @@
-"""How far a worker trusts, and how exactly it must keep, each kind of value."""
+"""How far a worker trusts, and how exactly it must keep, each kind of value.
+
+Donors run the submitter's code anyway, so they may unpickle. What they return is untrusted, and
+uses a closed set of types, which pages can also read.
+"""
 
 from __future__ import annotations
 

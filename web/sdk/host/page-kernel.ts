@@ -1,6 +1,10 @@
 // Starts and restarts this page's kernel. When this tab becomes the leader tab, the kernel restarts
 // with the profile's store. Starting is fast, and restarts mean that no service has to swap its
 // storage while running.
+//
+// The same path handles a store that opens late, an imported identity, a newly joined network and a
+// page restored by the back button. Requests wait for the new kernel, and unanswered ones are
+// resent.
 import type { Kernel } from '../../kernel/kernel.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Random } from '../../kernel/platform.ts';

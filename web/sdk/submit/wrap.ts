@@ -1,6 +1,9 @@
 // Implements lull.wrap(): each call becomes an item of an open job, and resolves with its result.
 // Calls made in the same tick share an append. A job accepts a limited number of appends, so calls
 // roll over to a new job before that limit.
+//
+// A call waits for messages and the disk, never for a timer: a holder that gets a part before its
+// append waits for that append, the queue notifies donors, and the ledger notifies readers.
 import { appendsPerJobMax } from '../../kernel/limits.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';

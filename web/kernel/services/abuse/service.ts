@@ -1,6 +1,9 @@
 // The abuse service: maintains the operator's signed lists and sends donors' reports to the
 // operator. Lists come from the server or from other tabs, and only their signature is trusted. The
 // ledger, blocks, apps and the kernel enforce them.
+//
+// The deny list thus works without the server. A job that a tab's ledger refuses is not claimed,
+// stored or forwarded there.
 import { Disseminator } from '../../gossip/disseminator.ts';
 import { Gossip } from '../../gossip/gossip.ts';
 import type { PeerId } from '../../lib/ids.ts';

@@ -4,6 +4,10 @@
 //   owner    signs the app, recruits its first members and changes it (client/app-owner.ts)
 //   keeper   is a Raft member (keeper/, raft/) and applies the log to a running instance (replica/)
 //   caller   sends calls (client/caller.ts) to the primary that the registry names (registry/)
+//
+// An app is its log. Snapshots are objects, of which each member stores a full copy. An upgrade or
+// a revoked credential is a log entry with a newly signed manifest, so all members switch between
+// the same two calls.
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { appsContract } from '../../protocol/contracts/apps.ts';

@@ -1,8 +1,8 @@
 // Shares the donor's cores between jobs and apps. Runs may not use cores that are leased to apps,
 // or that are cooling down to respect the donor's share of time.
 //
-// An app gets the next free core, and after a grace period takes one from the youngest run. Apps
-// and jobs alternate on the last core.
+// An app gets the next free core, and after a grace period takes one from the youngest run, which
+// is stopped because a Worker cannot be suspended. Apps and jobs alternate on the last core.
 import { assert } from '../../lib/assert.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';

@@ -1,6 +1,8 @@
 // Detects other programs that compete for the processor, and feeds aimd-worker-limit.ts. It uses
 // three signals: the probes in our workers, a scout (a briefly busy thread) when those are missing
 // because no worker runs or items are long, and the lag of the page's timers.
+//
+// Probes are needed because operating systems do not tell a Worker that it was preempted.
 import type { Clock, Machine } from '../../platform.ts';
 import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
 import { Timer } from '../../runtime/timer.ts';

@@ -1,5 +1,9 @@
 // The coordinator is the one member of a job's home that writes its leases, revocations and
 // deliveries to the root ledger.
+//
+// Groups lease items, not claims: a group that claimed parts in the home's queue would send every
+// renewal there, and a partition would end all its claims. Two homes may lease the same items,
+// which only wastes work.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';

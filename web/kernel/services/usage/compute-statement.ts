@@ -1,5 +1,9 @@
 // Computes a job's statement: a fold of the manifest, signed by the submitter, and the deciding
 // events, signed by the donors. Pure.
+//
+// There is thus no second record that could disagree with the ledger. To keep events small, the
+// result object holds the measurements, and the signed checkpoints that credit a moved item's
+// earlier donors.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import { addUsed, monthOf, roundUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';

@@ -1,4 +1,7 @@
 // Chooses what a forced restart continues from: the most up-to-date log that can be reached.
+//
+// A restart is for a majority that is permanently lost. The owner signs a new history whose only
+// member is that log, and whose number fences the other logs.
 import type { PeerId } from '../../../lib/ids.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
 import { isCertified, isAppMember, type RegisteredApp } from '../registry/registered-app.ts';

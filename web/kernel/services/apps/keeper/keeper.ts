@@ -1,6 +1,9 @@
 // One app that this tab keeps, as a member of its Raft cluster. A follower reports its condition to
 // the primary. The primary announces its leadership, replaces members, and transfers leadership
 // when the app is moved or cannot run here.
+//
+// A move is a membership change. Calls are delayed only once the new tab has caught up, so the
+// pause is independent of the state's size.
 import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';

@@ -1,5 +1,8 @@
 // Maps an app's Raft members to their current peers. A member is a log on a disk; each page load of
 // its store is a new peer, possibly in another group.
+//
+// A member is named after the page load that created its log, so a store that loses its disk can
+// return only as a new member.
 import type { PeerId } from '../../../lib/ids.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';

@@ -1,5 +1,8 @@
 // Plans an app's membership changes. The goal is as many distinct, available donors as the owner
 // asked for, including a store node if there is one.
+//
+// An absent member is removed only after it has been replaced. Otherwise the last tab to close at
+// night would be the only member.
 import type { IdentityId, PeerId } from '../../../lib/ids.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { isSameIdentity } from '../registry/registered-app.ts';

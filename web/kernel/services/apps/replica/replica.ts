@@ -3,8 +3,8 @@
 //   primary     applies new calls and revisions first, then appends them, and responds once they commit
 //   followers   apply committed entries
 //
-// So a call that crashes the sandbox is never applied from the log. When leadership changes, the
-// old primary discards its instance, and with it any uncommitted effects.
+// So a call that crashes the sandbox or corrupts the state is never applied from the log. When
+// leadership changes, the old primary discards its instance, and with it any uncommitted effects.
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';

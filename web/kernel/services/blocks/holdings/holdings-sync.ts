@@ -1,6 +1,7 @@
 // Synchronises which slots each member's store has: a full exchange when a member is first seen,
 // then incremental updates. Every update carries a digest, so a lost one is detected and fetched.
-// Readers therefore know the holders without a lookup.
+// Readers therefore know the holders without a lookup, and a returning store is credited with the
+// slices that it still has.
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import {

@@ -1,5 +1,8 @@
 // Resolves the deliveries of a root ledger to the parts behind them, by fetching and verifying
 // their bundles.
+//
+// Running shards are never read; they deliver early instead. There is thus one read path, and a
+// second group is asked for a copy before any reader sees a result.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';

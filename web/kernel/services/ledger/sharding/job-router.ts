@@ -1,5 +1,6 @@
-// Presents a job's root ledger and its shards in this group as one job, so that queue, scheduler
-// and executor need not know about shards.
+// Presents a job's root ledger and its shards in this group as one job. Only the ledger maps items
+// to shards. Queue, scheduler and executor know the job by the same id in every shard, so
+// sandboxes, seeds, checkpoints and a donor's choices carry over.
 import type { IdentityId } from '../../../lib/ids.ts';
 import {
   countItems,

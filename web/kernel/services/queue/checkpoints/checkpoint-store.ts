@@ -2,6 +2,11 @@
 // has them, so the next claimant of an item finds its state.
 //
 //   owner --checkpoint--> members: verify ownership --> write, drop replaced objects --> reply
+//
+// Progress is accumulated compute time, so a donor that had to start over does not overwrite a
+// further checkpoint. One more checkpoint, from another donor, is retained in case the furthest is
+// unavailable or unusable. A job checked by intervals also retains up to 48 that lead to the
+// furthest, and a job with lanes retains checkpoints for each of an item's eight newest lanes.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';

@@ -6,6 +6,8 @@
 //   2. Save a checkpoint and let the target fetch it, while the item keeps running.
 //   3. Repeat while the increments shrink.
 //   4. Stop, save the rest and release the part. The target is notified first.
+//
+// Sending the last increment directly would be faster, but would need a recovery path of its own.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';

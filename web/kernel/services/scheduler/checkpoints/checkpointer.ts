@@ -5,6 +5,10 @@
 //   a run starts     look up the checkpoints that its items can resume from
 //   every 10 s       upload new chunks, as the budget allows, and announce a checkpoint
 //   the run stops    save once more, with its core already free, before the part is released
+//
+// The page holds the latest state, so the sandbox is destroyed before the transfer. A stoppable
+// program first has half a second to pause, and its memory is copied. A closing tab has no time for
+// this, and loses the work since the last checkpoint.
 import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
 import type { ObjectId, RecordId } from '../../../lib/ids.ts';
 import { nameOf } from '../../../lib/identity/generated-names.ts';

@@ -1,5 +1,9 @@
 // Decides who tries a failed item next. Three failures end an item (rule 6), so they must come from
 // the donors most likely to succeed, and not from whoever fails fastest. Pure.
+//
+// Donors decide this because the fold cannot know who is online. A donor whose failures others
+// compute backs off. This protects only against a broken machine: a modified tab can still write
+// nine failures, just as it can write a wrong result to an unchecked job.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
 import type { DonorTally } from '../../../protocol/contracts/ledger.ts';

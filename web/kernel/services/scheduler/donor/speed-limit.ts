@@ -1,5 +1,8 @@
 // A donor that answers without computing would take nearly all of an unchecked job. So one that is
 // implausibly fast gets only its share, until other donors confirm that speed. Pure.
+//
+// Speed is compared because such a job's results may differ from run to run. A part waits for five
+// minutes at most. This protects only against a broken machine, not a modified tab.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { headStartItems, isImplausiblyFast } from '../../../lib/jobs/implausible-speed.ts';
 import type { DonorTally } from '../../../protocol/contracts/ledger.ts';

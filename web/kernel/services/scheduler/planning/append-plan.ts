@@ -1,5 +1,8 @@
 // Plans what a job's steward appends (rules 7 and 8): items that are undecided and that no live
 // record covers. Pure.
+//
+// Submitting, recovering lost work and retrying failed items are thus one mechanism. Parts are
+// appended incrementally, because only the first items reveal how long an item takes.
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
