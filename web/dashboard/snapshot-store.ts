@@ -61,7 +61,7 @@ export interface DashboardSnapshot {
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
   readonly jobs: readonly JobSummary[] | null;
-  readonly contributed: PublicationOf<typeof schedulerContract, 'contributed'>;
+  readonly contributed: PublicationOf<typeof schedulerContract, 'given'>;
   readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
   readonly storageUsage: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
@@ -160,7 +160,7 @@ export function connectSnapshots(
       if (runsApp !== store.getState().runsApp) immediately({ runsApp });
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
-    bus.watch(schedulerContract, 'contributed', (contributed) => soon({ contributed })),
+    bus.watch(schedulerContract, 'given', (contributed) => soon({ contributed })),
     bus.watch(schedulerContract, 'handOver', (handOver) =>
       immediately({ handOver: timed(handOver) }),
     ),

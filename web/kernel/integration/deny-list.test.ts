@@ -203,7 +203,7 @@ test('a forged or older list is refused and reported, and stored lists survive a
   );
   expect(state()!.refused[0]).toMatchObject({
     by: null,
-    reason: 'Version 4 is older than the current version 5.',
+    why: 'Version 4 is older than the current version 5.',
   });
   desk.list = await signedList(6, [], testSigner('somebody else'));
   await group.clock.until(
@@ -211,7 +211,7 @@ test('a forged or older list is refused and reported, and stored lists survive a
     2 * denyListFetchEveryMs,
     'the forged list refused',
   );
-  expect(state()!.refused[1]!.reason).toBe("The list is not signed by this site's operator.");
+  expect(state()!.refused[1]!.why).toBe("The list is not signed by this site's operator.");
   expect(state()!.entries).toEqual(entries);
 
   await group.crash(peer);
@@ -240,7 +240,7 @@ test('a member with a forged list is queried only once', async () => {
   await group.clock.advance(5 * minute);
   expect(state()).toMatchObject({
     version: 0,
-    refused: [{ by: peers[1]!.kernel.self.peer, reason: expect.stringMatching('not signed') }],
+    refused: [{ by: peers[1]!.kernel.self.peer, why: expect.stringMatching('not signed') }],
   });
   expect(state()!.refused).toHaveLength(1);
 });

@@ -51,11 +51,7 @@ it('a tab whose store takes half a minute to load starts early, then has all its
   await group.clock.advance(100);
   expect(known).toBeUndefined();
   let parts = 0;
-  again.kernel.bus.watch(
-    schedulerContract,
-    'contributed',
-    (contributed) => (parts = contributed.parts),
-  );
+  again.kernel.bus.watch(schedulerContract, 'given', (contributed) => (parts = contributed.parts));
   await group.clock.until(
     () => Promise.resolve(known !== undefined),
     4 * readMs,

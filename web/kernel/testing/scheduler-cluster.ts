@@ -371,7 +371,7 @@ export class SchedulerTab {
     unwrap(this.dispatcher.register(this.scheduler));
     this.dispatcher
       .bus('test')
-      .watch(schedulerContract, 'contributed', (given) => (this.waitingFor = given.waitingFor));
+      .watch(schedulerContract, 'given', (given) => (this.waitingFor = given.waitingFor));
     this.allow(this.workers);
     void this.scheduler.start();
   }

@@ -47,7 +47,7 @@ export class KernelMonitor {
     bus.watch(groupsContract, 'view', (next) => (this.groups = next));
     bus.watch(resourcesContract, 'state', (next) => (this.#resources = next));
     bus.watch(executorContract, 'running', (next) => (this.#running = next.running));
-    bus.watch(schedulerContract, 'contributed', (next) => (this.#contribution = next));
+    bus.watch(schedulerContract, 'given', (next) => (this.#contribution = next));
     bus.watch(schedulerContract, 'handOver', (next) => (this.#lastHandover = next));
   }
 

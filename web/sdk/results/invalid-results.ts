@@ -22,7 +22,7 @@ export async function recomputeInvalid(
 ): Promise<boolean> {
   const isChecked = invalid.some(({ checked }) => checked !== undefined);
   if (isChecked || wasStopped(job) || job.manifest.submitter !== bus.self.identity) return false;
-  const before: readonly IdentityId[] = job.convicted ?? [];
+  const before: readonly IdentityId[] = job.caught ?? [];
   const excluded = [...new Set([...before, ...invalid.map(({ by }) => by)])];
   if (excluded.length > auditExcludedMax || !(await hasDonors(bus, excluded))) return false;
   if (excluded.length > before.length) {

@@ -48,7 +48,7 @@ export class LostResults {
     const invalid = unreadable.filter(({ shard }) => shard?.problem === 'invalid');
     // A tab that is offline, or alone at night, must not discard results whose holders will be back.
     const overdue =
-      unreadable.length > 0 && !wasStopped(job) && (await hasDonors(bus, job.convicted))
+      unreadable.length > 0 && !wasStopped(job) && (await hasDonors(bus, job.caught))
         ? unreadable.filter((span) => this.#isOverdue(span))
         : [];
     const lost = [...invalid, ...overdue];

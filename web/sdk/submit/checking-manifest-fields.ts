@@ -24,7 +24,7 @@ export async function checkingFields(
   if (redundancy === 1) return {};
   // Donors with a good record in the submitter's earlier jobs are trusted from the start.
   const reply =
-    redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'donors', 'lookup', {}) : undefined;
+    redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];
   return {
     votes: 2,

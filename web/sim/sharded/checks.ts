@@ -140,7 +140,7 @@ export async function checkAccusations(
 ): Promise<void> {
   for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
     const caught =
-      (await fetchJobSummary(world.tabs[job.plan.submitter]!.process!, job.id!))?.convicted ?? [];
+      (await fetchJobSummary(world.tabs[job.plan.submitter]!.process!, job.id!))?.caught ?? [];
     for (const { number, process } of world.live)
       if (number !== liar && caught.includes(process!.kernel.self.identity))
         world.violations.add('S14', `honest tab ${number} is caught in job ${job.number}`);

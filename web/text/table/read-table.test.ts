@@ -203,7 +203,7 @@ describe('ambiguities become questions:', () => {
 
   it('an error names the option to set if no user can answer', async () => {
     expect(await packTable(lines('id;x', 'a;1,234'), {}, 1_000, 1_000)).toHaveProperty(
-      'sentence',
+      'message',
       expect.stringContaining(
         'Row 2 has "1,234" in the column "x". Which is the decimal sign? Say so with decimal: "." (A point: "1,234" is 1234) or decimal: "," (',
       ),

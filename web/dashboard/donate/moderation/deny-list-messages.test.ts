@@ -47,7 +47,7 @@ test('summarises the denied entries and the pending reports', () => {
 test('names the sender of the last refused list', () => {
   expect(formatRefusedDenyList(state())).toBe('');
   const refused = [
-    { by: peerId(`${'ab'.repeat(16)}-${'0'.repeat(16)}`), reason: 'It is not signed.', at: 0 },
+    { by: peerId(`${'ab'.repeat(16)}-${'0'.repeat(16)}`), why: 'It is not signed.', at: 0 },
   ];
   expect(formatRefusedDenyList(state({ refused }))).toBe(
     'A deny list from the tab abababab was refused. It is not signed.',

@@ -31,7 +31,7 @@ export function formatRefusedDenyList({ refused }: Pick<DeniedState, 'refused'>)
   const last = refused.at(-1);
   return last === undefined
     ? ''
-    : `A deny list from ${last.by === null ? 'the server' : `the tab ${last.by.slice(0, 8)}`} was refused. ${last.reason}`;
+    : `A deny list from ${last.by === null ? 'the server' : `the tab ${last.by.slice(0, 8)}`} was refused. ${last.why}`;
 }
 
 /** Why the job cannot be shown; undefined if the operator has not denied it. */

@@ -27,7 +27,7 @@ import {
 const refusedListSchema = v.strictObject({
   /** The peer that sent it; null for the server. */
   by: v.nullable(peerIdSchema),
-  reason: text(200),
+  why: text(200),
   /** By the local wall clock. */
   at: amount,
 });

@@ -121,7 +121,7 @@ const jobSummarySchema = v.strictObject({
    * Donors caught returning results that disagree with all others or, in an unchecked job, cannot
    * be decoded. They get no more of its parts.
    */
-  convicted: v.optional(listOf(identityIdSchema, votersMax)),
+  caught: v.optional(listOf(identityIdSchema, votersMax)),
   /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
@@ -355,7 +355,7 @@ export const ledgerContract = contract({
       ),
     },
     /** Only for jobs whose results are checked by voting; empty for others. */
-    donors: {
+    people: {
       /** The donors that have taken part. */
       query: operation(
         'local',

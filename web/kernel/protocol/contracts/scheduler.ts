@@ -215,7 +215,7 @@ export const schedulerContract = contract({
   publishes: {
     handOver: handOverSchema,
     /** This tab's contribution since it was opened, counted like its receipts. */
-    contributed: v.strictObject({
+    given: v.strictObject({
       parts: natural,
       items: natural,
       cpuMs: amount,

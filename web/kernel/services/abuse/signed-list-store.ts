@@ -86,7 +86,7 @@ export class SignedListStore<List extends Versioned> {
       'warning',
       `The ${this.kind.name} from ${by === null ? 'the server' : by.slice(0, 8)} was refused. ${reason}`,
     );
-    this.#refused = [...this.#refused, { by, reason, at: this.platform.clock.wall() }].slice(
+    this.#refused = [...this.#refused, { by, why: reason, at: this.platform.clock.wall() }].slice(
       -refusedListsMax,
     );
     return false;

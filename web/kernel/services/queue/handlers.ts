@@ -94,7 +94,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         const job = records.get(record)?.record.job;
         const summary = job === undefined ? undefined : jobs.get(job);
         const convicted =
-          (summary?.convicted ?? summary?.audit?.excluded)?.includes(call.identity) === true;
+          (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
         return convicted
           ? { granted: false, why: 'ended', retryMs: 0, owner: null }
           : holder.lock(record, call.from);

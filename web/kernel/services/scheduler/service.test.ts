@@ -34,9 +34,7 @@ describe('a donor', () => {
     const tab = world.tab('ann', { workers: 2 });
     await world.clock.advance(5_000);
     const contributed: unknown[] = [];
-    tab.dispatcher
-      .bus('test')
-      .watch(schedulerContract, 'contributed', (body) => contributed.push(body));
+    tab.dispatcher.bus('test').watch(schedulerContract, 'given', (body) => contributed.push(body));
     const timers = vi.spyOn(world.clock, 'after');
     await world.clock.advance(60_000);
     expect(timers.mock.calls.length / 60).toBeLessThan(5);

@@ -41,7 +41,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     const serialized = JSON.stringify(now);
     if (serialized === published) return;
     published = serialized;
-    context.publish('contributed', now);
+    context.publish('given', now);
     context.tell(
       resourcesContract,
       'activity',

@@ -3,11 +3,11 @@ import { checksPerReplyMax, donorRecordsMax } from '../../../protocol/jobs/votes
 import { reliableDonors } from '../voting/reliable-donors.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
-export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'donors' | 'votes' | 'lone'> {
+export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' | 'votes' | 'lone'> {
   const { store, router, bundles, whenLoaded, logOf } = deps;
   const { self } = deps.context;
   return {
-    donors: {
+    people: {
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
         return {

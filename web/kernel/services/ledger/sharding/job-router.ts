@@ -158,9 +158,7 @@ export class JobRouter {
   }
 
   /** What a summary says beyond the root's fold. */
-  describe(
-    root: JobLog,
-  ): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'convicted' | 'audit'> {
+  describe(root: JobLog): Pick<JobSummary, 'away' | 'partial' | 'sharding' | 'caught' | 'audit'> {
     const logs = this.logsOf(root);
     const version = root.fold.leases.version + this.shards.versionOf(root);
     const active = this.#isSharding(root);
@@ -172,9 +170,9 @@ export class JobRouter {
         sharding: { active, here: logs.length - 1, version },
       }),
       ...(root.fold.votes !== undefined && {
-        convicted: version > 0 ? this.shards.convictedIn(root) : [...root.fold.votes.convicted],
+        caught: version > 0 ? this.shards.convictedIn(root) : [...root.fold.votes.convicted],
       }),
-      ...(excluded.length > 0 && !isAudited(root.manifest) && { convicted: excluded }),
+      ...(excluded.length > 0 && !isAudited(root.manifest) && { caught: excluded }),
       ...(isAudited(root.manifest) && {
         audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
       }),

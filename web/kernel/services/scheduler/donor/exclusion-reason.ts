@@ -21,15 +21,15 @@ const yieldsToForcedJob = (
 
 /** The submitter of an unchecked job has rejected this donor's results. */
 const isVoided = (
-  { manifest, convicted }: Pick<JobSummary, 'manifest' | 'convicted'>,
+  { manifest, caught }: Pick<JobSummary, 'manifest' | 'caught'>,
   self: IdentityId,
-) => convicted?.includes(self) === true && !isVoted(manifest);
+) => caught?.includes(self) === true && !isVoted(manifest);
 
 /**
  * Why the job is excluded by its ledger, or by the donor's settings or activity; '' if it may run.
  */
 export const exclusionCodeOf = (
-  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'convicted'>,
+  job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'>,
   resources: ResourceState | undefined,
   self: IdentityId,
 ) =>
@@ -49,9 +49,7 @@ const exclusiveJobOf = (resources: ResourceState | undefined) =>
 export interface ExclusionFacts {
   readonly self: IdentityId;
   /** Undefined if it is not known here. */
-  readonly job:
-    | Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'convicted'>
-    | undefined;
+  readonly job: Pick<JobSummary, 'id' | 'manifest' | 'home' | 'unwritable' | 'caught'> | undefined;
   readonly hasWork: boolean;
   /** Undefined until the first resource state is published. */
   readonly resources:

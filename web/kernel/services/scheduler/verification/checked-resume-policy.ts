@@ -103,7 +103,7 @@ export class CheckedResumePolicy implements ResumePolicy {
 
   #factsOf(item: number): LaneFacts {
     const { votes } = this.spans.find(({ range }) => range[0] <= item && item < range[1]) ?? {};
-    const { manifest, convicted = [] } = this.job;
+    const { manifest, caught: convicted = [] } = this.job;
     return {
       self: this.context.self.identity,
       quorum: quorumOf(manifest),
@@ -123,7 +123,7 @@ export class CheckedResumePolicy implements ResumePolicy {
     found: readonly Checkpoint[],
     span: UndecidedRange,
   ): Promise<Checkpoint[] | undefined> {
-    const usable = found.filter(({ by }) => !this.job.convicted?.includes(by));
+    const usable = found.filter(({ by }) => !this.job.caught?.includes(by));
     const heads = usable.filter(({ item }, index) => usable[index - 1]?.item !== item);
     for (const head of heads)
       if (!this.#isOwn(head) && !(await this.#verifyInterval(head, span))) return undefined;

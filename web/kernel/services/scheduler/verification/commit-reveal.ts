@@ -74,7 +74,7 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await this.context.ask(ledgerContract, 'donors', 'get', {
+      const reputation = await this.context.ask(ledgerContract, 'people', 'get', {
         job,
         identity: self.identity,
         at,

@@ -72,7 +72,7 @@ export class SpotChecks {
     const { identity } = this.context.self;
     const hasTasks =
       !hasUndecidedItems(job) || votesByItem(job.manifest) || job.manifest.comparator !== undefined;
-    if (!hasTasks || job.convicted?.includes(identity)) return;
+    if (!hasTasks || job.caught?.includes(identity)) return;
     const reply = await this.context.ask(ledgerContract, 'votes', 'query', { job: job.id });
     if (!reply.ok) return;
     const keyOf = ({ round, range }: RoundSpan) => `${job.id} ${round} ${range.join(' ')}`;
@@ -107,7 +107,7 @@ export class SpotChecks {
     for (const part of reply.value.body.closing) {
       if (part.answered.includes(identity)) continue;
       const eligible = donors.filter(
-        (donor) => !part.answered.includes(donor) && !job.convicted?.includes(donor),
+        (donor) => !part.answered.includes(donor) && !job.caught?.includes(donor),
       );
       const waitMs =
         rendezvousRank(keyOf(part), identity, eligible) *
@@ -126,7 +126,7 @@ export class SpotChecks {
     if (this.#poll?.job !== job.id || now > this.#poll.at + staggerMs)
       this.#poll = { job: job.id, at: now, willing: this.#willingAmong(job, donors) };
     return (await this.#poll.willing).some(
-      (identity) => !answered.includes(identity) && !job.convicted?.includes(identity),
+      (identity) => !answered.includes(identity) && !job.caught?.includes(identity),
     );
   }
 
