@@ -275,8 +275,7 @@ test('imports point one way', () => {
 
 test('imports form no cycle, not even those of types', () => {
   // Types still refer to each other here. The linter rejects cycles of values everywhere.
-  const exempt =
-    /^web\/(sim\/|sdk\/(app-)?types\.ts|kernel\/services\/apps\/snapshots\/app-object-store\.ts)/;
+  const exempt = /^web\/sim\//;
   const unvisited = new Set(code);
   const cycles: string[][] = [];
   const visit = (file: string, importers: readonly string[]) => {
@@ -340,6 +339,16 @@ test('the architecture page draws the dependencies of the services, without thos
       .match(/(?<=^ {2})\w+ --> \w+$/gm)
       ?.toSorted(),
   ).toEqual(edges.toSorted());
+});
+
+test("outside formats/, a manifest's version only picks an engine's semantics", () => {
+  const readers = code
+    .filter((file) => !isTest(file) && !/^(e2e|web\/(sim|kernel\/formats))\//.test(file))
+    .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
+  expect(readers).toEqual([
+    'web/kernel/protocol/jobs/clock-and-seed-semantics.ts',
+    'web/sdk/jobs/job-handle.ts',
+  ]);
 });
 
 test('the kernel knows nothing of pandas or NumPy', () => {
@@ -550,6 +559,44 @@ test('the wire schemas match their recorded hashes', () => {
     ]),
   );
   expect({ version: wireVersion, hashes }).toEqual(recorded);
+});
+
+test('the protocol page lists the requests that other tabs may send', () => {
+  // The requests of apps have a section of their own.
+  const listed = /^- `membership`: [^]*?\n\n/m
+    .exec(read('docs/protocol.md'))![0]
+    .replaceAll(/\([^)]*\)/g, '')
+    .split(/^- /m)
+    .flatMap((entry) => {
+      const [service, resources = ''] = entry.replaceAll('`', '').split(':');
+      return resources.split(';').flatMap((text) => {
+        const [resource, ...verbs] = text.match(/\w+/g) ?? [];
+        return service === 'apps' ? [] : verbs.map((verb) => `${service} ${resource} ${verb}`);
+      });
+    });
+  const declared = [
+    abuseContract,
+    blocksContract,
+    executorContract,
+    groupsContract,
+    ledgerContract,
+    membershipContract,
+    namesContract,
+    networkContract,
+    queueContract,
+    resourcesContract,
+    schedulerContract,
+    shardsContract,
+    trackerContract,
+    usageContract,
+  ]
+    .map(remoteOf)
+    .flatMap(({ name, resources }) =>
+      Object.entries(resources).flatMap(([resource, operations]) =>
+        Object.keys(operations).map((verb) => `${name} ${resource} ${verb}`),
+      ),
+    );
+  expect(listed.toSorted()).toEqual(declared.toSorted());
 });
 
 const schemasOf = (module: Record<string, unknown>) =>

@@ -26,7 +26,7 @@ export interface WorkerSandboxOptions {
   readonly url?: string;
 }
 
-export const framesMax = 64;
+const framesMax = 64;
 const frameUpMsMax = 15_000;
 /** If the site is cached, the server counts as down when it has not sent the page by then. */
 const fetchMsMax = 4_000;
@@ -38,7 +38,11 @@ const serverDownMs = 30_000;
  * of small jobs.
  */
 const rewarmAfterMs = 100;
-/** A prestarted engine holds memory, so it does not wait for a job for ever. */
+/**
+ * After a Python job, a donor with a free core and no limit on its share of time prestarts an
+ * interpreter for the next job with the same memory limit. It holds memory, so it does not wait for
+ * a job for ever.
+ */
 const prestartedMsMax = 120_000;
 
 interface Frame {
@@ -67,10 +71,10 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
     if (frames >= framesMax)
       return failure('overloaded', `This tab already runs ${frames} sandboxes.`);
-    const kept = isSiteCached();
-    if (!kept || clock.now() >= serverDownUntil) {
-      const opened = await tryFrame('fetched', kept ? fetchMsMax : frameUpMsMax, dropped);
-      if (opened.ok || !kept || dropped?.aborted === true) return opened;
+    const cached = isSiteCached();
+    if (!cached || clock.now() >= serverDownUntil) {
+      const opened = await tryFrame('fetched', cached ? fetchMsMax : frameUpMsMax, dropped);
+      if (opened.ok || !cached || dropped?.aborted === true) return opened;
       serverDownUntil = clock.now() + serverDownMs;
     }
     return tryFrame('kept', frameUpMsMax, dropped);

@@ -5,12 +5,12 @@ import { wordlist } from '@scure/bip39/wordlists/english.js';
 
 export const phraseWordCount = 24;
 /** A phrase has about 150 characters; much longer input is rejected without parsing. */
-export const phraseCharsMax = 2_000;
+const phraseCharsMax = 2_000;
 
 export type PhraseParseResult =
   | { readonly ok: true; readonly seed: Uint8Array }
-  | { readonly ok: false; readonly sentence: string };
-const invalid = (sentence: string): PhraseParseResult => ({ ok: false, sentence });
+  | { readonly ok: false; readonly message: string };
+const invalid = (message: string): PhraseParseResult => ({ ok: false, message });
 
 /** @param seed 32 bytes */
 export const phraseOf = (seed: Uint8Array): readonly string[] =>

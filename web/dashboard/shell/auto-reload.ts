@@ -22,11 +22,11 @@ export const newerSiteVersion = ({
  * Whether a reload would disturb nobody. Data held only in memory, as in a browser's second tab,
  * would be lost.
  */
-export function isSafeToReload(
-  { self, resources, jobs, storageProblem, storageClosed }: DashboardSnapshot,
+function isSafeToReload(
+  { self, resources, jobs, storageError, storageClosed }: DashboardSnapshot,
   nowMs: number,
 ): boolean {
-  if (resources === null || jobs === null || storageProblem !== '' || storageClosed !== '')
+  if (resources === null || jobs === null || storageError !== '' || storageClosed !== '')
     return false;
   const { donating, quietMs, reasons } = resources.value;
   const isSecond = reasons.some(({ code }) => code === 'other-tab');

@@ -12,10 +12,11 @@ import { UsageTable } from './usage-table.tsx';
 
 const pollEveryMs = 5_000;
 const monthsOffered = 13;
+const groupings = ['job', 'donor', 'submitter', 'team', 'month'] as const;
 const scopes = {
   all: 'The whole network',
-  giver: 'What you donated',
-  taker: 'What you used',
+  donor: 'What you donated',
+  submitter: 'What you used',
 } as const;
 
 /** The usage of one job or app. */
@@ -56,7 +57,7 @@ function Statement({ of }: { of: string | undefined }) {
   const { lull, team: teams } = useDeps();
   const { team } = useTeam();
   const self = useSnapshot((snapshot) => snapshot.self?.identity);
-  const [by, setBy] = useState<Usage['by']>(of === undefined ? 'job' : 'giver');
+  const [by, setBy] = useState<Usage['by']>(of === undefined ? 'job' : 'donor');
   const [scope, setScope] = useState<keyof typeof scopes>('all');
   const [month, setMonth] = useState('');
   const months = useMemo(() => lastMonths(), []);
@@ -71,10 +72,10 @@ function Statement({ of }: { of: string | undefined }) {
       ...whose,
     });
   }, [lull, of, by, month, scope, self, team, teams]);
-  const { value: usage, problem } = usePolled(load, pollEveryMs);
-  const rowChoices = Object.entries(usageRowTitles).filter(
-    ([key]) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null),
-  );
+  const { value: usage, error } = usePolled(load, pollEveryMs);
+  const rowChoices = groupings
+    .filter((key) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null))
+    .map((key): [string, string] => [key, usageRowTitles[key]]);
   return (
     <div className="stack statement-body">
       <div className="statement-choices">
@@ -96,12 +97,8 @@ function Statement({ of }: { of: string | undefined }) {
           </>
         ) : null}
       </div>
-      {problem === '' ? null : <Notice tone="dusk">{problem}</Notice>}
-      {usage !== null ? (
-        <UsageTable usage={usage} />
-      ) : problem === '' ? (
-        <Skeleton lines={4} />
-      ) : null}
+      {error === '' ? null : <Notice tone="dusk">{error}</Notice>}
+      {usage !== null ? <UsageTable usage={usage} /> : error === '' ? <Skeleton lines={4} /> : null}
     </div>
   );
 }

@@ -87,9 +87,9 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
       [0, 0, false],
     );
   }
-  const why = `The operator of this site has denied this job: ${reason}`;
+  const cause = `The operator of this site has denied this job: ${reason}`;
   const denied = (await group.summary(submitter, job))!;
-  expect([denied.state, denied.reason]).toEqual(['failed', why]);
+  expect([denied.state, denied.reason]).toEqual(['failed', cause]);
   const signed = unwrap(
     await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job }),
   ).body;
@@ -98,7 +98,7 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
       peer: donors[0]!.kernel.self.peer,
     }),
   );
-  expect(insisted).toMatchObject({ ok: false, fault: { code: 'refused', message: why } });
+  expect(insisted).toMatchObject({ ok: false, fault: { code: 'refused', message: cause } });
 
   await deny(2, []);
   expect((await group.summary(submitter, job))!.state).toBe('running');
@@ -133,9 +133,9 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   }
   await group.crash(submitter);
   const again = await group.start('submitter', { operator: desk });
-  const why = async () => (await group.summary(again, job))?.reason;
+  const cause = async () => (await group.summary(again, job))?.reason;
   await group.clock.until(
-    async () => (await why())?.includes('denied all work from this submitter') === true,
+    async () => (await cause())?.includes('denied all work from this submitter') === true,
     soonMs,
     'the reason',
   );
@@ -265,7 +265,7 @@ test('a donor never runs a job that it has reported, and the report reaches the 
   const first = unwrap(
     await group.clock.finish(bus.ask(abuseContract, 'reports', 'create', report)),
   ).body;
-  expect(first).toEqual({ sent: false, why: 'The server is away.' });
+  expect(first).toEqual({ sent: false, reason: 'The server is away.' });
   const { limits } = unwrap(await bus.ask(resourcesContract, 'state', 'get', {})).body;
   expect(limits.never).toEqual([job, submitter.kernel.self.identity]);
   await group.clock.until(

@@ -75,7 +75,7 @@ export interface InputCodec {
         readonly notes: readonly string[];
         readonly pages: readonly PackedPage[];
       }
-    | { readonly sentence: string }
+    | { readonly message: string }
   >;
 }
 
@@ -159,7 +159,7 @@ async function uploadTable(
   );
   const pageBytes = tablePageBytes(source.length);
   const packed = await upload.codec.packTable(source, options, pageBytes, itemBytesMax);
-  if ('sentence' in packed) throw badInput(packed.sentence);
+  if ('message' in packed) throw badInput(packed.message);
   const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
   const uploaded = await uploadPages(upload, () => pages, rows);

@@ -52,6 +52,7 @@ import { ResultStreams } from '../results/result-streams.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
+import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus } from '../status/job-status.ts';
 import type {
   Inputs,
@@ -61,6 +62,7 @@ import type {
   Progress,
   ReduceOptions,
   Result,
+  JobStatus,
   Standing,
 } from '../types.ts';
 import type { Finding } from '../usage-types.ts';
@@ -346,12 +348,16 @@ export class JobHandle implements Job {
     );
   }
 
-  async standing(): Promise<Standing> {
+  async status(): Promise<JobStatus> {
     const { away, home } = await this.#loadedSummary();
     return {
       ...(await queryJobStatus(this.host.bus(), this.#id())),
       ...(away && { homeGroup: groupNameOf(home) }),
     };
+  }
+
+  async standing(): Promise<Standing> {
+    return toStanding(await this.status());
   }
 
   async findings(): Promise<Finding[]> {
@@ -425,13 +431,13 @@ export class JobHandle implements Job {
     return moveItem(this.host.bus(), this.#id(), index);
   }
 
-  async setLayers(given: readonly LayerSpec[]): Promise<void> {
-    checkValue('layers', jobOptions.layers, given);
+  async setLayers(specs: readonly LayerSpec[]): Promise<void> {
+    checkValue('layers', jobOptions.layers, specs);
     if (this.#summary?.layers === undefined)
       throw badInput(
         'The job was submitted without layers, so they cannot be changed. Submit it with layers: [].',
       );
-    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, given);
+    const layers = await resolveLayersFor(this.host.bus(), this.#summary.manifest, specs);
     await this.#writeSetting({ layers });
     await this.#waitUntil((summary) => JSON.stringify(summary.layers) === JSON.stringify(layers));
   }

@@ -38,4 +38,4 @@ export function formatRefusedDenyList({ refused }: Pick<DeniedState, 'refused'>)
 export const jobDenialMessage = (denied: DeniedState | null, id: string): string | undefined =>
   denied === null || !isHex64(id)
     ? undefined
-    : new Denied(denied.entries).whyJob({ id, codeHash: '', submitter: '' });
+    : new Denied(denied.entries).jobDenial({ id, codeHash: '', submitter: '' });

@@ -1,29 +1,29 @@
-import type { MemberStanding, Standing } from '../../../sdk/types.ts';
+import type { MemberStatus, JobStatus } from '../../../sdk/types.ts';
 import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 
 /** What each member of the group reports doing for the job, or why it is idle. */
 export function MembersCard({
-  standing,
+  status,
   own,
   paused,
 }: {
-  standing: Standing | null;
+  status: JobStatus | null;
   own: string | undefined;
   paused: boolean;
 }) {
   return (
     <section className="card stack" aria-label="Member activity">
       <h2>Member activity</h2>
-      {standing === null ? (
+      {status === null ? (
         <Skeleton lines={4} />
       ) : (
         <>
           <p className="sm">
             {paused ? 'The job is paused: no new parts start. ' : null}
-            {formatQueueStatus(standing)}
-            {paused || standing.sentence === '' ? null : (
-              <span className="mute"> {standing.sentence}</span>
+            {formatQueueStatus(status)}
+            {paused || status.message === '' ? null : (
+              <span className="mute"> {status.message}</span>
             )}
           </p>
           <div className="scroll">
@@ -42,7 +42,7 @@ export function MembersCard({
                 </tr>
               </thead>
               <tbody>
-                {standing.members.map((member) => (
+                {status.members.map((member) => (
                   <MemberRow key={member.peer} member={member} own={own} />
                 ))}
               </tbody>
@@ -59,7 +59,7 @@ const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>>
   false: ['mute', 'no'],
 };
 
-function MemberRow({ member, own }: { member: MemberStanding; own: string | undefined }) {
+function MemberRow({ member, own }: { member: MemberStatus; own: string | undefined }) {
   const { tone, word, more } = memberActivityOf(member);
   const allocated = allocations[String(member.allocated)];
   return (

@@ -24,7 +24,7 @@ import {
 } from '../schemas.ts';
 
 /** A list that failed validation. */
-export const refusedListSchema = v.strictObject({
+const refusedListSchema = v.strictObject({
   /** The peer that sent it; null for the server. */
   by: v.nullable(peerIdSchema),
   why: text(200),
@@ -34,7 +34,7 @@ export const refusedListSchema = v.strictObject({
 export type RefusedList = v.InferOutput<typeof refusedListSchema>;
 export const refusedListsMax = 8;
 
-export const deniedSchema = v.strictObject({
+const deniedSchema = v.strictObject({
   /**
    * Whose signature a list must have. null if the site has no operator: then nothing is denied, and
    * reports go nowhere.
@@ -76,7 +76,7 @@ export const abuseContract = contract({
       /**
        * Blocks the job in this tab (with `submitter`, all of that submitter's jobs), and reports it
        * to the operator as soon as the server can be reached. `sent` is false while the report is
-       * queued, and `why` gives the reason. Faults: 'refused' if the site accepts no reports.
+       * queued, and `reason` says why. Faults: 'refused' if the site accepts no reports.
        */
       create: operation(
         'local',
@@ -87,7 +87,7 @@ export const abuseContract = contract({
           words: text(reportCharsMax),
           submitter: v.boolean(),
         }),
-        v.strictObject({ sent: v.boolean(), why: text(300) }),
+        v.strictObject({ sent: v.boolean(), reason: text(300) }),
       ),
     },
   },

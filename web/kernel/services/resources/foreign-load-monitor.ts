@@ -1,6 +1,8 @@
 // Detects other programs that compete for the processor, and feeds aimd-worker-limit.ts. It uses
 // three signals: the probes in our workers, a scout (a briefly busy thread) when those are missing
 // because no worker runs or items are long, and the lag of the page's timers.
+//
+// Probes are needed because operating systems do not tell a Worker that it was preempted.
 import type { Clock, Machine } from '../../platform.ts';
 import type { ProbeMeasurement } from '../../protocol/sandbox/sandbox-types.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -114,8 +116,8 @@ export class ForeignLoadMonitor {
   get window(): number {
     return this.#state.window;
   }
-  get why(): YieldingState['why'] {
-    return this.#state.why;
+  get reason(): YieldingState['reason'] {
+    return this.#state.reason;
   }
 
   /** Rounded to tenths; null while nothing is measured. */
@@ -285,7 +287,7 @@ export class ForeignLoadMonitor {
   #setState(next: YieldingState): void {
     const before = this.#state;
     this.#state = next;
-    if (before.window !== next.window || before.why !== next.why) this.#notify();
+    if (before.window !== next.window || before.reason !== next.reason) this.#notify();
   }
 
   #notify(): void {

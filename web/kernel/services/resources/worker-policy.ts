@@ -34,9 +34,9 @@ export const inUseMs = 1_000;
  * A tab that has just been hidden waits this long. Otherwise flipping through tabs would start and
  * stop workers.
  */
-export const hiddenQuietMs = 1_000;
+const hiddenQuietMs = 1_000;
 /** How often the countdown is published while the tab is cooling. */
-export const countdownEveryMs = 1_000;
+const countdownEveryMs = 1_000;
 
 /** Timers cannot run for longer than some weeks. */
 const pauseRecheckMsMax = 3_600_000;
@@ -63,7 +63,7 @@ export interface ResourceFacts extends ConstraintFacts {
   readonly touch: 'input' | 'view' | null;
   /** How many workers other programs leave room for, and why not more. */
   readonly window: number;
-  readonly windowWhy: 'yielding' | 'slow-page' | null;
+  readonly windowReason: 'yielding' | 'slow-page' | null;
   readonly takenByOthers: number | null;
 }
 
@@ -135,7 +135,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   if (!common.donating)
     return {
       memory: initialPolicyMemory,
-      state: state('off', 0, [whyOff(consent, secondTab)], null),
+      state: state('off', 0, [offReason(consent, secondTab)], null),
       againInMs: null,
     };
   if (facts.signals.frozen)
@@ -187,8 +187,8 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   } else {
     const workers = Math.min(limits.cores, workersMax);
     const windowed =
-      facts.windowWhy !== null && facts.window < Math.min(limits.cores, coresOfMachine)
-        ? [facts.windowWhy]
+      facts.windowReason !== null && facts.window < Math.min(limits.cores, coresOfMachine)
+        ? [facts.windowReason]
         : [];
     started = true;
     decided = state(workers === 0 ? 'constrained' : 'idle', workers, windowed, 0);
@@ -273,7 +273,7 @@ function quietNeededMs({ touch, visible, limits }: ResourceFacts): number {
   return visible ? chosen : Math.min(chosen, hiddenQuietMs);
 }
 
-function whyOff(consent: boolean | null, secondTab: boolean): ReasonCode {
+function offReason(consent: boolean | null, secondTab: boolean): ReasonCode {
   if (secondTab) return 'other-tab';
   return consent === null ? 'not-asked' : 'not-donating';
 }

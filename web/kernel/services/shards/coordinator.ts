@@ -1,5 +1,9 @@
 // The coordinator is the one member of a job's home that writes its leases, revocations and
 // deliveries to the root ledger.
+//
+// Groups lease items, not claims: a group that claimed parts in the home's queue would send every
+// renewal there, and a partition would end all its claims. Two homes may lease the same items,
+// which only wastes work.
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
@@ -113,7 +117,7 @@ export class ShardCoordinator {
     delivery: Delivery,
     failed: RangeList,
     tookMs: number,
-    unsteady?: RangeList,
+    nondeterministic?: RangeList,
   ): Promise<void> {
     const { lease, batch, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
@@ -150,7 +154,7 @@ export class ShardCoordinator {
           lease,
           gaps: subtract([range], ranges),
           groups,
-          ...(unsteady && { unsteady: intersect(unsteady, [range]) }),
+          ...(nondeterministic && { unsteady: intersect(nondeterministic, [range]) }),
         },
       });
       this.#monitor.onDelivery(delivery, failed, tookMs);

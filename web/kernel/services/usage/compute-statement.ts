@@ -1,5 +1,9 @@
 // Computes a job's statement: a fold of the manifest, signed by the submitter, and the deciding
 // events, signed by the donors. Pure.
+//
+// There is thus no second record that could disagree with the ledger. To keep events small, the
+// result object holds the measurements, and the signed checkpoints that credit a moved item's
+// earlier donors.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import { addUsed, monthOf, roundUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
@@ -73,7 +77,7 @@ export function creditedShareOf(
 
 export function usageLinesOf(
   {
-    submitter: taker,
+    submitter,
     createdAt,
     expires,
     itemMs,
@@ -84,14 +88,14 @@ export function usageLinesOf(
   const lines = new Map<string, UsageLine>();
   const add = (
     month: string,
-    { by: giver, team }: Pick<ComputedPart, 'by' | 'team'>,
+    { by: donor, team }: Pick<ComputedPart, 'by' | 'team'>,
     more: ResourceUsage,
   ) => {
-    const key = [month, giver, team].join();
+    const key = [month, donor, team].join();
     lines.set(key, {
       month,
-      giver,
-      taker,
+      giver: donor,
+      taker: submitter,
       ...(team !== undefined && { team }),
       used: addUsed(lines.get(key)?.used ?? {}, more),
     });

@@ -3,8 +3,8 @@
 //   primary     applies new calls and revisions first, then appends them, and responds once they commit
 //   followers   apply committed entries
 //
-// So a call that crashes the sandbox is never applied from the log. When leadership changes, the
-// old primary discards its instance, and with it any uncommitted effects.
+// So a call that crashes the sandbox or corrupts the state is never applied from the log. When
+// leadership changes, the old primary discards its instance, and with it any uncommitted effects.
 import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
@@ -17,14 +17,15 @@ import type {
   AppLogCommand,
 } from '../../../protocol/app-schemas.ts';
 import type { UsageLine } from '../../../protocol/usage-schemas.ts';
-import { whyCallerRefused } from './access-control.ts';
+import { callerRefusal } from './access-control.ts';
 import {
   captureState,
   HiddenStateCheck,
   isLogWorthRetaining,
   type ReplacedLog,
 } from '../snapshots/hidden-state-check.ts';
-import { AppInstance, hasSameSandboxSettings, type AppResponses } from './app-instance.ts';
+import { AppInstance, hasSameSandboxSettings } from './app-instance.ts';
+import type { AppResponses } from '../snapshots/saved-app.ts';
 import { parseAppManifest, revisionOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { uncommittedBytesMax } from '../raft/log-quota.ts';
 import type { AppLog } from '../raft/log-store.ts';
@@ -484,7 +485,7 @@ export class AppReplica {
     for (const queued of this.#calls.splice(0)) {
       const { calls, credential, reply } = queued;
       const last = answered.get(calls.caller);
-      const refusal = whyCallerRefused(app.manifest, calls.identity, credential);
+      const refusal = callerRefusal(app.manifest, calls.identity, credential);
       if (
         taken.has(calls.caller) ||
         taken.size >= commandsPerBatchMax ||
@@ -496,9 +497,9 @@ export class AppReplica {
       else if (refusal !== undefined) reply(new FaultError('refused', refusal));
       else if (this.snapshotSchedule.isFull(calls.identity === app.manifest.owner))
         reply(
-          this.snapshotSchedule.problem === ''
+          this.snapshotSchedule.error === ''
             ? undefined
-            : new FaultError('refused', `The app's log is full. ${this.snapshotSchedule.problem}`),
+            : new FaultError('refused', `The app's log is full. ${this.snapshotSchedule.error}`),
         );
       else if (!this.deps.hasCapacity()) reply(undefined);
       else {

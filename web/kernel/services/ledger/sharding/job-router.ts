@@ -1,5 +1,6 @@
-// Presents a job's root ledger and its shards in this group as one job, so that queue, scheduler
-// and executor need not know about shards.
+// Presents a job's root ledger and its shards in this group as one job. Only the ledger maps items
+// to shards. Queue, scheduler and executor know the job by the same id in every shard, so
+// sandboxes, seeds, checkpoints and a donor's choices carry over.
 import type { IdentityId } from '../../../lib/ids.ts';
 import {
   countItems,
@@ -169,7 +170,7 @@ export class JobRouter {
         sharding: { active, here: logs.length - 1, version },
       }),
       ...(root.fold.votes !== undefined && {
-        caught: version > 0 ? this.shards.caughtIn(root) : [...root.fold.votes.caught],
+        caught: version > 0 ? this.shards.convictedIn(root) : [...root.fold.votes.convicted],
       }),
       ...(excluded.length > 0 && !isAudited(root.manifest) && { caught: excluded }),
       ...(isAudited(root.manifest) && {

@@ -5,6 +5,10 @@
 //   a run starts     look up the checkpoints that its items can resume from
 //   every 10 s       upload new chunks, as the budget allows, and announce a checkpoint
 //   the run stops    save once more, with its core already free, before the part is released
+//
+// The page holds the latest state, so the sandbox is destroyed before the transfer. A stoppable
+// program first has half a second to pause, and its memory is copied. A closing tab has no time for
+// this, and loses the work since the last checkpoint.
 import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
 import type { ObjectId, RecordId } from '../../../lib/ids.ts';
 import { nameOf } from '../../../lib/identity/generated-names.ts';
@@ -39,7 +43,7 @@ export interface CheckpointedRun {
     readonly item: number;
     readonly step: number;
     readonly objects: ObjectId[];
-    readonly journey: string;
+    readonly history: string;
     readonly receipts: Checkpoint[];
   }[];
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
@@ -120,10 +124,10 @@ export class CheckpointManager {
     const chosen = (await policy?.choose(current)) ?? current;
     return chosen.map((one) => {
       const receipts = receiptsOf(one, found.ok ? found.value.body.ends : [], policy !== undefined);
-      const journey = computeTimeByDonor(receipts)
+      const history = computeTimeByDonor(receipts)
         .map(({ by, ms }) => `${formatDurationLong(ms)} with ${nameOf(by)}`)
         .join(', ');
-      return { item: one.item, step: one.step, objects: objectsOf(one), journey, receipts };
+      return { item: one.item, step: one.step, objects: objectsOf(one), history, receipts };
     });
   }
 }

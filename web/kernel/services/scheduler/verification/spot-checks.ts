@@ -11,7 +11,7 @@ import { spotCheckShare } from '../../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { ClosingCheck, Comparison } from '../../../protocol/jobs/votes.ts';
 import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { problemCharsMax } from '../../../protocol/jobs/ledger-event.ts';
+import { comparatorErrorCharsMax } from '../../../protocol/jobs/ledger-event.ts';
 import { quorumOf } from '../../../protocol/jobs/job-manifest.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -187,15 +187,15 @@ export class SpotChecks {
   async #compare(job: JobSummary, { own, other, ...part }: Comparison): Promise<boolean> {
     const outcome = await this.runs.run(job, [part.range], { kind: 'comparison', own, other });
     if (outcome.ended !== 'finished' && outcome.ended !== 'unloadable') return false;
-    const { same, problem } =
+    const { same, error } =
       outcome.ended === 'finished'
         ? checkVerdictOf(outcome)
-        : { same: false, problem: outcome.message };
+        : { same: false, error: outcome.message };
     const body = {
       ...part,
       resultHash: other.resultHash,
       same,
-      ...(problem !== undefined && { problem: problem.slice(0, problemCharsMax) }),
+      ...(error !== undefined && { problem: error.slice(0, comparatorErrorCharsMax) }),
     };
     return (await this.committer.announce(job.id, { kind: 'compared', ...body })) !== undefined;
   }
