@@ -60,6 +60,8 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
   readonly progress: Progress;
   /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
   readonly ready: Promise<void>;
+  /** From 0 to 1 while the job runs during its upload. Only the site's own pages have it. */
+  readonly uploadedShare?: number | undefined;
   /** True once `ready` has resolved and another member also stores the job. */
   readonly closable: boolean;
   /** Resolves with the final state. Never rejects. */

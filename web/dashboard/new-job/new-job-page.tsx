@@ -207,8 +207,8 @@ function SubmissionProgress({ step }: { step: SubmissionStep }) {
   const share =
     step.kind === 'uploading' && step.allBytes > 0
       ? step.doneBytes / step.allBytes
-      : step.kind === 'handing-over' && !step.doing
-        ? 1
+      : step.kind === 'handing-over'
+        ? (step.share ?? Number(!step.doing))
         : 0;
   return (
     <div className="handover" aria-live="polite">

@@ -93,6 +93,7 @@ export interface JobHost {
 
 export class JobHandle implements Job {
   notes: readonly string[] = [];
+  uploadedShare: number | undefined;
   #summary: JobSummary | undefined;
   #isSubmitted = false;
   #submissionError = '';
@@ -222,7 +223,8 @@ export class JobHandle implements Job {
   }
 
   /** Takes precedence over the other reasons, which an unfinished upload may well cause. */
-  setUploadStatus(message: string): void {
+  setUploadStatus(message: string, share?: number): void {
+    this.uploadedShare = share;
     if (message === this.#uploadStatus) return;
     this.#uploadStatus = message;
     this.#ranEarly = true;

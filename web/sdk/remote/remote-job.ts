@@ -153,8 +153,7 @@ export class RemoteJob implements Job {
   }
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
-    // If submission failed, throw that error.
-    await this.ready;
+    await this.#announced();
     yield* this.host.calls.results(this.key, order);
   }
 
@@ -212,9 +211,13 @@ export class RemoteJob implements Job {
     this.ready.then(report, () => undefined);
   }
 
-  async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {
-    // A job that runs during its upload can already be paused or cancelled.
+  /** A job that runs during its upload can be used before it is ready. @throws if submission failed */
+  async #announced(): Promise<void> {
     if (this.id === '' || this.state === 'failed') await this.ready;
+  }
+
+  async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {
+    await this.#announced();
     return this.host.calls.call(method, args, { job: this.key });
   }
 }

@@ -62,6 +62,7 @@ test.each([
   expect(checksums).toContain(result.value);
   expect(job).toMatchObject({ state: 'uploading', closable: false });
   expect(copiesSent()).toBeLessThan(0.5);
+  expect(job.uploadedShare).toBeLessThanOrEqual(copiesSent());
   expect(job.reason).toMatch(/^Uploading .+B of 3\.8 MB at \d+ kB\/s, about .+ left\./);
 
   await net.settle(job.ready);
@@ -73,7 +74,7 @@ test.each([
 test('a job says that donors wait for its upload', async () => {
   const { net, start } = await open('behind', { donors: 8 });
   const job = await start();
-  await net.eventually(() => job.reason.endsWith('Donors are waiting for this upload.'), 10_000);
+  await net.eventually(() => job.reason.endsWith('Donors await it.'), 10_000);
   expect(job.state).toBe('uploading');
 });
 
@@ -111,7 +112,7 @@ test.each([2, 5])('the upload goes on when %i of six holders crash', async (cras
 });
 
 test('a job whose submitter leaves mid-upload says why it waits, and goes on after a reload', async () => {
-  const { net, submitter, openSubmitter, start, expectComplete } = await open('reload');
+  const { net, submitter, openSubmitter, start, expectComplete, copiesSent } = await open('reload');
   const { id } = await start();
   await net.kill([submitter]);
   const watched = await net.settle(net.tabs[0]!.lull.find(id));
@@ -119,9 +120,11 @@ test('a job whose submitter leaves mid-upload says why it waits, and goes on aft
   expect(watched.progress.failed).toBe(0);
   expect(watched.closable).toBe(false);
 
+  const before = copiesSent();
   const reloaded = await openSubmitter();
   const job = await net.settle(reloaded.lull.find(id));
   await net.clock.advance(70_000);
+  expect(copiesSent() - before).toBeLessThan(1.2);
   await expectComplete(job, reloaded);
 });
 

@@ -11,5 +11,5 @@ export function uploadStatusOf(
   const perSecond = (1_000 * sentBytes) / elapsedMs;
   const left = formatTimeLeft((totalBytes - sentBytes) / perSecond);
   const status = `${amount} at ${bytes(perSecond)}/s, ${left}.`;
-  return isBehind ? `${status} Donors are waiting for this upload.` : status;
+  return isBehind ? `${status} Donors await it.` : status;
 }

@@ -126,7 +126,8 @@ export class JobSubmitter {
     const id = handle.id as JobId;
     const startedAt = host.clock.now();
     const onProgress = async (progress: UploadProgress) => {
-      handle.setUploadStatus(uploadStatusOf(progress, host.clock.now() - startedAt));
+      const status = uploadStatusOf(progress, host.clock.now() - startedAt);
+      handle.setUploadStatus(status, progress.sentBytes / progress.totalBytes);
       if (jobs.summaryOf(id)?.state === 'cancelled') await uploads.abandon();
     };
     try {

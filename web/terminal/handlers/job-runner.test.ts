@@ -114,6 +114,28 @@ test('lull retry forwards its items', async () => {
   ]);
 });
 
+test('results are written during the upload, so Ctrl-C does not lose them', async () => {
+  const progress = {
+    items: 9,
+    committed: 3,
+    failed: 0,
+    running: 0,
+    ratePerSecond: 1,
+    etaSeconds: 6,
+  };
+  const fake = fakeNet(trickle, { state: 'uploading', progress, ready: new Promise(() => {}) });
+  const interrupt = new AbortController();
+  let output = '';
+  const write = (text: string | Uint8Array) => {
+    output += String(text);
+    if (output === '1\n1\n1\n') interrupt.abort(exitCodes.interrupted);
+  };
+  const argv = ['map', join(folder, 'job.mjs'), '--range', '0..9'];
+  const { exitCode, calls } = await ran(argv, fake, write, interrupt.signal);
+  expect(exitCode).toBe(exitCodes.interrupted);
+  expect(calls).toContain('cancel');
+});
+
 test('Ctrl-C warns if the cancellation reached no donor', async () => {
   const interrupt = new AbortController();
   const fake = fakeNet(trickle, { state: 'running' });

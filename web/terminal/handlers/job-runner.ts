@@ -11,6 +11,7 @@ import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
+import { untilStarted } from './until-started.ts';
 import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -168,10 +169,13 @@ class JobRunner {
         ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
         ...(!first.last && { open: true }),
       }));
+      const reportNotice = () => {
+        if (command.kind === 'run' && !command.quiet && job.reason !== '') this.#report(job.reason);
+      };
+      job.ready.then(reportNotice, () => undefined);
       // Programs of long items are rewritten first, which takes a while.
-      await this.#withProgress(job, () => job.ready);
+      await this.#withProgress(job, () => (command.detach ? job.ready : untilStarted(job)));
       this.context.signal.throwIfAborted();
-      if (command.kind === 'run' && !command.quiet && job.reason !== '') this.#report(job.reason);
       if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
       const feeding = first.last ? Promise.resolve() : this.#feed(job, submission, parse);
       try {
@@ -180,7 +184,7 @@ class JobRunner {
           await this.#write(`${job.id}\n`);
           return exitCodes.success;
         }
-        const [exitCode] = await Promise.all([this.#collect(job, submission), feeding]);
+        const [exitCode] = await Promise.all([this.#collect(job, submission), feeding, job.ready]);
         return job.state !== 'done' || (await this.#crossCheck(job, command, submission))
           ? exitCode
           : exitCodes.failed;
@@ -392,7 +396,7 @@ class JobRunner {
 
   /** Stops the work and writes the finished results. Cancelling loses them, so it comes last. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
-    await succeedsWithin(finalCallMsMax, job.ready);
+    await succeedsWithin(finalCallMsMax, untilStarted(job));
     // A job is announced, and may run, before it is ready.
     if (job.id === '') return;
     const isPaused = await this.#pause(job);

@@ -12,9 +12,9 @@ export type SubmissionStep =
   | { readonly kind: 'uploading'; readonly doneBytes: number; readonly allBytes: number }
   /**
    * The code, records and manifest are being sent to their holders. `doing` describes any
-   * preparation before that.
+   * preparation before that, or a large upload.
    */
-  | { readonly kind: 'handing-over'; readonly doing?: string }
+  | { readonly kind: 'handing-over'; readonly doing?: string; readonly share?: number | undefined }
   | { readonly kind: 'failed'; readonly message: string };
 
 export interface Submission {
@@ -78,7 +78,8 @@ export const submissions = {
       const job = lull.map(spec.code, ready, { ...spec, ...shared });
       job.subscribe(
         () =>
-          job.state === 'uploading' && setStep(key, { kind: 'handing-over', doing: job.reason }),
+          job.state === 'uploading' &&
+          setStep(key, { kind: 'handing-over', doing: job.reason, share: job.uploadedShare }),
       );
       await job.ready;
       drop(key);

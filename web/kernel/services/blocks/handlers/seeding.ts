@@ -36,9 +36,12 @@ export function createSeedHandlers(components: BlocksComponents): BlocksHandlers
       if (running !== undefined) await uploads.discard(id);
       return {};
     },
-    lookup: async ({ object, segment }) => ({
-      distributor: (await seeder.get(object)?.seeding.locate(segment)) ?? null,
-    }),
+    lookup: async ({ object, segment }) => {
+      await state.loaded;
+      // After a reload, readers come before repair has resumed the upload.
+      void seeder.seed(object);
+      return { distributor: (await seeder.get(object)?.seeding.locate(segment)) ?? null };
+    },
   };
 }
 
