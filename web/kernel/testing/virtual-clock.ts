@@ -3,10 +3,14 @@ import { rethrowFailedAssertion } from '../lib/assert.ts';
 import { popTimer, pushTimer, type Timer } from '../lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../platform.ts';
 
+/** Most distant timers are cancelled, so they wait outside the heap, in buckets of this length. */
+const bucketMs = 1_024;
+
 export class VirtualClock implements Clock {
   #now = 1_000;
   #order = 0;
   readonly #heap: Timer[] = [];
+  readonly #buckets = new Map<number, Set<Timer>>();
 
   /** Calls back once the microtask queue is empty. */
   readonly #drained: (run: () => void) => void;
@@ -32,8 +36,27 @@ export class VirtualClock implements Clock {
 
   after(ms: number, run: () => void): Cancel {
     const timer: Timer = { at: this.#now + Math.max(0, ms), order: this.#order++, run };
-    pushTimer(this.#heap, timer);
-    return () => void (timer.run = undefined);
+    const bucket = ms > bucketMs ? this.#bucketAt(timer.at).add(timer) : undefined;
+    if (bucket === undefined) pushTimer(this.#heap, timer);
+    return () => {
+      timer.run = undefined;
+      bucket?.delete(timer);
+    };
+  }
+
+  #bucketAt(time: number): Set<Timer> {
+    const at = Math.floor(time / bucketMs) * bucketMs;
+    const known = this.#buckets.get(at);
+    if (known !== undefined) return known;
+    const bucket = new Set<Timer>();
+    this.#buckets.set(at, bucket);
+    const moveToHeap = () => {
+      for (const timer of bucket) pushTimer(this.#heap, timer);
+      bucket.clear();
+      this.#buckets.delete(at);
+    };
+    pushTimer(this.#heap, { at, order: -1, run: moveToHeap });
+    return bucket;
   }
 
   /** Runs all that falls due in the next `ms`, in order, draining microtasks after each timer. */
@@ -74,13 +97,14 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Advances in small steps until `condition` holds.
+   * Advances timer by timer, but at least `stepMs` at a time, until `condition` holds.
    * @throws Error after `withinMs` of virtual time.
    */
   async until(
     condition: () => boolean | Promise<boolean>,
     withinMs: number,
     what = 'the condition',
+    stepMs = 0,
   ): Promise<void> {
     const end = this.#now + withinMs;
     await new Promise<void>((resolve) => this.#drained(resolve));
@@ -91,7 +115,7 @@ export class VirtualClock implements Clock {
       await this.advance(
         next === undefined
           ? end - this.#now
-          : Math.min(Math.max(next.at - this.#now, 0), end - this.#now),
+          : Math.min(Math.max(next.at - this.#now, stepMs), end - this.#now),
       );
     }
   }

@@ -11,7 +11,8 @@ import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
 import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleNetwork } from './network/network.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
-import { ProcessClock, WheelClock } from './wheel-clock.ts';
+import { WheelClock } from './wheel-clock.ts';
+import { TabClock } from '../../kernel/testing/tab-clock.ts';
 
 const peer = (digit: string) => peerId(`${digit.repeat(32)}-${'0'.repeat(16)}`);
 const wire = { delayMs: 5, jitterMs: 10, lossShare: 0, retransmitMs: 200, noticeMs: 4_000 };
@@ -123,14 +124,14 @@ test('a crash or a long partition closes links on the other shard after a delay'
   expect(ends.toSorted()).toEqual(['from a to b', 'from a to c', 'to a']);
 });
 
-test('timers beyond one rotation of the wheel fire on time, and those of a dead process never fire', async () => {
+test('distant timers fire on time, and those of a dead process never fire', async () => {
   const clock = new WheelClock();
-  const life = new ProcessClock(clock, 500, 0);
+  const life = new TabClock(clock, { originMs: 500 });
   const ran: string[] = [];
   for (const ms of [30_000, 9_000, 8_192, 100]) clock.after(ms, () => ran.push(String(ms)));
   for (const ms of [50, 20_000]) life.after(ms, () => ran.push(`of the process ${ms}`));
   await clock.advance(100);
-  life.alive = false;
+  life.die();
   await clock.advance(30_000);
   expect(ran).toEqual(['of the process 50', '100', '8192', '9000', '30000']);
 });

@@ -26,7 +26,8 @@ import {
   type SimShards,
 } from './thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
-import { ProcessClock, WheelClock } from './wheel-clock.ts';
+import { WheelClock } from './wheel-clock.ts';
+import { TabClock } from '../../kernel/testing/tab-clock.ts';
 
 /** The normal boot document, with the object binding instead of MessagePack. */
 export const scaleBootDocument = bootDocumentOfTabs.replace(
@@ -48,7 +49,7 @@ const machine = { cores: 1, memoryMiB: null, visible: () => true, watch: () => (
 export interface ScaleProcess {
   readonly tab: ScaleTab;
   readonly kernel: Kernel;
-  readonly clock: ProcessClock;
+  readonly clock: TabClock;
 }
 
 export interface ScaleTab {
@@ -160,11 +161,10 @@ export class ScaleWorld {
     tab.starting = true;
     const life = `${this.options.seed} ${tab.number} life ${tab.lives++}`;
     const draw = new SeededRng(life);
-    const clock = new ProcessClock(
-      this.clock,
-      draw.int(0, 1_000_000),
-      draw.chance(0.1) ? draw.int(-60_000, 60_000) : 0,
-    );
+    const clock = new TabClock(this.clock, {
+      originMs: draw.int(0, 1_000_000),
+      wallOffMs: draw.chance(0.1) ? draw.int(-60_000, 60_000) : 0,
+    });
     const platform: Platform = {
       clock,
       random: seededRandom(life),
@@ -189,7 +189,7 @@ export class ScaleWorld {
     });
     tab.starting = false;
     if (!started.ok) {
-      clock.alive = false;
+      clock.die();
       this.violations.add('S12', `tab ${tab.number} did not start: ${started.fault.message}`);
       return;
     }
@@ -210,7 +210,7 @@ export class ScaleWorld {
     if (process === undefined) return;
     const { peer } = process.kernel.self;
     tab.process = undefined;
-    process.clock.alive = false;
+    process.clock.die();
     this.#byPeer.delete(peer);
     this.network.crash(peer);
     this.directory.crash(peer);

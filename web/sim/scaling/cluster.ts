@@ -23,11 +23,11 @@ import { ScaleDirectory } from '../scale/network/directory.ts';
 import { ScaleNetwork } from '../scale/network/network.ts';
 import { ObjectBinding } from '../scale/network/object-binding.ts';
 import { TrafficMeter } from '../scale/network/traffic-meter.ts';
-import { ProcessClock, WheelClock } from '../scale/wheel-clock.ts';
+import { WheelClock } from '../scale/wheel-clock.ts';
 import { networkName, scaleBootDocument } from '../scale/world.ts';
 import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
-import { SleepingClock } from './sleeping-clock.ts';
 import { SleepingDirectory } from './sleeping-directory.ts';
+import { TabClock } from '../../kernel/testing/tab-clock.ts';
 
 /** Two missed pings. */
 const socketDropMs = 25_000;
@@ -104,8 +104,7 @@ export class Cluster {
   }
 
   async open({ donating, limits, sandbox, ...options }: TabOptions): Promise<Tab> {
-    const process = new ProcessClock(this.clock, 0, 0);
-    const clock = new SleepingClock(process);
+    const clock = new TabClock(this.clock);
     const [uplink, control] = [new SharedUplink(clock, uplinkBytesPerMs), new TrafficMeter()];
     const rank = this.#senders.push({ uplink, control });
     const name = `${this.options.seed} tab ${rank}`;
@@ -136,7 +135,7 @@ export class Cluster {
         },
       },
       report: (level, message, detail) =>
-        void (level === 'bug' && process.alive && this.bugs.push(`${message}: ${String(detail)}`)),
+        void (level === 'bug' && clock.alive && this.bugs.push(`${message}: ${String(detail)}`)),
     };
     const binding: Binding = {
       name: this.#frames.name,
@@ -157,7 +156,7 @@ export class Cluster {
     unwrap(await kernel.bus.ask(resourcesContract, 'limits', 'update', limits));
     unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
     const crash = () => {
-      process.alive = false;
+      clock.die();
       this.#network.crash(peer);
       directory.stop();
     };
@@ -169,19 +168,19 @@ export class Cluster {
       sleep: () => {
         clock.sleep();
         this.#setSide(peer, rank);
-        cancelDrop = process.after(socketDropMs, () => directory.stop());
+        cancelDrop = this.clock.after(socketDropMs, () => directory.stop());
       },
       wake: () => {
         cancelDrop?.();
         this.#setSide(peer, 0);
-        clock.wake();
+        clock.thaw();
         directory.reconnect(kernel.self.group());
       },
       crash,
       close: () => {
-        if (clock.isAsleep) return crash();
+        if (clock.frozen) return crash();
         void kernel.stop();
-        return void process.after(1, () => {
+        return void this.clock.after(1, () => {
           wire.stop();
           crash();
         });

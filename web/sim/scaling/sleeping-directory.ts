@@ -2,7 +2,7 @@
 // drops a socket that stays silent.
 import type { Directory, DirectoryListener, TrackerListener } from '../../kernel/platform.ts';
 import type { GroupId } from '../../kernel/lib/ids.ts';
-import type { SleepingClock } from './sleeping-clock.ts';
+import type { TabClock } from '../../kernel/testing/tab-clock.ts';
 
 type Tracker = NonNullable<Directory['tracker']>;
 
@@ -19,7 +19,7 @@ export class SleepingDirectory implements Directory {
   };
 
   constructor(
-    private readonly clock: SleepingClock,
+    private readonly clock: TabClock,
     private readonly connect: () => Directory,
   ) {}
 
@@ -49,7 +49,7 @@ export class SleepingDirectory implements Directory {
       get: (target, name) => {
         const method: unknown = Reflect.get(target, name);
         return typeof method === 'function'
-          ? (...args: unknown[]) => this.clock.whenAwake(() => method.apply(target, args))
+          ? (...args: unknown[]) => this.clock.after(0, () => method.apply(target, args))
           : method;
       },
     });

@@ -28,7 +28,7 @@ import { ForgeryChecker } from '../checkers/forgery-checker.ts';
 import { LedgerDurabilityChecker } from '../checkers/ledger-durability-checker.ts';
 import type { SimPlan, TabPlan } from '../scenario/plan.ts';
 import { QueueChecker } from '../checkers/queue-checker.ts';
-import { TabClock } from './tab-clock.ts';
+import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { TabStorage, type StorageFaults } from './tab-storage.ts';
 import { TabTransport } from './tab-transport.ts';
 import { Violations } from '../checkers/violations.ts';

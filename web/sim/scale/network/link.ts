@@ -192,7 +192,7 @@ class Plane implements Channel, Wire {
   travel(payload: LinkPayload): void {
     const { clock } = this.end.network;
     this.#lastAt = Math.max(this.#lastAt, clock.now() + this.end.network.delay());
-    clock.at(this.#lastAt, () => this.arrive(payload));
+    clock.after(this.#lastAt - clock.now(), () => this.arrive(payload));
   }
 
   arrive(payload: LinkPayload): void {
