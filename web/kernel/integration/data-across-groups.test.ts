@@ -74,7 +74,7 @@ describe('locating an object', () => {
     const id = await net.upload(author, [small]);
     // Halving three times leaves every tab alone.
     for (let i = 0; i < 3; i++)
-      for (const [group, peers] of net.directory.groups())
+      for (const [group, peers] of net.directory.membersByGroup())
         if (peers.length > 1) net.directory.split(group);
     await net.crash(author);
     await net.clock.advance(15_000);

@@ -29,7 +29,7 @@ class Town extends TestGroup {
     for (let i = 0; i < count; i++) opened.push(await this.start(`tab ${this.peers.length + i}`));
     this.peers.push(...opened);
     await this.clock.until(
-      () => opened.every(({ kernel }) => this.directory.groups().has(kernel.self.group())),
+      () => opened.every(({ kernel }) => this.directory.membersByGroup().has(kernel.self.group())),
       5_000,
       'their groups',
     );

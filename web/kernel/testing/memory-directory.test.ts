@@ -14,6 +14,7 @@ function town(options: MemoryDirectoryOptions = {}) {
     const port = directory.directory();
     const events: string[] = [];
     const seen = { group: null as GroupId | null, members: [] as number[] };
+    const contacts: string[] = [];
     const peer = peerId(`${digit(n).repeat(32)}-${'0'.repeat(16)}`);
     port.start(
       {
@@ -26,7 +27,8 @@ function town(options: MemoryDirectoryOptions = {}) {
         ...join,
       },
       {
-        welcome: (group, members) => {
+        welcome: (group, members, _version, around) => {
+          contacts.push(...(around?.neighbours ?? []).flatMap((each) => each.contacts));
           seen.group = group;
           seen.members = members.map((entry) => Number.parseInt(entry.peer[0]!, 16));
           events.push('welcome');
@@ -38,14 +40,14 @@ function town(options: MemoryDirectoryOptions = {}) {
         },
         around: ({ absorbed, neighbours }) =>
           events.push(
-            `around ${absorbed.length} ${neighbours.map(({ contacts }) => contacts.map((contact) => contact[0]).join('')).join()}`,
+            `around ${absorbed.length} ${neighbours.map((each) => each.contacts.map((contact) => contact[0]).join('')).join()}`,
           ),
         joined: (entry) => events.push(`joined ${entry.peer[0]}`),
         left: (gone) => events.push(`left ${gone[0]}`),
         state: (state) => events.push(state),
       },
     );
-    return { port, peer, events, seen };
+    return { port, peer, events, seen, contacts };
   };
   return { clock, directory, tab };
 }
@@ -84,7 +86,7 @@ test('a directory that restarts without its state returns tabs to their groups',
   directory.down();
   await clock.advance(20);
   expect(tabs[0]!.events.at(-1)).toBe('down');
-  expect(directory.groups().size).toBe(0);
+  expect(directory.membersByGroup().size).toBe(0);
   directory.up();
   await clock.advance(20);
   expect(tabs.map((each) => each.seen.group)).toEqual([group, group]);
@@ -114,7 +116,7 @@ test('groups get the contacts of their neighbours, and changes within a second',
   const tabs = [1, 2, 3].map((n) => tab(n));
   await clock.advance(2_000);
   expect(tabs[0]!.events.at(-1)).toBe('around 0 3');
-  expect(tabs[2]!.events.at(-1)).toMatch(/^around 0 (12|21)$/);
+  expect(tabs[2]!.contacts.toSorted()).toEqual([tabs[0]!.peer, tabs[1]!.peer]);
   directory.crash(tabs[0]!.peer);
   await clock.advance(1_100);
   expect(tabs[2]!.events.at(-1)).toBe('around 0 2');
@@ -128,9 +130,9 @@ test('a merge moves an entire group together and notifies the target; a split mo
   await clock.advance(20);
   expect(tabs[0]!.seen).toEqual({ group: tabs[2]!.seen.group, members: [3, 2] });
   expect(tabs[2]!.events.slice(-2)).toEqual(['joined 1', 'joined 2']);
-  directory.split(tabs[2]!.seen.group!);
+  const half = directory.split(tabs[2]!.seen.group!);
   await clock.advance(20);
-  expect(tabs[2]!.seen.members).toEqual([]);
-  expect(tabs[0]!.seen.group).not.toBe(tabs[2]!.seen.group);
-  expect(tabs[0]!.events.at(-1)).toBe('left 3');
+  const moved = tabs.filter(({ seen }) => seen.group === half);
+  expect(moved.map(({ seen }) => seen.members)).toEqual([[]]);
+  expect(tabs.find((each) => each !== moved[0])!.events.at(-1)).toBe(`left ${moved[0]!.peer[0]}`);
 });

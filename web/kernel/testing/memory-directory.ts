@@ -1,380 +1,323 @@
-// The signaling server's group directory in memory, driven by the clock. It places tabs in groups,
-// returns a store to its group, and reports members and neighbours. A test can merge and split
-// groups, and take the server down.
-import { defaultServerLimits } from '../../../signaling/limits.ts';
+// The signaling server's own group placement and tracker, on the virtual clock and without sockets.
+// A test can force merges and splits, and take the server down.
+import {
+  GroupRegistry,
+  type DirectoryMember,
+  type GroupJoinRequest,
+  type Regrouping,
+} from '../../../signaling/directory/group-registry.ts';
+import { chooseHalf } from '../../../signaling/directory/regrouping.ts';
 import { Tracker, type TrackerHost } from '../../../signaling/directory/tracker.ts';
+import { defaultServerLimits } from '../../../signaling/limits.ts';
 import { hexOf } from '../lib/bytes/bytes.ts';
-import { bridgeOrder, GroupRings } from '../lib/distributed/group-rings.ts';
-import { groupId, type GroupId, type PeerId, type StoreId } from '../lib/ids.ts';
-import { groupPeersMax } from '../limits.ts';
-import { contactsMax } from '../protocol/contracts/groups.ts';
+import { groupId, type GroupId, type PeerId } from '../lib/ids.ts';
 import type {
   Clock,
   Directory,
   DirectoryEntry,
   DirectoryJoin,
   DirectoryListener,
-  Neighbourhood,
   Random,
+  Signer,
   TrackerListener,
 } from '../platform.ts';
+import type { TrackerRequest } from '../protocol/signaling/tracker.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface MemoryDirectoryOptions {
   readonly groupPeersMax?: number;
   /** One way. Default 1. */
   readonly delayMs?: number;
-  readonly siteVersion?: string;
-  /** How long neighbourhood changes are batched. Default 1 000. */
-  readonly neighboursEveryMs?: number;
   readonly trackerLimits?: TrackerHost['limits'];
   /** Checks the proof of identity; accepts every proof when absent. */
-  readonly verify?: (
-    join: DirectoryJoin,
-    challenge: Uint8Array,
-    proof: Uint8Array,
-  ) => Promise<boolean>;
+  readonly verify?: Signer['verify'];
 }
 
-interface DirectorySession {
+type JoinRequest = GroupJoinRequest & { readonly t: 'join'; readonly usesTracker: boolean };
+
+/** What reaches the server from a tab. */
+export type DirectoryRequest =
+  | JoinRequest
+  | { readonly t: 'leave'; readonly peer: PeerId }
+  | { readonly t: 'track'; readonly peer: PeerId; readonly request: TrackerRequest };
+
+interface Session {
   readonly join: DirectoryJoin;
   readonly listener: DirectoryListener;
-  tracker: TrackerListener | undefined;
-  /** The tab's last group, to which it asks to return. */
-  group: GroupId | null;
-  state: 'waiting' | 'up' | 'down' | 'stopped' | 'crashed';
+  readonly rank: number;
+  readonly tracker: () => TrackerListener | undefined;
+  lastGroup: GroupId | null;
+  state: 'joining' | 'up' | 'down';
+  /** The frames that wait for a suspended machine. */
+  held?: (() => void)[] | undefined;
 }
 
-interface Group {
-  readonly network: string;
-  readonly members: Map<PeerId, DirectorySession>;
-  readonly absorbed: GroupId[];
-}
+/** Two missed pings. */
+const socketDropMs = 25_000;
 
 export class MemoryDirectory {
   readonly tracker: Tracker;
-  readonly #tracked = new Map<PeerId, DirectorySession>();
-  readonly #options: Required<Omit<MemoryDirectoryOptions, 'verify'>> &
-    Pick<MemoryDirectoryOptions, 'verify'>;
-  readonly #groups = new Map<GroupId, Group>();
-  readonly #groupOfStore = new Map<StoreId, GroupId>();
-  readonly #sessions = new Set<DirectorySession>();
-  readonly #rings = new Map<string, GroupRings>();
+  protected readonly delayMs: number;
+  #registry: GroupRegistry;
+  readonly #placed = new Set<PeerId>();
+  readonly #sessions = new Map<PeerId, Session>();
   /** The neighbourhood last sent to each group, as JSON. */
   readonly #lastSent = new Map<GroupId, string>();
-  #broadcastPending = false;
   #up = true;
 
   constructor(
-    private readonly clock: Clock,
+    protected readonly clock: Clock,
     private readonly random: Random,
-    options: MemoryDirectoryOptions = {},
+    private readonly options: MemoryDirectoryOptions = {},
   ) {
-    this.#options = {
-      groupPeersMax,
-      delayMs: 1,
-      siteVersion: 'test',
-      neighboursEveryMs: 1_000,
-      trackerLimits: defaultServerLimits,
-      ...options,
-    };
-    const groupsOf = (network: string) =>
-      [...this.groups().keys()].filter((id) => this.#groups.get(id)!.network === network);
+    this.delayMs = options.delayMs ?? 1;
+    this.#registry = this.#newRegistry();
     this.tracker = new Tracker({
       clock,
+      // Every thread of a run must draw the same samples.
       random: seededRandom('tracker'),
-      limits: this.#options.trackerLimits,
+      limits: options.trackerLimits ?? defaultServerLimits,
       roster: {
-        groupsOf,
-        membersOf: (network, id) => {
-          const group = this.#groups.get(id);
-          return group?.network === network ? Array.from(group.members.values(), entryOf) : [];
-        },
-        successorOf: (network, id) =>
-          [...this.#groups].find(
-            ([, group]) => group.network === network && group.absorbed.includes(id),
-          )?.[0],
+        groupsOf: (network) => this.#registry.groupsOf(network),
+        membersOf: (network, group) => this.#registry.membersOf(network, group),
+        successorOf: (network, group) => this.#registry.successorOf(network, group),
       },
-      send: (peer, frame) => {
-        const session = this.#tracked.get(peer)!;
-        this.#later(session, () => session.tracker?.frame(frame));
-      },
+      send: (peer, frame) => this.#notify([{ peer }], ({ tracker }) => tracker()?.frame(frame)),
     });
+    this.#regroup();
   }
 
-  /** One tab's port. */
-  directory(): Directory {
-    let session: DirectorySession | undefined;
+  /** One tab's port. In a threaded run, `rank` orders simultaneous requests. */
+  directory(rank = 0): Directory {
+    let session: Session | undefined;
     let tracker: TrackerListener | undefined;
     return {
       tracker: {
-        listen: (listener) => {
-          tracker = listener;
-          if (session !== undefined) session.tracker = listener;
-        },
+        listen: (listener) => void (tracker = listener),
         send: (request) => {
-          if (session?.state !== 'up') return;
-          const { peer } = session.join;
-          this.#later(session, () => this.tracker.receive(peer, request));
+          if (session?.state === 'up')
+            this.submit({ t: 'track', peer: session.join.peer, request }, rank);
         },
       },
       start: (join, listener) => {
         if (session !== undefined) return;
-        session = { join, listener, tracker, group: join.lastGroup, state: 'waiting' };
-        this.#sessions.add(session);
+        const { lastGroup } = join;
+        session = { join, listener, rank, lastGroup, tracker: () => tracker, state: 'down' };
+        this.#sessions.set(join.peer, session);
         this.#connect(session);
       },
       stop: () => {
-        if (session === undefined || session.state === 'stopped') return;
-        this.#leave(session);
-        session.state = 'stopped';
-        this.#sessions.delete(session);
+        if (session !== undefined && this.#isOpen(session)) this.crash(session.join.peer);
       },
     };
   }
 
-  /**
-   * Takes the server down. Every tab is notified, but gets no membership events. With `forget` the
-   * server loses its state.
-   */
-  down(options: { readonly forget?: boolean } = {}): void {
+  /** Takes the server down. Unless `forget` is false, it loses its state. */
+  down({ forget = true } = {}): void {
     if (!this.#up) return;
     this.#up = false;
-    for (const group of this.#groups.values()) group.members.clear();
-    for (const peer of this.#tracked.keys()) this.tracker.disconnect(peer);
-    this.#tracked.clear();
-    this.#rings.clear();
-    this.#lastSent.clear();
-    if (options.forget ?? true) {
-      this.#groups.clear();
-      this.#groupOfStore.clear();
-    }
-    for (const session of this.#sessions) {
-      if (session.state !== 'waiting' && session.state !== 'up') continue;
-      session.state = 'down';
-      this.#reportDown(session, 'The signaling server is unreachable; work continues.');
-    }
+    for (const member of this.placed()) this.#remove(member);
+    if (forget) this.#registry = this.#newRegistry();
+    for (const session of this.#sessions.values()) this.#disconnect(session);
   }
 
   /** Brings the server back: tabs reconnect and rejoin their groups. */
   up(): void {
     if (this.#up) return;
     this.#up = true;
-    for (const session of this.#sessions) {
-      if (session.state !== 'down') continue;
-      session.state = 'waiting';
-      this.#connect(session);
-    }
+    for (const session of this.#sessions.values()) this.#connect(session);
   }
 
-  /** Kills a tab: its socket closes immediately, and its group is notified. */
+  /** Closes a tab's socket for good. Its group is notified. */
   crash(peer: PeerId): void {
-    for (const session of this.#sessions) {
-      if (session.join.peer !== peer) continue;
-      this.#leave(session);
-      session.state = 'crashed';
-      this.#sessions.delete(session);
-    }
+    const session = this.#sessions.get(peer);
+    if (session === undefined) return;
+    session.state = 'down';
+    this.#sessions.delete(peer);
+    this.submit({ t: 'leave', peer }, session.rank);
   }
 
-  /** Who is in which group now. */
-  groups(): ReadonlyMap<GroupId, readonly PeerId[]> {
-    return new Map(
-      [...this.#groups]
-        .filter(([, { members }]) => members.size > 0)
-        .map(([id, { members }]) => [id, [...members.keys()]]),
-    );
+  /** Holds a tab's frames until `resume`. The server drops a socket that stays silent. */
+  suspend(peer: PeerId): void {
+    const session = this.#sessions.get(peer);
+    if (session === undefined) return;
+    const held = (session.held ??= []);
+    this.clock.after(socketDropMs, () => {
+      if (session.held !== held) return;
+      this.submit({ t: 'leave', peer }, session.rank);
+      this.#disconnect(session);
+    });
+  }
+
+  resume(peer: PeerId): void {
+    const session = this.#sessions.get(peer);
+    if (session?.held === undefined) return;
+    for (const deliver of session.held) deliver();
+    session.held = undefined;
+    if (session.state === 'down') this.#connect(session);
+  }
+
+  placed(): DirectoryMember[] {
+    return Array.from(this.#placed, (peer) => this.#registry.memberAt(peer)!);
+  }
+
+  /** How many groups there are. */
+  get groups(): number {
+    return this.#registry.counts().groups;
+  }
+
+  membersByGroup(): ReadonlyMap<GroupId, readonly PeerId[]> {
+    const groups = new Map<GroupId, PeerId[]>();
+    for (const { group, peer } of this.placed())
+      groups.set(group, [...(groups.get(group) ?? []), peer]);
+    return groups;
+  }
+
+  groupOf(peer: PeerId): GroupId | undefined {
+    return this.#registry.memberAt(peer)?.group;
+  }
+
+  /** The members of `group`, or of the group that has absorbed it. */
+  membersOf(network: string, group: GroupId): PeerId[] {
+    const current = this.#registry.successorOf(network, group) ?? group;
+    return this.#registry.membersOf(network, current).map(({ peer }) => peer);
   }
 
   /** Moves all members of `from` into `into`. */
   merge(from: GroupId, into: GroupId): void {
-    const target = this.#groups.get(into)!;
-    const { absorbed, members } = this.#groups.get(from)!;
-    target.absorbed.push(...absorbed, from);
-    this.#move([...members.values()], from, into);
-    this.#groups.delete(from);
-    for (const [store, group] of this.#groupOfStore)
-      if (group === from) this.#groupOfStore.set(store, into);
+    this.#force('merged', from, into);
   }
 
-  /** Moves the upper half of `group`, by peer id, into a new group. */
+  /** Moves half of `group` into a new group. */
   split(group: GroupId): GroupId {
-    const { network, members } = this.#groups.get(group)!;
-    const into = this.#open(groupId(hexOf(this.random.bytes(16))), network);
-    const going = [...members.values()]
-      .toSorted((a, b) => (a.join.peer < b.join.peer ? -1 : 1))
-      .slice(Math.ceil(members.size / 2));
-    this.#move(going, group, into);
+    const into = groupId(hexOf(this.random.bytes(16)));
+    this.#force('split', group, into);
     return into;
   }
 
-  #move(going: readonly DirectorySession[], from: GroupId, into: GroupId): void {
-    const [source, target] = [this.#groups.get(from)!, this.#groups.get(into)!];
-    const there = [...target.members.values()];
-    for (const session of going) {
-      source.members.delete(session.join.peer);
-      target.members.set(session.join.peer, session);
-      session.group = into;
-      if (session.join.store !== null) this.#groupOfStore.set(session.join.store, into);
-    }
-    this.#changed(from);
-    this.#changed(into);
-    const around = this.#neighbourhoodOf(into);
-    for (const session of going) {
-      const members = [...target.members.values()]
-        .filter((other) => other !== session)
-        .map(entryOf);
-      this.#later(session, () => session.listener.moved(into, members, around));
-      this.tracker.move(session.join.peer, into);
-      for (const other of there) this.#later(other, () => other.listener.joined(entryOf(session)));
-      for (const other of source.members.values())
-        this.#later(other, () => other.listener.left(session.join.peer));
-    }
+  /** Carries a request to the server. */
+  protected submit(request: DirectoryRequest, _rank: number): void {
+    this.clock.after(this.delayMs, () => this.receive(request));
   }
 
-  #neighbourhoodOf(id: GroupId): Neighbourhood {
-    const group = this.#groups.get(id)!;
-    const near = this.#rings.get(group.network)?.neighboursOf(id) ?? [];
-    return {
-      absorbed: [...group.absorbed],
-      neighbours: near.map((other) => ({
-        group: other,
-        contacts: bridgeOrder(id, other, [...this.#groups.get(other)!.members.keys()]).slice(
-          0,
-          contactsMax,
-        ),
-      })),
-    };
+  protected receive(request: DirectoryRequest): void {
+    const { peer } = request;
+    const member = this.#registry.memberAt(peer);
+    if (member === undefined) {
+      if (request.t === 'join' && this.#up) this.#join(request);
+    } else if (request.t === 'track') this.tracker.receive(peer, request.request);
+    else if (request.t === 'leave')
+      this.#notify(this.#remove(member), ({ listener }) => listener.left(peer));
   }
 
-  /** Call when a member has joined or left the group. */
-  #changed(id: GroupId): void {
-    const { network, members } = this.#groups.get(id)!;
-    let rings = this.#rings.get(network);
-    if (rings === undefined) this.#rings.set(network, (rings = new GroupRings()));
-    if (members.size > 0) rings.add(id);
-    else rings.remove(id);
-    if (this.#broadcastPending) return;
-    this.#broadcastPending = true;
-    this.clock.after(this.#options.neighboursEveryMs, () => {
-      this.#broadcastPending = false;
-      if (this.#up) this.#broadcastNeighbours();
+  #newRegistry(): GroupRegistry {
+    const { groupPeersMax = defaultServerLimits.groupPeersMax } = this.options;
+    return new GroupRegistry({
+      ...defaultServerLimits,
+      groupPeersMax,
+      groupsPerNetworkMax: Infinity,
     });
   }
 
-  #broadcastNeighbours(): void {
-    for (const [id, group] of this.#groups) {
-      if (group.members.size === 0) continue;
-      const around = this.#neighbourhoodOf(id);
-      const text = JSON.stringify(around);
-      if (this.#lastSent.get(id) === text) continue;
-      this.#lastSent.set(id, text);
-      for (const session of group.members.values())
-        this.#later(session, () => session.listener.around(around));
-    }
+  #connect(session: Session): void {
+    if (!this.#up) return this.#disconnect(session);
+    session.state = 'joining';
+    this.#notify([session.join], () => void this.#authenticate(session));
   }
 
-  #connect(session: DirectorySession): void {
-    if (!this.#up) {
-      session.state = 'down';
-      this.#reportDown(session, 'The signaling server is unreachable.');
-      return;
-    }
+  async #authenticate(session: Session): Promise<void> {
+    const { join, lastGroup, rank } = session;
+    const { network, peer, identity, store } = join;
     const challenge = this.random.bytes(32);
-    const { join } = session;
-    this.#later(session, () => {
-      void join.prove(challenge).then(async (proof) => {
-        const proven =
-          this.#options.verify === undefined ||
-          (await this.#options.verify(join, challenge, proof));
-        this.#later(session, () => {
-          if (session.state !== 'waiting') return;
-          if (proven) this.#welcome(session);
-          else session.listener.state('refused', 'The proof of identity does not fit.');
-        });
-      });
+    const proof = await join.prove(challenge);
+    const usesTracker = session.tracker() !== undefined;
+    if ((await this.options.verify?.(identity, challenge, proof)) === false)
+      this.#notify([join], ({ listener }) => listener.state('refused', 'The proof is invalid.'));
+    else if (session.state === 'joining')
+      this.submit({ t: 'join', network, peer, identity, store, lastGroup, usesTracker }, rank);
+  }
+
+  #disconnect(session: Session): void {
+    session.state = 'down';
+    this.#notify([session.join], ({ listener, tracker }) => {
+      listener.state('down', 'The signaling server is unreachable; work continues.');
+      tracker()?.state(false);
     });
   }
 
-  #reportDown(session: DirectorySession, reason: string): void {
-    this.#later(session, () => {
-      session.listener.state('down', reason);
-      session.tracker?.state(false);
-    });
-  }
-
-  #welcome(session: DirectorySession): void {
-    const { join } = session;
-    const id = this.#place(session);
-    const group = this.#groups.get(id)!;
-    const others = [...group.members.values()];
-    group.members.set(join.peer, session);
-    if (join.store !== null) this.#groupOfStore.set(join.store, id);
-    session.group = id;
-    session.state = 'up';
-    this.#changed(id);
-    const around = this.#neighbourhoodOf(id);
-    this.#later(session, () => {
+  #join(request: JoinRequest): void {
+    const placement = this.#registry.join(request, this.clock.now());
+    if (placement.kind !== 'placed') throw new Error(`There is no place: ${placement.kind}.`);
+    const { member, others } = placement;
+    const around = this.#registry.neighbourhoodOf(member.network, member.group);
+    this.#placed.add(member.peer);
+    if (others.length === 0) this.#lastSent.set(member.group, JSON.stringify(around));
+    this.#notify([member], (session) => {
+      if (session.state === 'joining') session.state = 'up';
+      session.lastGroup = member.group;
       session.listener.state('up', '');
-      session.listener.welcome(id, others.map(entryOf), this.#options.siteVersion, around);
-      session.tracker?.state(true);
+      session.listener.welcome(member.group, others.map(entryOf), 'test', around);
+      session.tracker()?.state(true);
     });
-    if (session.tracker !== undefined) {
-      this.#tracked.set(join.peer, session);
-      this.tracker.connect({ peer: join.peer, network: join.network, group: id }, join.identity);
+    if (request.usesTracker) this.tracker.connect(member, member.identity);
+    this.#notify(others, ({ listener }) => listener.joined(entryOf(member)));
+  }
+
+  /** Returns the rest of its group. */
+  #remove(member: DirectoryMember): readonly DirectoryMember[] {
+    this.#placed.delete(member.peer);
+    this.tracker.disconnect(member.peer);
+    return this.#registry.leave(member, this.clock.now());
+  }
+
+  #force(kind: Regrouping['kind'], from: GroupId, into: GroupId): void {
+    const members = this.placed().filter(({ group }) => group === from);
+    const peers = (kind === 'split' ? chooseHalf(from, members) : members).map(({ peer }) => peer);
+    const plan = { network: members[0]!.network, kind, from, into, peers };
+    this.#announce(this.#registry.applyPlan(plan, this.clock.now()));
+  }
+
+  #regroup(): void {
+    for (const regrouping of this.#registry.regroup(this.clock.now())) this.#announce(regrouping);
+    for (const { network, group } of this.#registry.takeChanged()) {
+      const around = this.#registry.neighbourhoodOf(network, group);
+      const text = JSON.stringify(around);
+      if (this.#lastSent.get(group) === text) continue;
+      this.#lastSent.set(group, text);
+      const members = this.#registry.membersOf(network, group);
+      this.#notify(members, ({ listener }) => listener.around(around));
     }
-    for (const other of others) this.#later(other, () => other.listener.joined(entryOf(session)));
+    this.clock.after(defaultServerLimits.regroupEveryMs, () => this.#regroup());
   }
 
-  /**
-   * The store's last group, else the one that the tab claims, else the fullest with capacity, else
-   * a new one.
-   */
-  #place({ join, group }: DirectorySession): GroupId {
-    const hasCapacity = (id: GroupId | null | undefined): id is GroupId => {
-      const found = id === null || id === undefined ? undefined : this.#groups.get(id);
-      return (
-        found !== undefined &&
-        found.network === join.network &&
-        found.members.size < this.#options.groupPeersMax
-      );
-    };
-    const known = join.store === null ? undefined : this.#groupOfStore.get(join.store);
-    if (hasCapacity(known)) return known;
-    if (group !== null && !this.#groups.has(group)) return this.#open(group, join.network);
-    if (hasCapacity(group)) return group;
-    const fullest = [...this.#groups]
-      .filter(([id]) => hasCapacity(id))
-      .toSorted(([, a], [, b]) => b.members.size - a.members.size)[0];
-    return fullest?.[0] ?? this.#open(groupId(hexOf(this.random.bytes(16))), join.network);
-  }
-
-  #open(id: GroupId, network: string): GroupId {
-    this.#groups.set(id, { network, members: new Map(), absorbed: [] });
-    return id;
-  }
-
-  #leave(session: DirectorySession): void {
-    for (const [id, group] of this.#groups) {
-      if (group.members.get(session.join.peer) !== session) continue;
-      group.members.delete(session.join.peer);
-      this.tracker.disconnect(session.join.peer);
-      this.#tracked.delete(session.join.peer);
-      this.#changed(id);
-      for (const other of group.members.values())
-        this.#later(other, () => other.listener.left(session.join.peer));
+  #announce({ network, from, into, moved }: Regrouping): void {
+    const all = this.#registry.membersOf(network, into);
+    const there = all.filter((member) => !moved.includes(member));
+    const behind = this.#registry.membersOf(network, from);
+    const around = this.#registry.neighbourhoodOf(network, into);
+    for (const member of moved) {
+      this.#notify([member], (session) => {
+        session.lastGroup = into;
+        session.listener.moved(into, all.filter((other) => other !== member).map(entryOf), around);
+      });
+      this.tracker.move(member.peer, into);
+      this.#notify(there, ({ listener }) => listener.joined(entryOf(member)));
+      this.#notify(behind, ({ listener }) => listener.left(member.peer));
     }
   }
 
-  /** Delivers to a tab in order, unless the tab is gone by then. */
-  #later(session: DirectorySession, run: () => void): void {
-    this.clock.after(this.#options.delayMs, () => {
-      if (session.state !== 'stopped' && session.state !== 'crashed') run();
-    });
+  #isOpen(session: Session): boolean {
+    return this.#sessions.get(session.join.peer) === session;
+  }
+
+  /** Delivers to each tab in order, unless it is gone by then. */
+  #notify(tabs: readonly { readonly peer: PeerId }[], deliver: (to: Session) => void): void {
+    for (const session of tabs.flatMap(({ peer }) => this.#sessions.get(peer) ?? []))
+      this.clock.after(this.delayMs, () => {
+        if (session.held !== undefined) session.held.push(() => deliver(session));
+        else if (this.#isOpen(session)) deliver(session);
+      });
   }
 }
 
-const entryOf = ({ join }: DirectorySession): DirectoryEntry => ({
-  peer: join.peer,
-  store: join.store,
-});
+const entryOf = ({ peer, store }: DirectoryMember): DirectoryEntry => ({ peer, store });

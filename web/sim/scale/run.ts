@@ -227,7 +227,7 @@ function sidesOf(world: ScaleWorld, { kind, atMs }: PlannedPartition): (peer: Pe
   const draw = new SeededRng(`${world.options.seed} cut ${atMs}`);
   const sideOfGroup = new Map<string, number>();
   const sides = new Map<PeerId, number>();
-  for (const [peer, group] of world.directory.placed()) {
+  for (const { peer, group } of world.directory.placed()) {
     const known = sideOfGroup.get(group);
     const side =
       known ??

@@ -106,12 +106,12 @@ export class ScaleWorld {
         shards: count,
       },
     );
-    this.directory = new ScaleDirectory(
-      this.clock,
-      seededRandom(`${seed} directory ${index}`),
-      { groupPeersMax, delayMs: crossingMs, verify: testSigner('directory').verify },
-      count > 1,
-    );
+    this.directory = new ScaleDirectory(this.clock, seededRandom(`${seed} directory ${index}`), {
+      groupPeersMax,
+      delayMs: crossingMs,
+      verify: testSigner('directory').verify,
+    });
+    this.directory.isReplicated = count > 1;
     const shardOf = shardsOfTabs(plan.startMs, groupPeersMax, count);
     this.tabs = inOrderOfStart(plan.startMs)
       .flatMap((number, rank): ScaleTab[] => {
@@ -245,8 +245,8 @@ export class ScaleWorld {
       crossings,
       changes: this.directory.takeChanges(),
     });
+    this.directory.receiveChanges(all.flatMap(({ changes }) => changes));
     all.forEach((received, shard) => {
-      this.directory.receiveChanges(received.changes);
       if (shard !== index) this.network.receiveCrossings(shard, received.crossings[index] ?? []);
     });
   }

@@ -26,11 +26,8 @@ import { TrafficMeter } from '../scale/network/traffic-meter.ts';
 import { WheelClock } from '../scale/wheel-clock.ts';
 import { networkName, scaleBootDocument } from '../scale/world.ts';
 import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
-import { SleepingDirectory } from './sleeping-directory.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 
-/** Two missed pings. */
-const socketDropMs = 25_000;
 const dialFailsAfterMs = 8_000;
 
 export interface ClusterOptions {
@@ -111,7 +108,7 @@ export class Cluster {
     const { profile = name } = options;
     const random = seededRandom(name);
     const wire = this.#transport(profile, clock);
-    const directory = new SleepingDirectory(clock, () => this.#directory.directory(rank));
+    const directory = this.#directory.directory(rank);
     if (!this.#disks.has(profile))
       this.#disks.set(profile, memoryStorage(random, { durable: true, quotaBytes: 2 ** 33 }));
     let user: MachineListener | undefined;
@@ -160,7 +157,6 @@ export class Cluster {
       this.#network.crash(peer);
       directory.stop();
     };
-    let cancelDrop: (() => void) | undefined;
     return {
       name,
       kernel,
@@ -168,13 +164,12 @@ export class Cluster {
       sleep: () => {
         clock.sleep();
         this.#setSide(peer, rank);
-        cancelDrop = this.clock.after(socketDropMs, () => directory.stop());
+        this.#directory.suspend(peer);
       },
       wake: () => {
-        cancelDrop?.();
         this.#setSide(peer, 0);
         clock.thaw();
-        directory.reconnect(kernel.self.group());
+        this.#directory.resume(peer);
       },
       crash,
       close: () => {

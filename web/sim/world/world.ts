@@ -128,7 +128,8 @@ export class SimWorld {
       },
     );
     this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
-      groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, plan.tabs.length),
+      // With room for second tabs, or the server would split the group.
+      groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, 2 * plan.tabs.length),
     });
     this.queueChecker = new QueueChecker(this.violations, this.#stores);
     this.ledgerChecker = new LedgerDurabilityChecker(this.violations);
