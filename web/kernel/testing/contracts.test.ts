@@ -26,7 +26,11 @@ storageContract(vitestSuite(), () => {
 
 coderContract(vitestSuite(), () => testCoder);
 
-for (const options of [{}, { jitterMs: 20, bytesPerMs: 10_000 }]) {
+for (const options of [
+  {},
+  { jitterMs: 20, bytesPerMs: 10_000 },
+  { jitterMs: 10, lossShare: 0.05 },
+]) {
   transportContract(vitestSuite(JSON.stringify(options)), () => {
     const clock = new VirtualClock();
     const network = new MemoryNetwork(clock, seededRandom('transport'), options);

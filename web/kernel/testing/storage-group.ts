@@ -4,7 +4,6 @@ import { concatBytes } from '../lib/bytes/bytes.ts';
 import type { ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import { segmentBytes } from '../limits.ts';
-import type { Channel, Link, Transport } from '../platform.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import type { PublicationOf, ReplyOf } from '../protocol/contract.ts';
 import type { MemoryNetworkOptions } from './memory-transport.ts';
@@ -31,13 +30,11 @@ export class StorageGroup {
       script: () => ({ ms: 1, value: null }),
       network: networkOptions,
     });
-    const { network } = this.group;
-    const plain = network.transport.bind(network);
-    network.transport = () =>
-      counted(plain(), (bytes) => {
-        this.sent.messages++;
-        this.sent.bytes += bytes;
-      });
+    this.group.network.intercept = (message) => {
+      this.sent.messages++;
+      this.sent.bytes += message.length;
+      return message;
+    };
   }
 
   get clock() {
@@ -194,39 +191,3 @@ export class StorageGroup {
 
 export const bytesOf = (length: number, seed = 'bytes') =>
   seededRandom(`${seed} ${length}`).bytes(length);
-
-function counted(transport: Transport, sent: (bytes: number) => void): Transport {
-  const channel = (inner: Channel): Channel => ({
-    messageBytesMax: inner.messageBytesMax,
-    send: (message) => {
-      sent(message.length);
-      inner.send(message);
-    },
-    bufferedBytes: () => inner.bufferedBytes(),
-    whenBelow: (low, run) => inner.whenBelow(low, run),
-    onMessage: (listen) => inner.onMessage(listen),
-  });
-  const link = (inner: Link): Link => ({
-    remote: inner.remote,
-    dialled: inner.dialled,
-    binding: inner.binding,
-    control: channel(inner.control),
-    data: channel(inner.data),
-    close: () => inner.close(),
-    onClose: (run) => inner.onClose(run),
-  });
-  return {
-    start: (self, onLink) => transport.start(self, (opened) => onLink(link(opened))),
-    dial: async (peer) => {
-      const dialled = await transport.dial(peer);
-      return dialled.ok ? { ok: true, value: link(dialled.value) } : dialled;
-    },
-    introduces: () => transport.introduces(),
-    dialThrough: async (peer, carry) => {
-      const dialled = await transport.dialThrough(peer, carry);
-      return dialled.ok ? { ok: true, value: link(dialled.value) } : dialled;
-    },
-    answer: (peer, offer) => transport.answer(peer, offer),
-    stop: () => transport.stop(),
-  };
-}

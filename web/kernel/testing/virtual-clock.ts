@@ -35,13 +35,23 @@ export class VirtualClock implements Clock {
   }
 
   after(ms: number, run: () => void): Cancel {
-    const timer: Timer = { at: this.#now + Math.max(0, ms), order: this.#order++, run };
-    const bucket = ms > bucketMs ? this.#bucketAt(timer.at).add(timer) : undefined;
+    return this.at(this.#now + ms, run);
+  }
+
+  /** Timers for the same time fire in order, which rounding could upset if it were a delay. */
+  at(time: number, run: () => void): Cancel {
+    const timer: Timer = { at: Math.max(this.#now, time), order: this.#order++, run };
+    const bucket = time - this.#now > bucketMs ? this.#bucketAt(timer.at).add(timer) : undefined;
     if (bucket === undefined) pushTimer(this.#heap, timer);
     return () => {
       timer.run = undefined;
       bucket?.delete(timer);
     };
+  }
+
+  /** Resolves once something else has advanced the clock by `ms`. */
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.after(ms, resolve));
   }
 
   #bucketAt(time: number): Set<Timer> {

@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest';
 import { peerId } from '../../kernel/lib/ids.ts';
 import type { Frame } from '../../kernel/protocol/transport/frame.ts';
-import { ForwardedOffers } from '../../kernel/testing/forwarded-offers.ts';
 import { clockContract } from '../../kernel/testing/clock-contract.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { onClock, transportContract } from '../../kernel/testing/transport-contract.ts';
@@ -13,6 +12,7 @@ import { ScaleNetwork } from './network/network.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 import { WheelClock } from './wheel-clock.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
+import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 
 const peer = (digit: string) => peerId(`${digit.repeat(32)}-${'0'.repeat(16)}`);
 const wire = { delayMs: 5, jitterMs: 10, lossShare: 0, retransmitMs: 200, noticeMs: 4_000 };
@@ -26,17 +26,6 @@ clockContract(vitestSuite(), () => {
   };
 });
 
-for (const lossShare of [0, 0.05]) {
-  transportContract(vitestSuite(`loss ${lossShare}`), () => {
-    const clock = new WheelClock();
-    const network = new ScaleNetwork(clock, seededRandom('transport'), new TrafficMeter(), {
-      ...wire,
-      lossShare,
-    });
-    return onClock(network.transport(), network.transport(), clock);
-  });
-}
-
 transportContract(vitestSuite('two shards'), () => {
   const { clock, networks } = twoShards();
   return onClock(networks[0].transport(), networks[1].transport(), clock);
@@ -45,16 +34,14 @@ transportContract(vitestSuite('two shards'), () => {
 /** Two shards that exchange messages every 5 ms, as in a run with two threads. */
 function twoShards() {
   const clock = new WheelClock();
-  const offers = new ForwardedOffers(seededRandom('offers'));
   const shard = (index: number) => {
     const traffic = new TrafficMeter();
     const frames = new ObjectBinding(traffic, false);
     const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, {
       ...wire,
       frames,
-      offers,
-      shard: index,
-      shards: 2,
+      thread: index,
+      threads: 2,
     });
     return { frames, network };
   };
@@ -150,7 +137,7 @@ test('simultaneous timers fire in creation order despite cancellations, after th
 
 test('messages sent during a partition arrive in order when it heals; a long partition closes the link on both sides', async () => {
   const clock = new WheelClock();
-  const network = new ScaleNetwork(clock, seededRandom('cut'), new TrafficMeter(), wire);
+  const network = new MemoryNetwork(clock, seededRandom('cut'), wire);
   const [near, far] = [network.transport(), network.transport()];
   const received: number[] = [];
   const ends: string[] = [];

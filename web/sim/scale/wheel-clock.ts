@@ -8,6 +8,10 @@ export class WheelClock extends VirtualClock {
     return super.after(Math.ceil(ms), run);
   }
 
+  override at(time: number, run: () => void): Cancel {
+    return super.at(Math.ceil(time), run);
+  }
+
   override advance(ms: number): Promise<void> {
     return super.advance(Math.ceil(ms));
   }

@@ -16,7 +16,7 @@ import { SimEventHash } from '../world/event-hash.ts';
 import { Violations } from '../checkers/violations.ts';
 import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleDirectory, type DirectoryChange } from './network/directory.ts';
-import { ScaleNetwork, type CrossShardEvent } from './network/network.ts';
+import { ScaleNetwork, type CrossThreadEvent } from './network/network.ts';
 import type { ScaleOptions, ScalePlan } from './plan.ts';
 import {
   allGather,
@@ -102,8 +102,8 @@ export class ScaleWorld {
         retransmitMs: 200,
         noticeMs: 3_000,
         frames: this.#binding,
-        shard: index,
-        shards: count,
+        thread: index,
+        threads: count,
       },
     );
     this.directory = new ScaleDirectory(this.clock, seededRandom(`${seed} directory ${index}`), {
@@ -239,7 +239,7 @@ export class ScaleWorld {
       shard === index ? [] : this.network.takeCrossings(shard),
     );
     const all = this.gather<{
-      readonly crossings: readonly (readonly CrossShardEvent[])[];
+      readonly crossings: readonly (readonly CrossThreadEvent[])[];
       readonly changes: readonly DirectoryChange[];
     }>('a pause', {
       crossings,

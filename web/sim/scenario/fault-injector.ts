@@ -3,7 +3,6 @@ import { unreachable } from '../../kernel/lib/unreachable.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { hoardLocks } from './lock-hoarder.ts';
 import type { SimFault } from './plan.ts';
-import type { TabLink } from '../world/tab-transport.ts';
 import { updateJobSettings, type SimJob } from './workload.ts';
 import type { SimTab, SimWorld } from '../world/world.ts';
 
@@ -82,9 +81,10 @@ export class FaultInjector {
       case 'partition':
         return this.#partition(fault.left, fault.ms, fault.flaps);
       case 'mute': {
-        const [far] = world.peersOf([fault.other]);
+        const [near, far] = world.peersOf([fault.tab, fault.other]);
         if (far === undefined) return;
-        const links: TabLink[] = tab!.process?.transport.mute(far) ?? [];
+        const links = world.network.linksOf(near, far);
+        for (const link of links) link.muted = true;
         // Eventually the transport notices, or the browser drops the connection.
         world.later(Math.max(fault.ms, mutedNoticeMs), () => links.forEach((link) => link.close()));
         return;

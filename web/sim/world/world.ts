@@ -30,7 +30,6 @@ import type { SimPlan, TabPlan } from '../scenario/plan.ts';
 import { QueueChecker } from '../checkers/queue-checker.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { TabStorage, type StorageFaults } from './tab-storage.ts';
-import { TabTransport } from './tab-transport.ts';
 import { Violations } from '../checkers/violations.ts';
 import { instrumentedServices } from '../checkers/instrumented-services.ts';
 
@@ -56,7 +55,6 @@ export interface SimProcess {
   readonly kernel: Kernel;
   readonly clock: TabClock;
   readonly storage: TabStorage;
-  readonly transport: TabTransport;
   readonly input: () => void;
   /** How many parts it currently believes it owns. */
   readonly owns: () => number;
@@ -127,6 +125,14 @@ export class SimWorld {
         noticeMs: plan.noticeMs,
       },
     );
+    this.network.intercept = (message, { self, remote }) => {
+      const from = this.#tabOf.get(self) ?? -1;
+      const process = this.tabs[from]?.process;
+      if (process?.junk && process.kernel.self.peer === self && draw.chance(junkShare))
+        message[draw.int(0, message.length - 1)]! ^= 1 << draw.int(0, 7);
+      this.log.message(this.clock.now(), from, this.#tabOf.get(remote) ?? -1, message);
+      return message;
+    };
     this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
       // With room for second tabs, or the server would split the group.
       groupPeersMax: plan.groupSize ?? Math.max(groupPeersMax, 2 * plan.tabs.length),
@@ -218,15 +224,6 @@ export class SimWorld {
       },
     );
     const planted = this.options.plant?.storage?.(storage, draw) ?? storage;
-    const transport = new TabTransport(
-      this.network.transport(),
-      (to, message) =>
-        this.log.message(this.clock.now(), tab.number, this.#tabOf.get(to) ?? -1, message),
-      (message) =>
-        tab.process?.transport === transport && tab.process.junk && draw.chance(junkShare)
-          ? withFlippedBit(message, draw)
-          : message,
-    );
     let listener: Parameters<Machine['watch']>[0] | undefined;
     const living = { alive: true };
     const platform: Platform = {
@@ -237,7 +234,7 @@ export class SimWorld {
       signer: testSigner(`${this.seed} ${tab.number}`),
       storage: planted,
       profileRole,
-      transport,
+      transport: this.network.transport(),
       directory: this.directory.directory(),
       sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span)),
       machine: {
@@ -294,7 +291,6 @@ export class SimWorld {
       kernel,
       clock,
       storage,
-      transport,
       input: () => listener?.input(),
       owns: () => this.queueChecker.ownedBy(kernel.self.peer),
       sandboxDies: false,
@@ -510,10 +506,4 @@ export class SimWorld {
     }
     return this.script(index, span, tab.number);
   }
-}
-
-function withFlippedBit(message: Uint8Array, draw: SeededRng): Uint8Array {
-  const damaged = message.slice();
-  if (damaged.length > 0) damaged[draw.int(0, damaged.length - 1)]! ^= 1 << draw.int(0, 7);
-  return damaged;
 }

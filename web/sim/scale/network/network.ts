@@ -1,399 +1,164 @@
-// An in-memory network for very many tabs, which implements `Transport` of platform.ts. Simulates
-// crashes, partitions, and loss as on a data channel: a lost message is retransmitted late and
-// blocks those behind it.
+// The in-memory network of a large-scale run: it carries frames by reference, and links tabs that
+// are in different threads.
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../../../kernel/lib/ids.ts';
-import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
-import { connectTimeoutMs } from '../../../kernel/limits.ts';
-import type { Link, Random, Transport } from '../../../kernel/platform.ts';
+import type { Link, Random } from '../../../kernel/platform.ts';
 import type { Frame } from '../../../kernel/protocol/transport/frame.ts';
-import { ForwardedOffers } from '../../../kernel/testing/forwarded-offers.ts';
-import type { ObjectBinding } from './object-binding.ts';
-import { LinkEnd, frameChunkBytes, type LinkPayload } from './link.ts';
+import type { LinkEnd, LinkPayload, Plane } from '../../../kernel/testing/memory-link.ts';
+import {
+  MemoryNetwork,
+  type DialResult,
+  type MemoryNetworkOptions,
+} from '../../../kernel/testing/memory-transport.ts';
+import type { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
+import { tokenBytes, type ObjectBinding } from './object-binding.ts';
 import type { TrafficMeter } from './traffic-meter.ts';
-import type { WheelClock } from '../wheel-clock.ts';
 
-export interface ScaleNetworkOptions {
-  /** The one-way delay of each message, and the maximum extra delay. */
-  readonly delayMs: number;
-  readonly jitterMs: number;
-  /**
-   * The minimum delay to another shard; default `delayMs`. A longer one lets shards synchronise
-   * less often.
-   */
+export interface ScaleNetworkOptions extends MemoryNetworkOptions {
+  /** The minimum delay to another thread. A longer one lets threads synchronise less often. */
   readonly crossingMs?: number;
-  /** The share of messages lost. Each is resent after `retransmitMs`, with exponential backoff. */
-  readonly lossShare: number;
-  readonly retransmitMs: number;
-  /** How long a link stays open after its remote end dies or is partitioned away. */
-  readonly noticeMs: number;
   /** Holds the frames whose tokens are in flight. */
-  readonly frames?: Pick<ObjectBinding, 'decode' | 'drop' | 'put'>;
-  /** Networks that must see the same offers share one instance. */
-  readonly offers?: ForwardedOffers;
-  /** In a threaded run: this shard's index, and the number of shards. */
-  readonly shard?: number;
-  readonly shards?: number;
+  readonly frames: ObjectBinding;
+  /** This thread's index, and the number of threads. */
+  readonly thread?: number;
+  readonly threads?: number;
 }
 
-/**
- * An event for another shard, due at time `at` of the shared clock, at least `crossingMs` after it
- * is sent.
- */
-export type CrossShardEvent =
-  /** The tab starts or stops listening on the sending shard. */
-  | { readonly t: 'here'; readonly peer: PeerId; readonly is: boolean }
-  | {
-      readonly t: 'dial';
-      readonly at: number;
-      readonly link: string;
-      readonly from: PeerId;
-      readonly to: PeerId;
-      readonly binding: Uint8Array;
-    }
-  | {
-      readonly t: 'dialled';
-      readonly at: number;
-      readonly link: string;
-      readonly is: 'up' | 'absent' | 'cut';
-    }
-  /** A payload on one plane of a link: bytes, a frame, or neither for the end of the link. */
-  | {
-      readonly t: 'said';
-      readonly at: number;
-      readonly link: string;
-      readonly data: boolean;
-      readonly bytes?: Uint8Array;
-      readonly frame?: unknown;
-    }
-  /** The remote tab is dead, so the link closes. */
-  | { readonly t: 'over'; readonly at: number; readonly link: string };
+/** An event for another thread, due at time `at`. A link is known by its binding. */
+export type CrossThreadEvent = { readonly at: number } & Readonly<
+  | { t: 'listens' | 'left' | 'crashed'; peer: PeerId }
+  | { t: 'dial'; from: PeerId; to: PeerId; binding: Uint8Array }
+  | { t: 'dialled'; link: string; result: DialReply }
+  | { t: 'payload'; link: string; plane: Plane; payload: LinkPayload }
+  | { t: 'frame'; link: string; frame: Frame }
+>;
+type DialReply = 'up' | 'absent' | 'cut';
 
-export class ScaleNetwork {
-  readonly #listening = new Map<PeerId, ScaleTransport>();
-  readonly offers: ForwardedOffers;
-  #sideOf: ((peer: PeerId) => number) | undefined;
-  lost = 0;
-  /** The shard of each remote tab. */
-  readonly #shardOfPeer = new Map<PeerId, number>();
-  readonly #outbox = new Map<number, CrossShardEvent[]>();
-  /** Links to other shards, and pending dials to them. */
-  readonly #crossShardLinks = new Map<string, LinkEnd>();
-  readonly #dialling = new Map<string, PendingDial & { readonly binding: Uint8Array }>();
-  #links = 0;
+const idOf = (binding: Uint8Array) => hexOf(binding.subarray(0, 8));
+/** On the control plane, a frame is a zero byte and its token. */
+const isToken = (payload: Uint8Array, plane: Plane) =>
+  plane === 'control' && payload.length === 1 + tokenBytes;
+
+export class ScaleNetwork extends MemoryNetwork {
+  readonly #threadOf = new Map<PeerId, number>();
+  readonly #outboxes: CrossThreadEvent[][];
+  /** Links to other threads, and pending dials to them. */
+  readonly #links = new Map<string, LinkEnd>();
+  readonly #dials = new Map<string, (reply: DialReply) => void>();
 
   constructor(
-    readonly clock: WheelClock,
-    readonly random: Random,
-    readonly traffic: TrafficMeter,
+    clock: VirtualClock,
+    random: Random,
+    traffic: TrafficMeter,
     private readonly options: ScaleNetworkOptions,
   ) {
-    this.offers = options.offers ?? new ForwardedOffers(random);
+    super(clock, random, options);
+    this.#outboxes = Array.from({ length: options.threads ?? 0 }, () => []);
+    this.intercept = (message, _link, plane) => {
+      if (!isToken(message, plane)) traffic.raw(message.length);
+      return message;
+    };
   }
 
-  transport(): ScaleTransport {
-    return new ScaleTransport(this);
+  /** Drains the events queued for `thread`. */
+  takeCrossings(thread: number): readonly CrossThreadEvent[] {
+    return this.#outboxes[thread]!.splice(0);
   }
 
-  get peers(): number {
-    return this.#listening.size;
+  /** Schedules the events received from `thread`. */
+  receiveCrossings(thread: number, events: readonly CrossThreadEvent[]): void {
+    for (const event of events) this.clock.at(event.at, () => this.#arrive(thread, event));
   }
 
-  /** Blocks traffic between tabs on different sides. Pass undefined to heal. */
-  partition(sideOf: ((peer: PeerId) => number) | undefined): void {
-    this.#sideOf = sideOf;
-    for (const [peer, transport] of this.#listening) transport.side = this.sideOf(peer);
-    for (const transport of this.#listening.values()) {
-      for (const end of [...transport.ends]) {
-        end.refreshRemoteSide();
-        end.resume();
-        // An end on another shard closes itself.
-        if ((end.isDialler || end.isCrossShard) && end.isCut)
-          this.clock.after(this.options.noticeMs, () => void (end.isCut && end.closeBothEnds()));
+  override discard(payload: LinkPayload): void {
+    if (payload !== 'end') this.options.frames.drop(payload.subarray(1));
+  }
+
+  override forget(end: LinkEnd): void {
+    super.forget(end);
+    this.#links.delete(idOf(end.binding));
+  }
+
+  protected override listen(peer: PeerId, onLink: ((link: Link) => void) | undefined): void {
+    super.listen(peer, onLink);
+    this.#broadcast({ t: onLink === undefined ? 'left' : 'listens', at: 0, peer });
+  }
+
+  protected override noticeCrash(peer: PeerId, at: number): void {
+    super.noticeCrash(peer, at);
+    this.#broadcast({ t: 'crashed', at, peer });
+  }
+
+  protected override async connect(from: PeerId, to: PeerId): Promise<DialResult> {
+    // The news of a tab that has only just started may still be on its way.
+    if (this.#outboxes.length > 1 && !this.listening.has(to)) await this.clock.sleep(this.delay());
+    const thread = this.#threadOf.get(to);
+    if (thread === undefined || !this.listening.has(from)) return super.connect(from, to);
+    const binding = this.random.bytes(32);
+    this.#outboxes[thread]!.push({ t: 'dial', at: this.#arrivalTime(), from, to, binding });
+    const reply = await new Promise<DialReply>((done) => this.#dials.set(idOf(binding), done));
+    this.#dials.delete(idOf(binding));
+    if (reply !== 'up') return reply;
+    const end = this.#attach(this.openEnd(from, to, true, binding), thread, 0);
+    if (this.listening.has(from)) return end;
+    end.close();
+    return 'absent';
+  }
+
+  #arrive(thread: number, event: CrossThreadEvent): void {
+    switch (event.t) {
+      case 'listens':
+        return void this.#threadOf.set(event.peer, thread);
+      case 'left':
+        return void this.#threadOf.delete(event.peer);
+      case 'crashed':
+        return super.noticeCrash(event.peer, event.at);
+      case 'dial': {
+        const { from, to, binding } = event;
+        const at = this.#arrivalTime();
+        const result = this.obstacle(from, to) ?? 'up';
+        this.#outboxes[thread]!.push({ t: 'dialled', at, link: idOf(binding), result });
+        if (result === 'up')
+          this.listening.get(to)!(this.#attach(this.openEnd(to, from, false, binding), thread, at));
+        return;
       }
-    }
-  }
-
-  /**
-   * The tab's process dies: it sends and receives nothing, and its peers notice only after
-   * `noticeMs`.
-   */
-  crash(peer: PeerId): void {
-    const transport = this.#listening.get(peer);
-    if (transport === undefined) return;
-    this.#listening.delete(peer);
-    this.#broadcast({ t: 'here', peer, is: false });
-    transport.dead = true;
-    transport.onLink = undefined;
-    const at = this.clock.now() + this.options.noticeMs;
-    for (const { link, shard } of transport.ends)
-      if (shard !== undefined) this.cross(shard, { t: 'over', at, link });
-    this.clock.after(this.options.noticeMs, () => {
-      for (const end of [...transport.ends]) end.closeBothEnds();
-    });
-  }
-
-  /** Drains the events queued for `shard`. */
-  takeCrossings(shard: number): readonly CrossShardEvent[] {
-    const all = this.#outbox.get(shard) ?? [];
-    this.#outbox.delete(shard);
-    return all;
-  }
-
-  /** Schedules the events received from `shard`. */
-  receiveCrossings(shard: number, crossings: readonly CrossShardEvent[]): void {
-    for (const crossing of crossings) {
-      if (crossing.t !== 'here')
-        this.clock.after(crossing.at - this.clock.now(), () => this.#arrive(shard, crossing));
-      else if (crossing.is) this.#shardOfPeer.set(crossing.peer, shard);
-      else this.#shardOfPeer.delete(crossing.peer);
-    }
-  }
-
-  // The methods below are for the transports.
-
-  sideOf(peer: PeerId): number {
-    return this.#sideOf?.(peer) ?? 0;
-  }
-
-  listen(peer: PeerId, transport: ScaleTransport): boolean {
-    const other = this.#listening.get(peer);
-    if (other !== undefined && other !== transport) return false;
-    this.#listening.set(peer, transport);
-    transport.side = this.sideOf(peer);
-    this.#broadcast({ t: 'here', peer, is: true });
-    return true;
-  }
-
-  leave(peer: PeerId, transport: ScaleTransport): void {
-    if (this.#listening.get(peer) === transport) {
-      this.#listening.delete(peer);
-      this.#broadcast({ t: 'here', peer, is: false });
-    }
-    for (const end of [...transport.ends]) end.close();
-  }
-
-  dial(near: ScaleTransport, to: PeerId): Promise<Outcome<Link>> {
-    return new Promise((resolve) => {
-      const until = this.clock.now() + connectTimeoutMs;
-      this.clock.after(this.delay(), () => this.#dialFrom({ near, to, until, resolve }));
-    });
-  }
-
-  #dialFrom(dialling: PendingDial): void {
-    const { near, to } = dialling;
-    const shard = near.self === undefined || near.dead ? undefined : this.#shardOfPeer.get(to);
-    if (shard === undefined || near.self === undefined)
-      return void this.clock.after(this.delay(), () => this.#connect(dialling));
-    const link = `${this.options.shard ?? 0} ${this.#links++}`;
-    const binding = this.random.bytes(32);
-    this.#dialling.set(link, { ...dialling, binding });
-    return this.cross(shard, {
-      t: 'dial',
-      at: this.clock.now() + this.crossingDelay(),
-      link,
-      from: near.self,
-      to,
-      binding,
-    });
-  }
-
-  /** The two tabs are partitioned. Like ICE, retry until the dial times out. */
-  #retryDial(dialling: PendingDial): void {
-    if (this.clock.now() + checkEveryMs >= dialling.until)
-      this.clock.after(Math.max(0, dialling.until - this.clock.now()), () =>
-        dialling.resolve(tooLate),
-      );
-    else this.clock.after(checkEveryMs, () => this.#dialFrom(dialling));
-  }
-
-  #connect(dialling: PendingDial): void {
-    const { near, to, resolve } = dialling;
-    const far = this.#listening.get(to);
-    if (far?.onLink === undefined || near.onLink === undefined || near.dead || far === near)
-      return resolve(absent);
-    if (far.side !== near.side) return this.#retryDial(dialling);
-    const binding = this.random.bytes(32);
-    const end = new LinkEnd(this, near, far.self!, binding, true);
-    const other = new LinkEnd(this, far, near.self!, binding, false);
-    end.join(other);
-    far.onLink(other);
-    return resolve(success(end));
-  }
-
-  cross(shard: number, crossing: CrossShardEvent): void {
-    const list = this.#outbox.get(shard);
-    if (list === undefined) this.#outbox.set(shard, [crossing]);
-    else list.push(crossing);
-  }
-
-  /**
-   * Sends a payload to another shard. A frame's token is meaningless there, so the frame itself is
-   * sent.
-   */
-  sendToShard(shard: number, link: string, data: boolean, at: number, payload: LinkPayload): void {
-    const { frames } = this.options;
-    const about = { t: 'said' as const, at, link, data };
-    if (payload === 'end') this.cross(shard, about);
-    else if (data || payload.length !== frameChunkBytes || frames === undefined)
-      this.cross(shard, { ...about, bytes: payload });
-    else this.cross(shard, { ...about, frame: frames.decode(payload.subarray(1)) });
-  }
-
-  /** Releases an undelivered payload. */
-  discard(payload: LinkPayload): void {
-    if (payload !== 'end' && payload.length === frameChunkBytes)
-      this.options.frames?.drop(payload.subarray(1));
-  }
-
-  removeLink(link: string): void {
-    this.#crossShardLinks.delete(link);
-  }
-
-  #broadcast(crossing: CrossShardEvent): void {
-    for (let shard = 0; shard < (this.options.shards ?? 1); shard++)
-      if (shard !== this.options.shard) this.cross(shard, crossing);
-  }
-
-  #arrive(shard: number, crossing: Exclude<CrossShardEvent, { t: 'here' }>): void {
-    switch (crossing.t) {
-      case 'dial':
-        return this.#onDial(shard, crossing);
       case 'dialled':
-        return this.#onDialReply(shard, crossing);
-      case 'over':
-        return this.#crossShardLinks.get(crossing.link)?.finish();
-      case 'said': {
-        const { link, data, bytes, frame } = crossing;
-        const end = this.#crossShardLinks.get(link);
-        if (end === undefined) return;
-        const { frames } = this.options;
-        const payload =
-          frame === undefined || frames === undefined
-            ? (bytes ?? 'end')
-            : chunkOf(frames.put(frame as Frame));
-        (data ? end.data : end.control).arrive(payload);
-      }
+        return this.#dials.get(event.link)?.(event.result);
+      case 'payload':
+        return this.#links.get(event.link)?.[event.plane].arrive(event.payload);
+      case 'frame':
+        this.#links
+          .get(event.link)
+          ?.control.arrive(Uint8Array.of(0, ...this.options.frames.put(event.frame)));
     }
   }
 
-  #onDial(
-    shard: number,
-    { link, from, to, binding }: Extract<CrossShardEvent, { t: 'dial' }>,
-  ): void {
-    const at = this.clock.now() + this.crossingDelay();
-    const transport = this.#listening.get(to);
-    if (transport?.onLink === undefined)
-      return this.cross(shard, { t: 'dialled', at, link, is: 'absent' });
-    if (transport.side !== this.sideOf(from))
-      return this.cross(shard, { t: 'dialled', at, link, is: 'cut' });
-    this.cross(shard, { t: 'dialled', at, link, is: 'up' });
-    const end = new LinkEnd(this, transport, from, binding, false, shard, link);
-    // No message may overtake the reply to the dial.
-    end.joinCrossShard(at);
-    this.#crossShardLinks.set(link, end);
-    transport.onLink(end);
+  /** Connects `end` to its other end in `thread`, which exists from `openAt` on. */
+  #attach(end: LinkEnd, thread: number, openAt: number): LinkEnd {
+    const link = idOf(end.binding);
+    this.#links.set(link, end);
+    end.far = (plane, payload, notBefore) => {
+      const at = Math.max(openAt, notBefore, this.#arrivalTime());
+      // A token is meaningless in another thread, so the frame itself is sent.
+      const frame =
+        payload !== 'end' &&
+        isToken(payload, plane) &&
+        this.options.frames.decode(payload.subarray(1));
+      this.#outboxes[thread]!.push(
+        frame ? { t: 'frame', at, link, frame } : { t: 'payload', at, link, plane, payload },
+      );
+      return at;
+    };
+    return end;
   }
 
-  #onDialReply(shard: number, { link, is }: Extract<CrossShardEvent, { t: 'dialled' }>): void {
-    const dialling = this.#dialling.get(link);
-    if (dialling === undefined) return;
-    this.#dialling.delete(link);
-    const { near, to, binding, resolve } = dialling;
-    if (is === 'cut') return this.#retryDial(dialling);
-    if (is === 'absent') return resolve(absent);
-    if (near.onLink === undefined || near.dead) {
-      this.cross(shard, { t: 'over', at: this.clock.now() + this.options.noticeMs, link });
-      return resolve(absent);
-    }
-    const end = new LinkEnd(this, near, to, binding, true, shard, link);
-    end.joinCrossShard(0);
-    this.#crossShardLinks.set(link, end);
-    return resolve(success(end));
+  #arrivalTime(): number {
+    const extraMs = Math.max(0, (this.options.crossingMs ?? 0) - this.settings.delayMs);
+    return Math.ceil(this.clock.now() + this.delay() + extraMs);
   }
 
-  crossingDelay(): number {
-    const { crossingMs, delayMs } = this.options;
-    return this.delay() + Math.max(0, (crossingMs ?? delayMs) - delayMs);
+  #broadcast(event: CrossThreadEvent): void {
+    for (const [thread, outbox] of this.#outboxes.entries())
+      if (thread !== this.options.thread) outbox.push(event);
   }
-
-  delay(): number {
-    const { delayMs, jitterMs, lossShare, retransmitMs } = this.options;
-    let ms = delayMs + this.random.fraction() * jitterMs;
-    for (let again = retransmitMs; this.random.fraction() < lossShare; again *= 2) {
-      ms += again;
-      this.lost++;
-    }
-    return Math.ceil(ms);
-  }
-}
-
-export class ScaleTransport implements Transport {
-  self: PeerId | undefined;
-  onLink: ((link: Link) => void) | undefined;
-  side = 0;
-  dead = false;
-  readonly ends = new Set<LinkEnd>();
-
-  constructor(private readonly network: ScaleNetwork) {}
-
-  start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
-    if (this.self !== undefined) return Promise.resolve(success(undefined));
-    if (!this.network.listen(self, this))
-      return Promise.resolve(failure('conflict', 'Another tab already uses this address.'));
-    this.self = self;
-    this.onLink = onLink;
-    return Promise.resolve(success(undefined));
-  }
-
-  dial(peer: PeerId): Promise<Outcome<Link>> {
-    if (this.self === undefined)
-      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    return this.network.dial(this, peer);
-  }
-
-  introduces(): boolean {
-    return this.self !== undefined;
-  }
-
-  dialThrough(
-    peer: PeerId,
-    carry: (offer: string) => Promise<Outcome<string>>,
-  ): Promise<Outcome<Link>> {
-    if (this.self === undefined)
-      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    return this.network.offers.dial(this.self, peer, carry, () => this.network.dial(this, peer));
-  }
-
-  answer(peer: PeerId, offer: string): Promise<Outcome<string>> {
-    if (this.self === undefined)
-      return Promise.resolve(failure('unreachable', 'The transport is not started.'));
-    return Promise.resolve(this.network.offers.answer(this.self, peer, offer));
-  }
-
-  stop(): void {
-    if (this.self === undefined) return;
-    this.network.leave(this.self, this);
-    this.self = undefined;
-    this.onLink = undefined;
-  }
-}
-
-interface PendingDial {
-  readonly near: ScaleTransport;
-  readonly to: PeerId;
-  /** The deadline for retries. */
-  readonly until: number;
-  readonly resolve: (outcome: Outcome<Link>) => void;
-}
-
-/** How often a blocked dial retries. */
-const checkEveryMs = 500;
-const absent = failure('unreachable', 'That tab is not there.');
-const tooLate = failure('too-late', 'No connection to that tab came up in time.');
-
-/** The control plane's format: a zero byte, then the token. */
-function chunkOf(token: Uint8Array): Uint8Array {
-  const chunk = new Uint8Array(frameChunkBytes);
-  chunk.set(token, 1);
-  return chunk;
 }

@@ -51,7 +51,7 @@ export class ObjectBinding implements Binding {
     this.decode(bytes);
   }
 
-  decode(bytes: Uint8Array): unknown {
+  decode(bytes: Uint8Array): Frame | undefined {
     if (bytes.length !== tokenBytes) return undefined;
     const number = (bytes[0]! | (bytes[1]! << 8) | (bytes[2]! << 16) | (bytes[3]! << 24)) >>> 0;
     const frame = this.#frames.get(number) ?? this.#older.get(number);
