@@ -10,7 +10,7 @@ import { runAudited, sybils } from './liars/audited-run.ts';
 import { liarStrategies } from './liars/liar-strategies.ts';
 import { runLiars, type LiarsResult } from './liars/voting-run.ts';
 import { runSimulation, type SimRunResult } from './run-simulation.ts';
-import { heapMiBMax, runShard, semiSpaceMiB, reportScaleRun } from './scale/command.ts';
+import { heapMiBMax, runThread, semiSpaceMiB, reportScaleRun } from './scale/command.ts';
 import { reportSeeds } from './sharded/report.ts';
 import { findPlantedBug, formatDetection } from './testing/find-planted-bug.ts';
 import { plantedBugs } from './testing/plants.ts';
@@ -301,7 +301,7 @@ async function spawnScaleRun(): Promise<number> {
   return status;
 }
 
-if (!isMainThread) await runShard();
+if (!isMainThread) await runThread();
 else if (values.help) process.stdout.write(`${usage}\n`);
 else if (values.apps) {
   const { reportAppSeeds } = await import('./apps/report.ts');

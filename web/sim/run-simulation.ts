@@ -1,29 +1,21 @@
 // One deterministic run: a group of full kernels goes through the plan generated from the seed.
 // Then the faults stop, and all work must finish.
-import {
-  checkFinalState,
-  awaitJobsEnded,
-  checkCheckpointsSurvive,
-  awaitFullMembership,
-  awaitQuiescence,
-} from './checkers/final-checks.ts';
-import { SeededRng } from './seeded-rng.ts';
+import { runFinalChecks } from './checkers/final-checks.ts';
 import { FaultInjector } from './scenario/fault-injector.ts';
 import { HistoryChecker } from './checkers/history-checker.ts';
 import { faultKindsOf, simPlanOf, type SimFaultKind } from './scenario/plan.ts';
 import type { Violation } from './checkers/violations.ts';
-import { sourceBytes, itemScriptOf } from './scenario/item-scripts.ts';
+import { itemScriptOf } from './scenario/item-scripts.ts';
 import {
   appendRest,
   collectResults,
   putObject,
   putSource,
   submitSimJob,
-  type SimJob,
-  type SimObject,
+  simJobsOf,
 } from './scenario/workload.ts';
 import { SimWorld, type PlantedBug, type SimProcess, type SimTab } from './world/world.ts';
-import { checkUsage } from './checkers/usage-checker.ts';
+import type { SimJob, SimObject } from './scenario/sim-job.ts';
 
 export interface SimRunOptions {
   /** Tabs, 5 to 30. */
@@ -48,17 +40,13 @@ export interface SimRunResult {
   readonly claims: number;
 }
 
-const endReadsMsMax = 300_000;
 const ledgersEveryMs = 2_500;
 /** Time for the final reads to report forgers. */
 const forgeryReportMs = 500;
 
 export async function runSimulation(seed: string, options: SimRunOptions): Promise<SimRunResult> {
   const plan = simPlanOf(seed, options.peers);
-  const jobs = plan.jobs.map((job, number): SimJob => {
-    const source = job.source === null ? undefined : sourceBytes(seed, number, job);
-    return { number, plan: job, source, id: undefined, cancelAsked: false, shown: new Map() };
-  });
+  const jobs = simJobsOf(seed, plan.jobs);
   const world = new SimWorld(seed, plan, options, itemScriptOf(jobs));
   const { clock } = world;
   const objects: SimObject[] = [];
@@ -67,14 +55,9 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
 
   // Every submitter also collects results, again after each restart of its tab.
   const collecting = new Set<SimProcess>();
-  const history = new HistoryChecker(world.violations);
+  const history = new HistoryChecker(world);
   const sampleLedgers = async () => {
-    await history.sample(
-      world.tabs.flatMap(({ process, twin }) =>
-        [process, twin].filter((page) => page !== undefined),
-      ),
-      jobs.flatMap(({ id }) => id ?? []),
-    );
+    await history.sample();
     world.later(ledgersEveryMs, () => void sampleLedgers());
   };
   const startCollectors = () => {
@@ -112,28 +95,16 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
   await clock.advance(plan.calmMs);
 
   await clock.finish(faults.endAll());
-  const calmAt = clock.now();
-  await awaitFullMembership(world);
-  world.note('all tabs see each other');
-  await checkCheckpointsSurvive(world, jobs);
-  const ended = await awaitJobsEnded(world, jobs);
-  world.note('every job has ended');
-  const finishMs = clock.now() - calmAt;
-  const isQuiescent = ended && (await awaitQuiescence(world, jobs));
-  world.note('the group is quiescent');
-  if (isQuiescent)
-    await clock.finish(
-      checkFinalState(world, jobs, objects, new SeededRng(`${seed} end`)),
-      endReadsMsMax,
-    );
-  if (isQuiescent && world.violations.list.length === 0)
-    await clock.finish(checkUsage(world, jobs), endReadsMsMax);
-  world.note('all results are read');
+  const { ends: finishMs } = await runFinalChecks({
+    world,
+    history,
+    jobs,
+    objects,
+    oneGroup: world,
+  });
   await clock.advance(forgeryReportMs);
   world.queueChecker.finish();
-  world.forgeryChecker.finish((peer) =>
-    world.live.some(({ process }) => process?.kernel.self.peer === peer),
-  );
+  world.forgeryChecker.finish((peer) => world.processes.has(peer));
   return {
     seed,
     violations: world.violations.list,

@@ -101,9 +101,7 @@ export class MemoryNetwork implements LinkMedium {
           : failure('malformed', 'Unknown offer.');
       },
       stop: () => {
-        if (self === undefined) return;
-        this.listen(self, undefined);
-        for (const end of this.linksOf(self)) end.close();
+        if (self !== undefined) this.leave(self);
         self = undefined;
       },
     };
@@ -171,6 +169,12 @@ export class MemoryNetwork implements LinkMedium {
     if (a === undefined || b === undefined) this.#cuts.clear();
     else for (const way of [`${a}>${b}`, `${b}>${a}`]) this.#cuts.delete(way);
     this.#resume();
+  }
+
+  /** Closes a tab's links in good order. */
+  leave(peer: PeerId): void {
+    this.listen(peer, undefined);
+    for (const end of this.linksOf(peer)) end.close();
   }
 
   /** Kills a tab: it sends and receives nothing more, and its links close `noticeMs` later. */

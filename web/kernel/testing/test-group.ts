@@ -1,6 +1,6 @@
 // A group of full kernels on the in-memory network: the starting point of integration tests.
 import { readFileSync } from 'node:fs';
-import { startKernel, type Kernel } from '../kernel.ts';
+import type { Kernel } from '../kernel.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
 import { decodeResultBlob } from '../formats/result-blob-codec.ts';
 import type { JobId } from '../lib/ids.ts';
@@ -14,16 +14,16 @@ import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract } from '../protocol/contracts/membership.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';
-import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
 import { serviceCatalogue, type ServiceCatalogue } from '../service-catalogue.ts';
 import { MemoryDirectory, type MemoryDirectoryOptions } from './memory-directory.ts';
 import { MemoryNetwork, type MemoryNetworkOptions } from './memory-transport.ts';
 import { scriptedSandbox, type Scripted } from './scripted-sandbox.ts';
 import { seededRandom } from './seeded-random.ts';
-import { testCoder } from './test-coder.ts';
-import { testDigest, testSigner } from './test-crypto.ts';
+import { testDigest } from './test-crypto.ts';
 import { VirtualClock } from './virtual-clock.ts';
+import { manifestOf } from './fake-jobs.ts';
+import { configureDonor, World } from './world.ts';
 
 const bootDocument = readFileSync(new URL('../../../public/boot.xml', import.meta.url), 'utf8');
 
@@ -64,7 +64,7 @@ export interface TestPeer {
   readonly bugs: string[];
 }
 
-export class TestGroup {
+export class TestGroup extends World {
   readonly clock = new VirtualClock();
   readonly network: MemoryNetwork;
   readonly directory: MemoryDirectory;
@@ -72,6 +72,7 @@ export class TestGroup {
   #starts = 0;
 
   constructor(private readonly options: GroupOptions) {
+    super();
     this.network = new MemoryNetwork(
       this.clock,
       seededRandom(`${options.seed} network`),
@@ -90,59 +91,41 @@ export class TestGroup {
     const storage = this.#storages.get(name) ?? memoryStorage(random, { durable: true });
     this.#storages.set(name, storage);
     const bugs: string[] = [];
-    const transport = this.network.transport();
-    const platform: Platform = {
-      clock: this.clock,
-      random,
-      digest: options.digest ?? testDigest,
-      coder: testCoder,
-      signer: testSigner(`${this.options.seed} ${options.identityOf ?? name}`),
-      storage: options.storage?.(storage) ?? storage,
-      transport: options.transport?.(transport) ?? transport,
-      directory: this.directory.directory(),
-      sandbox:
-        options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
-      ...(options.operator !== undefined && { operator: options.operator }),
-      ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
-      machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
-      report: (level, message, detail) =>
-        void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
-    };
     const catalogue = new Map(
       [...(options.services ?? serviceCatalogue)].filter(
         ([service]) => options.without?.includes(service) !== true,
       ),
     );
-    const kernel = unwrap(
-      await this.clock.finish(
-        startKernel(platform, { bootDocument, catalogue, network: 'test', ...options.network }),
-      ),
-    );
+    const opening = this.openTab({
+      name: `${this.options.seed} ${options.identityOf ?? name}`,
+      boot: { bootDocument, catalogue, network: 'test', ...options.network },
+      cores: 2,
+      clock: this.clock,
+      random,
+      digest: options.digest ?? testDigest,
+      storage: options.storage?.(storage) ?? storage,
+      wrapTransport: options.transport,
+      sandbox:
+        options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
+      ...(options.operator !== undefined && { operator: options.operator }),
+      ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
+      report: (level, message, detail) =>
+        void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
+    });
+    const { kernel } = unwrap(await this.clock.finish(opening));
     return { name, kernel, storage, bugs };
   }
 
   /** Kills a tab without a goodbye: its links go silent. */
   async crash(peer: TestPeer): Promise<void> {
-    this.network.crash(peer.kernel.self.peer);
-    this.directory.crash(peer.kernel.self.peer);
+    this.disconnect(peer.kernel);
     // The process is gone; only the store outlives it.
     await this.clock.finish(peer.kernel.stop());
   }
 
   async donate(peer: TestPeer, cores = 1): Promise<void> {
-    const { bus } = peer.kernel;
-    unwrap(
-      await this.clock.finish(
-        bus.ask(resourcesContract, 'limits', 'update', {
-          cores,
-          idleAfterSeconds: 0,
-          whenBusy: 'ignore',
-        }),
-      ),
-    );
-    unwrap(
-      await this.clock.finish(bus.ask(resourcesContract, 'consent', 'replace', { donating: true })),
-    );
+    const limits = { cores, idleAfterSeconds: 0, whenBusy: 'ignore' } as const;
+    unwrap(await this.clock.finish(configureDonor(peer.kernel, limits)));
   }
 
   /** Waits until all `peers` see each other, and see `donors` of them storing data for others. */
@@ -193,30 +176,22 @@ export class TestGroup {
         unwrap(await bus.ask(blocksContract, 'objects', 'lookup', { id: put.body.id })).body
           .copies === 0
       )
-        await new Promise<void>((resolve) => this.clock.after(200, resolve));
+        await this.clock.sleep(200);
       const created = unwrap(
         await bus.ask(ledgerContract, 'jobs', 'create', {
-          manifest: {
-            v: 1,
+          manifest: manifestOf(items, {
             network: self.network,
             submitter: self.identity,
             home: self.group(),
             nonce: hexOf(seededRandom(`${this.options.seed} nonce ${items}`).bytes(16)),
-            name: 'a job',
             createdAt: wall,
             expires: wall + 3_600_000,
             code: put.body.id,
             codeHash: hexOf(await testDigest.sha256(code)),
-            reduce: null,
             args: encodeValue(undefined),
-            input: { kind: 'range', items, offset: 0 },
-            runtime: 'js',
-            redundancy: 1,
-            priority: 0,
-            failuresMax: items,
             itemMs: itemMsDefault,
             ...changes,
-          } as JobManifest,
+          }),
         }),
       );
       const { job } = created.body;

@@ -1,18 +1,18 @@
 // Starts a single kernel with chosen services on the in-memory network.
 import { startKernel, type Kernel } from '../kernel.ts';
 import { memoryStorage } from '../memory-storage.ts';
-import type { Directory, Platform, Transport } from '../platform.ts';
+import type { Platform } from '../platform.ts';
 import type { AnyServiceFactory } from '../service-catalogue.ts';
 import { seededRandom } from './seeded-random.ts';
 import { testCoder } from './test-coder.ts';
 import { testDigest, testSigner } from './test-crypto.ts';
-import type { VirtualClock } from './virtual-clock.ts';
+import { VirtualClock } from './virtual-clock.ts';
+import { MemoryNetwork } from './memory-transport.ts';
 
-export interface TestPlatformOptions {
+export interface TestPlatformOptions extends Partial<Platform> {
+  /** Seeds the identity and the randomness. */
   readonly name: string;
-  readonly clock: VirtualClock;
-  readonly transport: Transport;
-  readonly directory?: Directory;
+  readonly clock: Platform['clock'];
 }
 
 export interface Report {
@@ -21,31 +21,28 @@ export interface Report {
   readonly detail: unknown;
 }
 
-/**
- * A platform that records its reports. It has no sandbox, no user input, and no directory unless
- * one is given.
- */
-export function testPlatform({ name, clock, transport, directory }: TestPlatformOptions): {
+/** A platform that records its reports. It has no peers, sandbox or user unless they are given. */
+export function testPlatform({ name, ...ports }: TestPlatformOptions): {
   platform: Platform;
   reports: Report[];
 } {
-  const random = seededRandom(name);
+  const { random = seededRandom(name) } = ports;
   const reports: Report[] = [];
   const platform: Platform = {
-    clock,
     random,
     digest: testDigest,
     coder: testCoder,
     signer: testSigner(name),
-    storage: memoryStorage(random, { durable: true }),
-    transport,
-    directory: directory ?? { start: () => undefined, stop: () => undefined },
+    storage: ports.storage ?? memoryStorage(random, { durable: true }),
+    transport: ports.transport ?? new MemoryNetwork(new VirtualClock(), random).transport(),
+    directory: { start: () => undefined, stop: () => undefined },
     sandbox: {
       open: () => Promise.reject(new Error('no sandbox in this test')),
       warm: () => undefined,
     },
     machine: { cores: 2, memoryMiB: null, watch: () => () => undefined, visible: () => true },
     report: (level, message, detail) => reports.push({ level, message, detail }),
+    ...ports,
   };
   return { platform, reports };
 }
@@ -73,11 +70,11 @@ export async function testKernel(
     readonly bindings?: readonly string[];
   },
 ): Promise<TestKernel> {
-  const { platform, reports } = testPlatform(options);
-  const services = options.services ?? {};
+  const { network = 'public', services = {}, bindings, ...ports } = options;
+  const { platform, reports } = testPlatform(ports);
   const kernel = await startKernel(platform, {
-    bootDocument: bootDocument(Object.keys(services), options.bindings),
-    network: options.network ?? 'public',
+    bootDocument: bootDocument(Object.keys(services), bindings),
+    network,
     catalogue: new Map(Object.entries(services)),
   });
   if (!kernel.ok) throw new Error(kernel.fault.message);

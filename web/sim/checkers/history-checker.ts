@@ -1,86 +1,90 @@
 // Samples every ledger periodically. Checks S8 (no ledger loses an event, or has one before its
 // author wrote it) and S10 (an ended job keeps its final state).
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { abbreviateId } from './queue-checker.ts';
-import type { Violations } from './violations.ts';
-import type { SimProcess } from '../world/world.ts';
+import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
+import { fetchJobSummaries, hasEnded } from './job-queries.ts';
+import type { CheckedWorld, TabProcess } from '../world/checked-world.ts';
 
-const hasEnded = (state: string) => state === 'done' || state === 'failed' || state === 'cancelled';
+/** One tab's replica of one job. */
+export interface JobReplica {
+  readonly by: TabProcess;
+  readonly summary: JobSummary;
+  readonly clock: VectorClock;
+  readonly surplusItems: number;
+}
 
 export class HistoryChecker {
-  readonly #clocks = new Map<string, VectorClock>();
+  /** Encoded to save memory: there is one for each tab and job. */
+  readonly #clocks = new Map<string, Uint8Array>();
   readonly #ends = new Map<string, string>();
-  /** By author and job: the highest event seen in the author's own ledger. */
-  readonly #authored = new Map<string, number>();
 
-  constructor(private readonly violations: Violations) {}
+  constructor(private readonly world: CheckedWorld) {}
 
-  /**
-   * Samples the ledgers of the live processes. An author's own ledger is never behind the others.
-   */
-  async sample(processes: readonly SimProcess[], jobs: readonly JobId[]): Promise<void> {
-    const states = new Map<SimProcess, ReadonlyMap<JobId, string>>();
-    for (const process of processes) {
-      const reply = await process.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
-      states.set(
-        process,
-        new Map(reply.ok ? reply.value.body.jobs.map(({ id, state }) => [id, state]) : []),
-      );
-    }
-    for (const job of jobs) {
-      const seen = new Map<PeerId, { clock: VectorClock; by: SimProcess }>();
-      for (const process of processes) {
-        const detail = await process.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job });
-        const state = states.get(process)?.get(job);
-        if (!process.living.alive || !detail.ok || state === undefined) continue;
-        this.#checkFinalState(process, job, state, detail.value.body.round);
+  /** Samples every replica of every job in this thread. No virtual time passes. */
+  async sample(): Promise<ReadonlyMap<JobId, readonly JobReplica[]>> {
+    const replicas = new Map<JobId, JobReplica[]>();
+    for (const by of this.world.processes.values())
+      for (const summary of await fetchJobSummaries(by)) {
+        const { id: job, state } = summary;
+        const detail = await by.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job });
+        if (!by.clock.alive || !detail.ok) continue;
+        const { round, surplusItems } = detail.value.body;
+        this.#checkFinalState(by, summary, round);
         // Only the tombstone of a cancelled job remains, even at its author.
-        if (state === 'cancelled') continue;
-        const { clock } = detail.value.body;
-        this.#checkClock(process, job, clock);
-        seen.set(process.kernel.self.peer, { clock, by: process });
+        const clock = state === 'cancelled' ? {} : detail.value.body.clock;
+        if (state !== 'cancelled') this.#checkClock(by, job, clock);
+        replicas.set(job, [...(replicas.get(job) ?? []), { by, summary, clock, surplusItems }]);
       }
-      for (const [peer, { clock }] of seen)
-        this.#authored.set(
-          `${peer} ${job}`,
-          Math.max(highest(clock, peer), this.#authored.get(`${peer} ${job}`) ?? 0),
-        );
-      for (const { clock, by } of seen.values())
-        for (const author of seen.keys())
-          if (highest(clock, author) > this.#authored.get(`${author} ${job}`)!)
-            this.violations.add(
-              'S8',
-              `tab ${by.number} knows event ${highest(clock, author)} of ${abbreviateId(author)}, who has not written it`,
-            );
-    }
+    this.#checkAuthors(
+      [...replicas.values()].flat().filter(({ summary }) => summary.state !== 'cancelled'),
+    );
+    return replicas;
   }
 
-  #checkClock({ number, kernel }: SimProcess, job: JobId, clock: VectorClock): void {
+  /** An author's own ledger is never behind the others. */
+  #checkAuthors(replicas: readonly JobReplica[]): void {
+    const own = replicas.map(({ by, summary, clock }) => {
+      const { peer } = by.kernel.self;
+      return [`${summary.id} ${peer}`, highest(clock, peer)] as const;
+    });
+    const authored = new Map(this.world.gather('authors', own).flat());
+    for (const { by, summary, clock } of replicas)
+      for (const author of Object.keys(clock) as PeerId[])
+        if (highest(clock, author) > (authored.get(`${summary.id} ${author}`) ?? Infinity))
+          this.world.violations.add(
+            'S8',
+            `tab ${by.number} knows event ${highest(clock, author)} of ${abbreviateId(author)}, who has not written it`,
+          );
+  }
+
+  #checkClock({ number, kernel }: TabProcess, job: JobId, clock: VectorClock): void {
     const key = `${kernel.self.peer} ${job}`;
     const before = this.#clocks.get(key);
-    this.#clocks.set(key, clock);
+    this.#clocks.set(key, encodeWire(clock));
     if (before === undefined) return;
-    for (const [author, intervals] of Object.entries(before))
+    for (const [author, intervals] of Object.entries(decodeWire(before) as VectorClock))
       for (const [first, last] of intervals ?? [])
         if (!clock[author as PeerId]?.some(([low, high]) => low <= first && last <= high))
-          this.violations.add(
+          this.world.violations.add(
             'S8',
             `tab ${number} has lost events ${first} to ${last} of ${abbreviateId(author)} in job ${abbreviateId(job)}`,
           );
   }
 
-  #checkFinalState({ number, kernel }: SimProcess, job: JobId, state: string, round: number): void {
+  #checkFinalState({ number, kernel }: TabProcess, summary: JobSummary, round: number): void {
+    const { id: job, state } = summary;
     // A new round, in which the submitter has lost results recomputed, reopens the job.
     const key = `${kernel.self.peer} ${job} ${round}`;
     const before = this.#ends.get(key);
     if (before !== undefined && before !== state && state !== 'cancelled')
-      this.violations.add(
+      this.world.violations.add(
         'S10',
         `tab ${number} says that job ${abbreviateId(job)} is ${state}, which was ${before}`,
       );
-    if (hasEnded(state)) this.#ends.set(key, state);
+    if (hasEnded(summary)) this.#ends.set(key, state);
   }
 }
 

@@ -6,8 +6,9 @@ import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contract
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
 import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { fetchDecidedSpans, type SimJob } from '../scenario/workload.ts';
-import type { SimWorld } from '../world/world.ts';
+import { fetchDecidedSpans } from '../scenario/workload.ts';
+import type { CheckedWorld } from '../world/checked-world.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
 
 /**
  * A late acceptance may change who decided an item between two checks, and a measurement may not
@@ -16,14 +17,14 @@ import type { SimWorld } from '../world/world.ts';
 const triesMax = 3;
 const retryMs = 11_000;
 
-export async function checkUsage(world: SimWorld, jobs: readonly SimJob[]): Promise<void> {
+export async function checkUsage(world: CheckedWorld, jobs: readonly SimJob[]): Promise<void> {
   const buses = world.tabs.flatMap(({ process }) => process?.kernel.bus ?? []);
   for (const { id, plan, number } of jobs) {
     const submitter = world.tabs[plan.submitter]!.process?.kernel.bus;
     if (id === undefined || submitter === undefined) continue;
     let wrong = await difference(id, submitter, buses);
     for (let tries = 1; wrong !== undefined && tries < triesMax; tries++) {
-      await new Promise<void>((resolve) => world.later(retryMs, resolve));
+      await world.clock.sleep(retryMs);
       wrong = await difference(id, submitter, buses);
     }
     if (wrong !== undefined) world.violations.add('S9', `job ${number}: ${wrong}`);

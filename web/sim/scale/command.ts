@@ -6,7 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { missedTargets, formatScaleTable } from './report.ts';
 import { runAtScale, type ScaleResult } from './run.ts';
 import type { ScaleOptions } from './plan.ts';
-import { runInThreads, threadShards, type ShardThreadData } from './partition-threads.ts';
+import { runInThreads, connectThreads, type SimThreadData } from './partition-threads.ts';
 
 const referencePeers = 100;
 // The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages,
@@ -27,16 +27,16 @@ const youngMiB = 3 * semiSpaceMiB;
 
 type ThreadMessage = { readonly line: string } | { readonly result: ScaleResult };
 
-/** Runs one shard, in a thread started by `runInThreads`. */
-export async function runShard(): Promise<void> {
+/** The body of a thread started by `runInThreads`. */
+export async function runThread(): Promise<void> {
   const { seat, data } = workerData as {
-    readonly seat: ShardThreadData;
+    readonly seat: SimThreadData;
     readonly data: ScaleOptions;
   };
   const post = (message: ThreadMessage) => parentPort?.postMessage(message);
   const result = await runAtScale(
     { ...data, progress: (line) => post({ line }) },
-    threadShards(seat),
+    connectThreads(seat),
   );
   post({ result });
 }

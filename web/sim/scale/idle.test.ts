@@ -1,17 +1,20 @@
 // The traffic of an idle group, which a donor's connection carries all day.
 import { expect, it } from 'vitest';
-import { scaleScript, fetchScaleSpans, submitScaleJob, type ScaleSubmission } from './workload.ts';
-import { scalePlanOf, type ScaleJob, type ScaleOptions } from './plan.ts';
+import { submitScaleJob } from './workload.ts';
+import { scalePlanOf, type ScaleOptions, plainJob } from './plan.ts';
 import { ScaleWorld } from './world.ts';
+import { fetchDecidedSpans, simJobsOf } from '../scenario/workload.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
+import { itemScriptOf } from '../scenario/item-scripts.ts';
 
 /** From the first join until all links are up and all members know each other. */
 const settleMs = 20_000;
 const idleMs = 30_000;
 
 /** Forms a group, and measures what each member sends per second from then on. */
-async function idleGroup(options: ScaleOptions, jobs: readonly ScaleJob[] = []) {
+async function idleGroup(options: ScaleOptions, jobs: readonly SimJob[] = []) {
   const plan = scalePlanOf(options);
-  const world = new ScaleWorld(options, plan, scaleScript(jobs));
+  const world = new ScaleWorld(options, plan, itemScriptOf(jobs));
   for (const tab of world.tabs)
     world.clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
   await world.clock.advance(settleMs);
@@ -47,34 +50,28 @@ it('a member of an idle group of twenty sends at most 2 kB and 12 messages a sec
 });
 
 it('eighty ended jobs add little idle traffic', async () => {
-  const jobs = Array.from({ length: 80 }, (_, number): ScaleJob => ({
-    number,
+  const plans = Array.from({ length: 80 }, (_, number) => ({
+    ...plainJob,
     atMs: 0,
     submitter: number % 3,
     items: 4,
     itemMs: 20,
   }));
+  const jobs = simJobsOf('eighty', plans);
   const { world, rates } = await idleGroup(
     { seed: 'eighty', peers: 3, groups: 1, churn: 0, jobs: 0, lossShare: 0 },
     jobs,
   );
   const withNone = await rates(2 * idleMs);
-  const submitted = jobs.map((plan): ScaleSubmission => ({
-    plan,
-    id: undefined,
-    by: undefined,
-    home: undefined,
-    submittedMs: 0,
-  }));
-  for (const job of submitted) void submitScaleJob(world, job);
-  const { bus } = world.live[0]!.kernel;
-  const isDone = async ({ id, plan }: ScaleSubmission) =>
+  for (const job of jobs) void submitScaleJob(world, job);
+  const { bus } = world.live[0]!.process!.kernel;
+  const isDone = async ({ id, plan }: SimJob) =>
     id !== undefined &&
-    (await fetchScaleSpans(bus, id)).reduce(
+    (await fetchDecidedSpans(bus, id))?.reduce(
       (items, { range }) => items + range[1] - range[0],
       0,
     ) === plan.items;
-  for (let waits = 0; !(await Promise.all(submitted.map(isDone))).every(Boolean); waits++) {
+  for (let waits = 0; !(await Promise.all(jobs.map(isDone))).every(Boolean); waits++) {
     expect(waits).toBeLessThan(120);
     await world.clock.advance(1_000);
   }

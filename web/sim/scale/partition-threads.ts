@@ -1,4 +1,4 @@
-// Runs shards as threads. Each has a port to every other, and counts its exchanges in shared
+// Starts a run's threads. Each has a port to every other, and counts its exchanges in shared
 // memory.
 import {
   MessageChannel,
@@ -6,20 +6,20 @@ import {
   Worker,
   type MessagePort,
 } from 'node:worker_threads';
-import type { SimShards } from './thread-partition.ts';
+import type { SimThreads } from './thread-partition.ts';
 
-/** Garbage collection may pause a shard for seconds. One that is silent for this long has hung. */
+/** Garbage collection may pause a thread for seconds. One that is silent for this long has hung. */
 const silenceMsMax = 300_000;
 
 /** A thread's workerData. */
-export interface ShardThreadData {
+export interface SimThreadData {
   readonly index: number;
   /** Undefined at the thread's own index. */
   readonly ports: readonly (MessagePort | undefined)[];
   readonly exchanges: Int32Array;
 }
 
-export interface ShardThreadOptions {
+export interface SimThreadOptions {
   readonly program: URL;
   readonly count: number;
   /** Per thread. */
@@ -29,11 +29,11 @@ export interface ShardThreadOptions {
 }
 
 /**
- * Starts a thread per shard with `{ seat, data }`, and forwards the first thread's messages. If one
+ * Starts each thread with `{ seat, data }`, and forwards the first thread's messages. If one
  * fails, terminates the others and rejects.
  */
 export function runInThreads(
-  { program, count, heapMiB, youngMiB, data }: ShardThreadOptions,
+  { program, count, heapMiB, youngMiB, data }: SimThreadOptions,
   onMessage: (what: unknown) => void,
 ): Promise<void> {
   const exchanges = new Int32Array(new SharedArrayBuffer(4 * count));
@@ -48,7 +48,7 @@ export function runInThreads(
     }
   }
   const threads = ports.map((own, index) => {
-    const seat: ShardThreadData = { index, ports: own, exchanges };
+    const seat: SimThreadData = { index, ports: own, exchanges };
     return new Worker(program, {
       workerData: { seat, data },
       transferList: own.filter((port) => port !== undefined),
@@ -61,7 +61,7 @@ export function runInThreads(
       new Promise<void>((resolve, reject) => {
         thread.on('error', reject);
         thread.on('exit', (code) =>
-          code === 0 ? resolve() : reject(new Error(`a shard ended with ${code}`)),
+          code === 0 ? resolve() : reject(new Error(`a thread ended with ${code}`)),
         );
       }),
   );
@@ -74,7 +74,7 @@ export function runInThreads(
   );
 }
 
-export function threadShards({ index, ports, exchanges }: ShardThreadData): SimShards {
+export function connectThreads({ index, ports, exchanges }: SimThreadData): SimThreads {
   let round = 0;
   const receiveFrom = (from: number): Uint8Array => {
     for (
@@ -83,13 +83,13 @@ export function threadShards({ index, ports, exchanges }: ShardThreadData): SimS
       seen = Atomics.load(exchanges, from)
     ) {
       if (Atomics.wait(exchanges, from, seen, silenceMsMax) === 'timed-out')
-        throw new Error(`shard ${from} timed out`);
+        throw new Error(`thread ${from} timed out`);
     }
     const received = receiveMessageOnPort(ports[from]!) as
       | { readonly message: Uint8Array }
       | undefined;
     if (received === undefined)
-      throw new Error(`shard ${from} signalled an exchange but sent no message`);
+      throw new Error(`thread ${from} signalled an exchange but sent no message`);
     return received.message;
   };
   return {

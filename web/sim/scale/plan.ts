@@ -2,6 +2,7 @@
 // Times are the same at any size, and what happens in a group does not depend on the number of
 // groups.
 import { SeededRng } from '../seeded-rng.ts';
+import type { JobPlan } from '../scenario/plan.ts';
 
 export interface ScaleOptions {
   readonly seed: string;
@@ -34,14 +35,16 @@ export interface Departure {
   readonly replaced: boolean;
 }
 
-export interface ScaleJob {
-  readonly number: number;
-  readonly atMs: number;
-  /** The first tab to try as the submitter. If it is closed, the following ones are tried. */
-  readonly submitter: number;
-  readonly items: number;
-  readonly itemMs: number;
-}
+/** A closed job over a range, whose items all succeed. */
+export const plainJob = {
+  appends: [],
+  priority: 0,
+  throws: new Set<number>(),
+  hangs: new Set<number>(),
+  source: null,
+  saves: false,
+  stoppable: false,
+} satisfies Partial<JobPlan>;
 
 export interface PlannedPartition {
   readonly atMs: number;
@@ -56,7 +59,7 @@ export interface PlannedPartition {
 export interface ScalePlan {
   readonly startMs: readonly number[];
   readonly departures: readonly Departure[];
-  readonly jobs: readonly ScaleJob[];
+  readonly jobs: readonly JobPlan[];
   readonly cuts: readonly PlannedPartition[];
   /** When the faults end and every departed tab is back or replaced. */
   readonly calmMs: number;
@@ -123,8 +126,8 @@ export function scalePlanOf({
       backMs: draw.int(1_000, backMsMax),
       replaced: draw.chance(replacedShare),
     })),
-    jobs: Array.from({ length: jobs }, (_, number) => ({
-      number,
+    jobs: Array.from({ length: jobs }, () => ({
+      ...plainJob,
       atMs: draw.int(workFromMs, workUntilMs),
       submitter: draw.int(0, peers - 1),
       items: draw.int(8, 16),

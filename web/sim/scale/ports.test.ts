@@ -26,18 +26,18 @@ clockContract(vitestSuite(), () => {
   };
 });
 
-transportContract(vitestSuite('two shards'), () => {
-  const { clock, networks } = twoShards();
+transportContract(vitestSuite('two threads'), () => {
+  const { clock, networks } = twoThreads();
   return onClock(networks[0].transport(), networks[1].transport(), clock);
 });
 
-/** Two shards that exchange messages every 5 ms, as in a run with two threads. */
-function twoShards() {
+/** Two threads that exchange messages every 5 ms, as in a run with two threads. */
+function twoThreads() {
   const clock = new WheelClock();
-  const shard = (index: number) => {
+  const thread = (index: number) => {
     const traffic = new TrafficMeter();
     const frames = new ObjectBinding(traffic, false);
-    const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, {
+    const network = new ScaleNetwork(clock, seededRandom(`thread ${index}`), traffic, {
       ...wire,
       frames,
       thread: index,
@@ -45,7 +45,7 @@ function twoShards() {
     });
     return { frames, network };
   };
-  const [one, two] = [shard(0), shard(1)];
+  const [one, two] = [thread(0), thread(1)];
   clock.setBarrier(wire.delayMs, () => {
     const [toTwo, toOne] = [one.network.takeCrossings(1), two.network.takeCrossings(0)];
     two.network.receiveCrossings(0, toTwo);
@@ -58,8 +58,8 @@ function twoShards() {
   };
 }
 
-test('frames cross between two shards in the order sent', async () => {
-  const { clock, networks, frames } = twoShards();
+test('frames cross between two threads in the order sent', async () => {
+  const { clock, networks, frames } = twoThreads();
   const [near, far] = [networks[0].transport(), networks[1].transport()];
   const received: unknown[] = [];
   await far.start(peer('b'), (link) => {
@@ -82,8 +82,8 @@ test('frames cross between two shards in the order sent', async () => {
   expect(received).toEqual([frame, 9, { ...frame, gone: [peer('c')] }, 'closed']);
 });
 
-test('a crash or a long partition closes links on the other shard after a delay', async () => {
-  const { clock, networks } = twoShards();
+test('a crash or a long partition closes links on the other thread after a delay', async () => {
+  const { clock, networks } = twoThreads();
   const ends: string[] = [];
   const transports = [
     networks[0].transport(),

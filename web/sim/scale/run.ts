@@ -3,20 +3,19 @@
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import type { Violation } from '../checkers/violations.ts';
-import {
-  checkScaleResults,
-  awaitConvergence,
-  awaitScaleJobsEnded,
-  awaitRecordsDeleted,
-  awaitGroupsFormed,
-  shareJobs,
-} from './final-checks.ts';
-import { scaleScript, submitScaleJob, type ScaleSubmission } from './workload.ts';
+import { submitScaleJob } from './workload.ts';
 import { scalePlanOf, type PlannedPartition, type Departure, type ScaleOptions } from './plan.ts';
-import { ScaleChecker } from './ledger-checker.ts';
 import { ScaleWorld } from './world.ts';
-import { oneShard, type SimShards } from './thread-partition.ts';
+import { oneThread, type SimThreads } from './thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
+import { runFinalChecks } from '../checkers/final-checks.ts';
+import { fetchDecidedSpans, simJobsOf } from '../scenario/workload.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
+import { itemScriptOf } from '../scenario/item-scripts.ts';
+import { HistoryChecker } from '../checkers/history-checker.ts';
+import { compareViews } from '../checkers/liveness.ts';
+import { encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
+import { clockExchangeEveryMs } from '../../kernel/limits.ts';
 
 export interface ScaleResult {
   readonly violations: readonly Violation[];
@@ -55,26 +54,21 @@ const progressEveryMs = 2_000;
 const watchEveryMs = 4_000;
 const sidesMax = 3;
 
-/** Runs the simulation, or one shard of it. The result covers all shards. */
+/** Runs the simulation, or one thread of it. The result covers all threads. */
 export async function runAtScale(
   options: ScaleOptions,
-  shards: SimShards = oneShard,
+  threads: SimThreads = oneThread,
 ): Promise<ScaleResult> {
   const beganAt = performance.now();
   const plan = scalePlanOf(options);
-  const world = new ScaleWorld(options, plan, scaleScript(plan.jobs), shards);
-  const checker = new ScaleChecker(world);
+  const jobs = simJobsOf(options.seed, plan.jobs);
+  const world = new ScaleWorld(options, plan, itemScriptOf(jobs), threads);
+  const history = new HistoryChecker(world);
   const { clock, traffic } = world;
   const beganMs = clock.now();
-  const jobs = plan.jobs.map((job): ScaleSubmission => ({
-    plan: job,
-    id: undefined,
-    by: undefined,
-    home: undefined,
-    submittedMs: 0,
-  }));
   let heapBytes = 0;
   let rssBytes = 0;
+  let strangersMax = 0;
   const reportProgress = (what = '') => {
     world.log.note(`${clock.now()} ${traffic.messages} ${traffic.bytes} ${world.network.peers}`);
     const all = world.gather('news', {
@@ -104,8 +98,10 @@ export async function runAtScale(
   };
   const checkLoop = () => {
     clock.after(watchEveryMs, checkLoop);
-    void checker.sample();
-    void checker.groups();
+    void history.sample();
+    void compareViews(world).then(
+      ({ strangers }) => (strangersMax = Math.max(strangersMax, strangers)),
+    );
   };
 
   for (const tab of world.tabs) clock.after(plan.startMs[tab.number]!, () => void world.start(tab));
@@ -139,34 +135,20 @@ export async function runAtScale(
 
   reportProgress('the faults are over');
   const sentByCalm = traffic.snapshot();
-  shareJobs(world, jobs);
-  const gatherMs = await awaitGroupsFormed(world, checker);
-  reportProgress('every tab sees its group');
-  const finishMs = await awaitScaleJobsEnded(world, jobs);
-  shareJobs(world, jobs);
-  reportProgress('every job has ended');
-  const {
-    tookMs: convergeMs,
-    rounds,
-    clockBytes,
-    clockBytesMax,
-    replicas,
-  } = await awaitConvergence(world, checker, jobs);
-  reportProgress('all ledgers are equal');
-  const virtualMs = clock.now() - beganMs;
-  const sent = traffic.snapshot();
-  const { parts, items, surplusItems } = await checkScaleResults(world, jobs);
-  await awaitRecordsDeleted(world);
-  reportProgress('all results are read');
+  let sent = sentByCalm;
+  const endedMs = await runFinalChecks({ world, history, jobs, replacesUsers: true }, (name) => {
+    // Later traffic is the checkers' own.
+    if (name === 'ledgers') sent = traffic.snapshot();
+    reportProgress(`checked ${name}`);
+  });
+  const convergeMs = endedMs.ledgers - endedMs.ends;
+  const ledgers = await measureLedgers(world, history, jobs);
   const all = world.gather('results', {
     violations: world.violations.list,
     sent,
     sentByCalm,
-    parts,
-    items,
-    surplusItems,
     lost: world.network.lost,
-    strangersMax: checker.strangersMax,
+    strangersMax,
     hash: world.log.hash,
   });
   const sum = (of: (part: (typeof all)[number]) => number) =>
@@ -184,17 +166,12 @@ export async function runAtScale(
     peers: options.peers,
     groups: world.directory.groups,
     jobs: jobs.length,
-    parts: sum((part) => part.parts),
-    items: sum((part) => part.items),
-    surplusItems: sum((part) => part.surplusItems),
-    virtualMs,
-    gatherMs,
-    finishMs,
+    ...ledgers,
+    virtualMs: plan.calmMs + endedMs.ledgers,
+    gatherMs: endedMs.groups,
+    finishMs: endedMs.ends - endedMs.groups,
     convergeMs,
-    rounds,
-    replicas,
-    clockBytes,
-    clockBytesMax,
+    rounds: Math.ceil(convergeMs / clockExchangeEveryMs),
     messages: totalTraffic.messages,
     bytes: totalTraffic.bytes,
     bytesByCalm: byCalm.bytes,
@@ -205,6 +182,32 @@ export async function runAtScale(
     heapBytes,
     rssBytes,
     hash: all.map(({ hash }) => hash).join(' '),
+  };
+}
+
+async function measureLedgers(world: ScaleWorld, history: HistoryChecker, jobs: readonly SimJob[]) {
+  const sample = await history.sample();
+  const own = [];
+  for (const { id, number } of jobs) {
+    const all = sample.get(id!);
+    if (all === undefined) continue;
+    const { by, summary, clock, surplusItems } = all[0]!;
+    const spans = (await fetchDecidedSpans(by.kernel.bus, summary.id)) ?? [];
+    const parts = new Set(spans.map(({ event }) => event)).size;
+    const bytes = encodeWire(clock).length;
+    own.push({ number, parts, items: summary.committed, surplusItems, bytes, count: all.length });
+  }
+  const reports = world.gather('ledgers', own).flat();
+  const perJob = [...new Map(reports.map((report) => [report.number, report])).values()];
+  const total = (key: keyof (typeof reports)[number], of = perJob) =>
+    of.reduce((sum, report) => sum + report[key], 0);
+  return {
+    parts: total('parts'),
+    items: total('items'),
+    surplusItems: total('surplusItems'),
+    replicas: total('count', reports) / Math.max(1, perJob.length),
+    clockBytes: Math.round(total('bytes') / Math.max(1, perJob.length)),
+    clockBytesMax: Math.max(0, ...perJob.map(({ bytes }) => bytes)),
   };
 }
 

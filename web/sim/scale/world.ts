@@ -1,94 +1,66 @@
-// Very many tabs in one process, each a full kernel on lightweight ports. A tab is a user with a
-// store, and may or may not have a running process.
-import { startKernel, type Kernel } from '../../kernel/kernel.ts';
-import type { PeerId } from '../../kernel/lib/ids.ts';
+// The world for very many tabs: lightweight ports, no online checkers, and optionally threads.
 import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Outcome } from '../../kernel/lib/outcome.ts';
-import type { Platform, Storage } from '../../kernel/platform.ts';
-import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
-import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
+import type { Storage } from '../../kernel/platform.ts';
+import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { testCoder } from '../../kernel/testing/test-coder.ts';
-import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
+import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import { bootDocument as bootDocumentOfTabs } from '../boot-document.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { SimEventHash } from '../world/event-hash.ts';
-import { Violations } from '../checkers/violations.ts';
 import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleDirectory, type DirectoryChange } from './network/directory.ts';
 import { ScaleNetwork, type CrossThreadEvent } from './network/network.ts';
 import type { ScaleOptions, ScalePlan } from './plan.ts';
-import {
-  allGather,
-  inOrderOfStart,
-  oneShard,
-  shardsOfTabs,
-  type SimShards,
-} from './thread-partition.ts';
+import { inOrderOfStart, threadsOfTabs, type SimThreads } from './thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 import { WheelClock } from './wheel-clock.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
+import { CheckedWorld, networkName, quotaBytes, type CheckedTab } from '../world/checked-world.ts';
+import { configureDonor } from '../../kernel/testing/world.ts';
+import type { itemScriptOf } from '../scenario/item-scripts.ts';
 
 /** The normal boot document, with the object binding instead of MessagePack. */
 export const scaleBootDocument = bootDocumentOfTabs.replace(
   '<binding name="msgpack"/>',
   '<binding name="objects"/>',
 );
-export const networkName = 'sim';
 /** The minimum delay of a message. */
 const networkDelayMs = 5;
-/** The delay to another shard. Most such traffic goes to other groups, which are further away. */
+/** The delay to another thread. Most such traffic goes to other groups, which are further away. */
 const crossingMs = 20;
 /** From this many peers on, a smaller share of the messages is a good enough sample. */
 const manyPeers = 2_000;
 /** Below this many peers, every message is measured. */
 const fewPeers = 10;
-const quotaBytes = 64 * 1024 * 1024;
-const machine = { cores: 1, memoryMiB: null, visible: () => true, watch: () => () => undefined };
 
-export interface ScaleProcess {
-  readonly tab: ScaleTab;
-  readonly kernel: Kernel;
-  readonly clock: TabClock;
-}
-
-export interface ScaleTab {
-  readonly number: number;
+export interface ScaleTab extends CheckedTab {
   /** Its position in the start order. */
   readonly rank: number;
   /** How many times it has started. */
   lives: number;
   /** Determines its identity. Changes when the user is replaced. */
   user: number;
-  store: Storage;
-  process: ScaleProcess | undefined;
-  starting: boolean;
 }
 
-export class ScaleWorld {
+export class ScaleWorld extends CheckedWorld<ScaleTab> {
   readonly clock = new WheelClock();
   readonly traffic: TrafficMeter;
-  readonly log = new SimEventHash();
-  readonly violations: Violations;
   readonly network: ScaleNetwork;
   readonly directory: ScaleDirectory;
-  /** Only this shard's tabs. */
   readonly tabs: readonly ScaleTab[];
-  readonly #byNumber: ReadonlyMap<number, ScaleTab>;
   readonly #binding: ObjectBinding;
-  readonly #byPeer = new Map<PeerId, ScaleProcess>();
 
   constructor(
     readonly options: ScaleOptions,
     plan: Pick<ScalePlan, 'startMs'>,
-    private readonly script: (offset: number, index: number) => Scripted,
-    readonly shards: SimShards = oneShard,
+    private readonly script: ReturnType<typeof itemScriptOf>,
+    threads?: SimThreads,
   ) {
+    super(options.seed, undefined, threads);
     const { seed, peers, groups } = options;
-    const { index, count } = shards;
+    const { index, count } = this.threads;
     const groupPeersMax = Math.ceil(peers / groups);
     this.traffic = new TrafficMeter(peers < fewPeers ? 1 : peers < manyPeers ? 32 : 256);
-    this.violations = new Violations(this.log, () => this.clock.now());
     this.#binding = new ObjectBinding(this.traffic, options.freezes ?? false);
     this.network = new ScaleNetwork(
       this.clock,
@@ -99,7 +71,6 @@ export class ScaleWorld {
         crossingMs,
         jitterMs: 10,
         lossShare: options.lossShare ?? 0.05,
-        retransmitMs: 200,
         noticeMs: 3_000,
         frames: this.#binding,
         thread: index,
@@ -112,10 +83,10 @@ export class ScaleWorld {
       verify: testSigner('directory').verify,
     });
     this.directory.isReplicated = count > 1;
-    const shardOf = shardsOfTabs(plan.startMs, groupPeersMax, count);
+    const threadOf = threadsOfTabs(plan.startMs, groupPeersMax, count);
     this.tabs = inOrderOfStart(plan.startMs)
       .flatMap((number, rank): ScaleTab[] => {
-        if (shardOf[number] !== index) return [];
+        if (threadOf[number] !== index) return [];
         return [
           {
             number,
@@ -129,30 +100,8 @@ export class ScaleWorld {
         ];
       })
       .toSorted((a, b) => a.number - b.number);
-    this.#byNumber = new Map(this.tabs.map((tab) => [tab.number, tab]));
-    // A message between shards takes at least one exchange interval, so none arrives late.
+    // A message between threads takes at least one exchange interval, so none arrives late.
     if (count > 1) this.clock.setBarrier(crossingMs, () => this.#exchange());
-  }
-
-  /** Undefined if the tab is on another shard. */
-  tabAt(number: number): ScaleTab | undefined {
-    return this.#byNumber.get(number);
-  }
-
-  /**
-   * Collects one value from every shard, in order. All must be at the same barrier, named `what`.
-   */
-  gather<T>(what: string, mine: T): readonly T[] {
-    return allGather(this.shards, what, mine);
-  }
-
-  /** The running processes. */
-  get live(): ScaleProcess[] {
-    return this.tabs.flatMap(({ process }) => process ?? []);
-  }
-
-  processAt(peer: PeerId): ScaleProcess | undefined {
-    return this.#byPeer.get(peer);
   }
 
   /** Opens the tab, unless it is open. */
@@ -165,27 +114,16 @@ export class ScaleWorld {
       originMs: draw.int(0, 1_000_000),
       wallOffMs: draw.chance(0.1) ? draw.int(-60_000, 60_000) : 0,
     });
-    const platform: Platform = {
+    const started = await this.openTab({
+      name: `${this.seed} person ${tab.user}`,
+      boot: { bootDocument: scaleBootDocument, network: networkName, bindings: [this.#binding] },
+      cores: 1,
       clock,
       random: seededRandom(life),
-      digest: testDigest,
-      coder: testCoder,
-      signer: testSigner(`${this.options.seed} person ${tab.user}`),
       storage: whileAlive(tab.store, clock),
-      transport: this.network.transport(),
       directory: this.directory.directory(tab.rank),
-      sandbox: scriptedSandbox(clock, (index, span) => this.script(span.offset, index)),
-      machine,
-      report: (level, message, detail) => {
-        if (level !== 'bug' || !clock.alive) return;
-        const text = detail instanceof Error ? (detail.stack ?? detail.message) : String(detail);
-        this.violations.add('S12', `tab ${tab.number}: ${message}: ${text}`);
-      },
-    };
-    const started = await startKernel(platform, {
-      bootDocument: scaleBootDocument,
-      network: networkName,
-      bindings: [this.#binding],
+      sandbox: scriptedSandbox(clock, (index, span) => this.script(index, span, tab.number)),
+      report: this.reporterOf(tab, clock),
     });
     tab.starting = false;
     if (!started.ok) {
@@ -193,37 +131,23 @@ export class ScaleWorld {
       this.violations.add('S12', `tab ${tab.number} did not start: ${started.fault.message}`);
       return;
     }
-    const kernel = started.value;
-    tab.process = { tab, kernel, clock };
-    this.#byPeer.set(kernel.self.peer, tab.process);
-    await kernel.bus.ask(resourcesContract, 'limits', 'update', {
-      cores: 1,
-      idleAfterSeconds: 0,
-      whenBusy: 'ignore',
-    });
-    await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating: true });
+    const { kernel } = started.value;
+    tab.process = { ...started.value, number: tab.number, clock };
+    this.processes.set(kernel.self.peer, tab.process);
+    await configureDonor(kernel, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
   }
 
   /** Kills the process without a shutdown. */
   crash(tab: ScaleTab): void {
-    const { process } = tab;
-    if (process === undefined) return;
-    const { peer } = process.kernel.self;
+    if (tab.process !== undefined) this.kill(tab.process);
     tab.process = undefined;
-    process.clock.die();
-    this.#byPeer.delete(peer);
-    this.network.crash(peer);
-    this.directory.crash(peer);
   }
 
   /** Shuts down gracefully. */
   async leave(tab: ScaleTab): Promise<void> {
     const { process } = tab;
     if (process === undefined) return;
-    await Promise.race([
-      process.kernel.stop(),
-      new Promise<void>((resolve) => void this.clock.after(1_000, resolve)),
-    ]);
+    await this.shutDown(process);
     if (tab.process === process) this.crash(tab);
   }
 
@@ -234,9 +158,9 @@ export class ScaleWorld {
   }
 
   #exchange(): void {
-    const { index, count } = this.shards;
-    const crossings = Array.from({ length: count }, (_, shard) =>
-      shard === index ? [] : this.network.takeCrossings(shard),
+    const { index, count } = this.threads;
+    const crossings = Array.from({ length: count }, (_, thread) =>
+      thread === index ? [] : this.network.takeCrossings(thread),
     );
     const all = this.gather<{
       readonly crossings: readonly (readonly CrossThreadEvent[])[];
@@ -246,8 +170,8 @@ export class ScaleWorld {
       changes: this.directory.takeChanges(),
     });
     this.directory.receiveChanges(all.flatMap(({ changes }) => changes));
-    all.forEach((received, shard) => {
-      if (shard !== index) this.network.receiveCrossings(shard, received.crossings[index] ?? []);
+    all.forEach((received, thread) => {
+      if (thread !== index) this.network.receiveCrossings(thread, received.crossings[index] ?? []);
     });
   }
 

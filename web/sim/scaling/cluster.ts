@@ -1,32 +1,24 @@
 // Full kernels in virtual time, on machines that can be used, suspended and closed. Only items and
 // the network take time.
-import { startKernel, type Kernel } from '../../kernel/kernel.ts';
+import type { Kernel } from '../../kernel/kernel.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, unwrap, type Outcome } from '../../kernel/lib/outcome.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Binding } from '../../kernel/network/binding.ts';
-import type {
-  Clock,
-  Link,
-  MachineListener,
-  Platform,
-  Sandbox,
-  Storage,
-  Transport,
-} from '../../kernel/platform.ts';
-import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { Clock, Link, Sandbox, Storage, Transport } from '../../kernel/platform.ts';
+import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
-import { testCoder } from '../../kernel/testing/test-coder.ts';
-import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
-import { ScaleDirectory } from '../scale/network/directory.ts';
 import { ScaleNetwork } from '../scale/network/network.ts';
 import { ObjectBinding } from '../scale/network/object-binding.ts';
 import { TrafficMeter } from '../scale/network/traffic-meter.ts';
 import { WheelClock } from '../scale/wheel-clock.ts';
-import { networkName, scaleBootDocument } from '../scale/world.ts';
+import { scaleBootDocument } from '../scale/world.ts';
 import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
+import { networkName } from '../world/checked-world.ts';
+import { configureDonor, World } from '../../kernel/testing/world.ts';
+import { MemoryDirectory } from '../../kernel/testing/memory-directory.ts';
 
 const dialFailsAfterMs = 8_000;
 
@@ -56,12 +48,12 @@ export interface Tab {
   close(): void;
 }
 
-export class Cluster {
+export class Cluster extends World {
   readonly clock = new WheelClock();
   readonly bugs: string[] = [];
   readonly #frames = new ObjectBinding(new TrafficMeter(), false);
-  readonly #network: ScaleNetwork;
-  readonly #directory: ScaleDirectory;
+  readonly network: ScaleNetwork;
+  readonly directory: MemoryDirectory;
   readonly #senders: { readonly uplink: SharedUplink; readonly control: TrafficMeter }[] = [];
   readonly #disks = new Map<string, Storage>();
   readonly #profiles = new Map<PeerId, string>();
@@ -69,24 +61,22 @@ export class Cluster {
   readonly #sides = new Map<PeerId, number>();
 
   constructor(private readonly options: ClusterOptions) {
+    super();
     const { seed, groupSize } = options;
-    this.#network = new ScaleNetwork(
+    this.network = new ScaleNetwork(
       this.clock,
       seededRandom(`${seed} network`),
       new TrafficMeter(),
       {
         delayMs: 0.45 * roundTripMs,
         jitterMs: 0.1 * roundTripMs,
-        lossShare: 0,
-        retransmitMs: 200,
         noticeMs: 3_000,
         frames: this.#frames,
       },
     );
-    this.#directory = new ScaleDirectory(this.clock, seededRandom(`${seed} directory`), {
+    this.directory = new MemoryDirectory(this.clock, seededRandom(`${seed} directory`), {
       groupPeersMax: groupSize,
       delayMs: roundTripMs / 2,
-      verify: testSigner('directory').verify,
     });
   }
 
@@ -107,33 +97,8 @@ export class Cluster {
     const name = `${this.options.seed} tab ${rank}`;
     const { profile = name } = options;
     const random = seededRandom(name);
-    const wire = this.#transport(profile, clock);
-    const directory = this.#directory.directory(rank);
     if (!this.#disks.has(profile))
       this.#disks.set(profile, memoryStorage(random, { durable: true, quotaBytes: 2 ** 33 }));
-    let user: MachineListener | undefined;
-    const platform: Platform = {
-      clock,
-      random,
-      digest: testDigest,
-      coder: testCoder,
-      signer: testSigner(profile),
-      storage: sessionOf(this.#disks.get(profile)!),
-      transport: uplink.wrap(wire),
-      directory,
-      sandbox: sandbox(clock),
-      machine: {
-        cores: limits.cores + 1,
-        memoryMiB: 16_384,
-        visible: () => true,
-        watch: (listener) => {
-          user = listener;
-          return () => (user = undefined);
-        },
-      },
-      report: (level, message, detail) =>
-        void (level === 'bug' && clock.alive && this.bugs.push(`${message}: ${String(detail)}`)),
-    };
     const binding: Binding = {
       name: this.#frames.name,
       encode: (frame) => {
@@ -142,42 +107,50 @@ export class Cluster {
       },
       decode: (bytes) => this.#frames.decode(bytes),
     };
-    const kernel = unwrap(
-      await startKernel(platform, {
-        bootDocument: scaleBootDocument,
-        network: networkName,
-        bindings: [binding],
+    const { kernel, input } = unwrap(
+      await this.openTab({
+        name: profile,
+        boot: { bootDocument: scaleBootDocument, network: networkName, bindings: [binding] },
+        cores: limits.cores + 1,
+        memoryMiB: 16_384,
+        clock,
+        random,
+        storage: sessionOf(this.#disks.get(profile)!),
+        wrapTransport: (wire) => uplink.wrap(this.#behindFirewall(wire, profile, clock)),
+        sandbox: sandbox(clock),
+        report: (level, message, detail) =>
+          void (level === 'bug' && clock.alive && this.bugs.push(`${message}: ${String(detail)}`)),
       }),
     );
     const { peer } = kernel.self;
-    unwrap(await kernel.bus.ask(resourcesContract, 'limits', 'update', limits));
-    unwrap(await kernel.bus.ask(resourcesContract, 'consent', 'replace', { donating }));
+    unwrap(await configureDonor(kernel, limits, donating));
     const crash = () => {
       clock.die();
-      this.#network.crash(peer);
-      directory.stop();
+      this.disconnect(kernel);
     };
     return {
       name,
       kernel,
-      pressKey: () => user?.input(),
+      pressKey: input,
       sleep: () => {
         clock.sleep();
         this.#setSide(peer, rank);
-        this.#directory.suspend(peer);
+        this.directory.suspend(peer);
       },
       wake: () => {
         this.#setSide(peer, 0);
         clock.thaw();
-        this.#directory.resume(peer);
+        this.directory.resume(peer);
       },
       crash,
       close: () => {
         if (clock.frozen) return crash();
         void kernel.stop();
         return void this.clock.after(1, () => {
-          wire.stop();
-          crash();
+          // Unlike after a crash, the browser closes the links.
+          clock.die();
+          this.network.leave(peer);
+          this.directory.crash(peer);
         });
       },
     };
@@ -185,11 +158,10 @@ export class Cluster {
 
   #setSide(peer: PeerId, side: number): void {
     this.#sides.set(peer, side);
-    this.#network.partition((each) => this.#sides.get(each) ?? 0);
+    this.network.partition((each) => this.#sides.get(each) ?? 0);
   }
 
-  #transport(profile: string, clock: Clock): Transport {
-    const wire = this.#network.transport();
+  #behindFirewall(wire: Transport, profile: string, clock: Clock): Transport {
     const unlessBlocked = (peer: PeerId, dial: () => Promise<Outcome<Link>>) =>
       this.options.isBlocked?.(profile, this.#profiles.get(peer) ?? '') === true
         ? new Promise<Outcome<Link>>((resolve) => {
@@ -197,15 +169,13 @@ export class Cluster {
           })
         : dial();
     return {
+      ...wire,
       start: (self, onLink) => {
         this.#profiles.set(self, profile);
         return wire.start(self, onLink);
       },
       dial: (peer) => unlessBlocked(peer, () => wire.dial(peer)),
       dialThrough: (peer, carry) => unlessBlocked(peer, () => wire.dialThrough(peer, carry)),
-      introduces: () => wire.introduces(),
-      answer: (peer, offer) => wire.answer(peer, offer),
-      stop: () => wire.stop(),
     };
   }
 }

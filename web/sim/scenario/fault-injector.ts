@@ -3,8 +3,9 @@ import { unreachable } from '../../kernel/lib/unreachable.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { hoardLocks } from './lock-hoarder.ts';
 import type { SimFault } from './plan.ts';
-import { updateJobSettings, type SimJob } from './workload.ts';
+import { updateJobSettings } from './workload.ts';
 import type { SimTab, SimWorld } from '../world/world.ts';
+import type { SimJob } from './sim-job.ts';
 
 const mutedNoticeMs = 6_000;
 const reloadMs = 300;

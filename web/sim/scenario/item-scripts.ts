@@ -5,7 +5,7 @@ import type { SandboxSpan } from '../../kernel/protocol/sandbox/sandbox-types.ts
 import { chainResultOf, type Chain, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { longItemMs, sourceItemBytesMin, stoppableItemMs, type JobPlan } from './plan.ts';
-import type { SimJob } from './workload.ts';
+import type { SimJob } from './sim-job.ts';
 
 export const jobOffsetOf = (job: number) => (job + 1) * 1_000_000;
 export const expectedValueOf = (job: Pick<SimJob, 'number' | 'plan'>, index: number) =>

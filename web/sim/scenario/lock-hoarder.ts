@@ -16,7 +16,7 @@ export async function hoardLocks(world: SimWorld, tab: SimTab, ms: number): Prom
   if (process === undefined) return;
   const { bus, self } = process.kernel;
   const by = self.peer;
-  for (const until = world.clock.now() + ms; world.clock.now() < until && process.living.alive;) {
+  for (const until = world.clock.now() + ms; world.clock.now() < until && process.clock.alive;) {
     for (const { id, holders } of world.queueChecker.storedRecords()) {
       for (const store of holders) {
         const peer = world.leaderOf(store);

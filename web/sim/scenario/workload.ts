@@ -12,10 +12,12 @@ import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { testDigest } from '../../kernel/testing/test-crypto.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { initialItemsOf, jobOffsetOf, expectedValueOf } from './item-scripts.ts';
+import { initialItemsOf, jobOffsetOf, expectedValueOf, sourceBytes } from './item-scripts.ts';
 import { stoppableItemMs, type JobPlan, type PutPlan } from './plan.ts';
 import { abbreviateId } from '../checkers/queue-checker.ts';
 import type { SimProcess, SimTab, SimWorld } from '../world/world.ts';
+import type { CheckedTab, CheckedWorld, TabProcess } from '../world/checked-world.ts';
+import type { SimJob, SimObject } from './sim-job.ts';
 
 const lifeMs = 3_600_000;
 const retryMs = 700;
@@ -29,36 +31,21 @@ const itemMs = 2_000;
 const spansMax = 10_000;
 const readTimeoutMs = 10_000;
 
-export interface SimJob {
-  readonly number: number;
-  readonly plan: JobPlan;
-  /** The bytes of its input object, if any. */
-  readonly source: Uint8Array | undefined;
-  /** Set once the submission is complete and the tab may close. */
-  id: JobId | undefined;
-  cancelAsked: boolean;
-  /** By item: the event whose result the submitter has seen. It must never change. */
-  readonly shown: Map<number, EventId>;
-}
+export const simJobsOf = (seed: string, plans: readonly JobPlan[]): SimJob[] =>
+  plans.map((plan, number) => {
+    const source = plan.source === null ? undefined : sourceBytes(seed, number, plan);
+    return { number, plan, source, id: undefined, cancelAsked: false, shown: new Map() };
+  });
 
-export interface SimObject {
-  readonly segments: readonly Uint8Array[];
-  readonly id: ObjectId;
-  /** Other stores that acknowledged a copy. */
-  readonly copies: number;
-  /** Whether the uploader's own copy survives a reload. */
-  readonly durable: boolean;
-}
-
-const sleep = (process: SimProcess, ms: number) =>
+const sleep = (process: TabProcess, ms: number) =>
   new Promise<void>((resolve) => process.clock.after(ms, resolve));
 
 /** `source` is the job's input object, if any. */
 export async function submitSimJob(
-  world: SimWorld,
-  tab: SimTab,
+  world: CheckedWorld,
+  tab: CheckedTab,
   job: SimJob,
-  source: SimObject | undefined,
+  source?: SimObject,
 ): Promise<void> {
   const { process } = tab;
   if (process === undefined) return;
@@ -141,6 +128,7 @@ export async function submitSimJob(
         );
         if (submitted.ok) {
           job.id = id;
+          job.origin = { tab: tab.number, identity: self.identity, home: manifest.home };
           world.note(`job ${job.number} is ${id}`);
           return;
         }
@@ -310,7 +298,7 @@ export async function collectResults(
 }
 
 /** Checks that a result that the submitter has seen does not change. */
-export function checkResultUnchanged(world: SimWorld, job: SimJob, span: DecidedSpan): void {
+export function checkResultUnchanged(world: CheckedWorld, job: SimJob, span: DecidedSpan): void {
   for (let index = span.range[0]; index < span.range[1]; index++) {
     const before = job.shown.get(index);
     if (before !== undefined && before !== span.event)
@@ -326,7 +314,7 @@ export function checkResultUnchanged(world: SimWorld, job: SimJob, span: Decided
  * unreadable.
  */
 export async function checkValues(
-  world: SimWorld,
+  world: CheckedWorld,
   bus: Bus,
   job: SimJob,
   span: DecidedSpan,

@@ -1,28 +1,22 @@
 // Runs sharded jobs on several groups of full kernels under the faults of a plan, and checks the
 // invariants.
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
-import { awaitJobsEnded, fetchJobSummary } from '../checkers/final-checks.ts';
+import { runFinalChecks } from '../checkers/final-checks.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { FaultInjector } from '../scenario/fault-injector.ts';
 import { HistoryChecker } from '../checkers/history-checker.ts';
-import { itemScriptOf, sourceBytes } from '../scenario/item-scripts.ts';
-import { checkUsage } from '../checkers/usage-checker.ts';
+import { itemScriptOf } from '../scenario/item-scripts.ts';
 import type { Violation } from '../checkers/violations.ts';
-import { appendRest, putSource, submitSimJob, type SimJob } from '../scenario/workload.ts';
+import { appendRest, putSource, submitSimJob, simJobsOf } from '../scenario/workload.ts';
 import { SimWorld, type SimProcess, type SimWorldOptions } from '../world/world.ts';
-import {
-  checkAccepted,
-  checkAccusations,
-  checkCleanUp,
-  checkReadable,
-  CheckingReader,
-} from './checks.ts';
-import { DisputeChecker } from './dispute-checker.ts';
+import { checkAccepted, CheckingReader } from '../checkers/sharded-results.ts';
+import { DisputeChecker } from '../checkers/dispute-checker.ts';
 import { kindOf, shardedPlanOf, type GroupFault } from './plan.ts';
+import { fetchJobSummary } from '../checkers/job-queries.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
 
 const inspectEveryMs = 2_500;
 const appendEveryMs = 12_000;
-const finishMsMax = 300_000;
 
 export interface ShardedResult {
   readonly violations: readonly Violation[];
@@ -56,10 +50,7 @@ export async function runSharded(
   options: SimWorldOptions = {},
   plan = shardedPlanOf(seed),
 ): Promise<ShardedResult> {
-  const jobs = plan.jobs.map((job, number): SimJob => {
-    const source = job.source === null ? undefined : sourceBytes(seed, number, job);
-    return { number, plan: job, source, id: undefined, cancelAsked: false, shown: new Map() };
-  });
+  const jobs = simJobsOf(seed, plan.jobs);
   const submitted = () => jobs.filter(({ id }) => id !== undefined);
   const disputes = new DisputeChecker(jobs);
   const script = itemScriptOf(jobs, plan.liar, (...run) => disputes.returnedWrong(...run));
@@ -75,7 +66,7 @@ export async function runSharded(
   );
   const { clock } = world;
   const faults = new FaultInjector(world, jobs);
-  const history = new HistoryChecker(world.violations);
+  const history = new HistoryChecker(world);
   const covered = new Set<string>([
     ...plan.groupFaults.map(([, { kind }]) => kind),
     ...(plan.labels ?? []),
@@ -85,10 +76,7 @@ export async function runSharded(
 
   const inspect = async () => {
     world.later(inspectEveryMs, () => void inspect());
-    await history.sample(
-      world.live.map(({ process }) => process!),
-      submitted().map(({ id }) => id!),
-    );
+    await history.sample();
     for (const job of submitted()) {
       const { process } = world.tabs[job.plan.submitter]!;
       if (process === undefined) continue;
@@ -114,17 +102,14 @@ export async function runSharded(
   await clock.advance(plan.calmMs);
   await clock.finish(faults.endAll());
 
-  const calmAt = clock.now();
-  const hasEnded = await awaitJobsEnded(world, jobs, finishMsMax);
-  const finishMs = clock.now() - calmAt;
-  if (hasEnded) {
-    // Check before any read, because a reader would notify its group that the job has ended.
-    await checkCleanUp(world, submitted());
-    await clock.finish(checkAccusations(world, submitted(), plan.liar));
-    if (await checkReadable(world, disputes, submitted()))
-      await clock.finish(checkUsage(world, submitted()), finishMsMax);
-    await clock.advance(inspectEveryMs);
-  }
+  const { ends: finishMs } = await runFinalChecks({
+    world,
+    history,
+    jobs,
+    disputes,
+    liar: plan.liar,
+  });
+  await clock.advance(inspectEveryMs);
   const needed = submitted().reduce(
     (sum, job) => sum + job.plan.items * quorumOf(job.plan.shardable!),
     0,

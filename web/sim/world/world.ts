@@ -1,13 +1,12 @@
-// The simulated world: one clock, network and directory, and the tabs, each a full kernel on its
-// own ports. A tab is a profile (store and identity) that may or may not have a running process.
-import { startKernel, type Kernel } from '../../kernel/kernel.ts';
+// The world with every fault and online checker: slow and failing disks, drifting clocks, second
+// tabs, corrupt messages and instrumented services.
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import type { PeerId, StoreId } from '../../kernel/lib/ids.ts';
 import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { groupPeersMax } from '../../kernel/limits.ts';
 import { migrateStorage } from '../../kernel/storage-migration.ts';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
-import type { Machine, Platform, Storage, WriteOp } from '../../kernel/platform.ts';
+import type { Storage, WriteOp } from '../../kernel/platform.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
@@ -16,13 +15,11 @@ import { MemoryDirectory } from '../../kernel/testing/memory-directory.ts';
 import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { testCoder } from '../../kernel/testing/test-coder.ts';
-import { testDigest, testSigner } from '../../kernel/testing/test-crypto.ts';
+import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { bootDocument } from '../boot-document.ts';
 import { CheckpointChecker } from '../checkers/checkpoint-checker.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { SimEventHash } from './event-hash.ts';
 import { withForgedSlices } from '../scenario/slice-forger.ts';
 import { ForgeryChecker } from '../checkers/forgery-checker.ts';
 import { LedgerDurabilityChecker } from '../checkers/ledger-durability-checker.ts';
@@ -30,8 +27,15 @@ import type { SimPlan, TabPlan } from '../scenario/plan.ts';
 import { QueueChecker } from '../checkers/queue-checker.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { TabStorage, type StorageFaults } from './tab-storage.ts';
-import { Violations } from '../checkers/violations.ts';
 import { instrumentedServices } from '../checkers/instrumented-services.ts';
+import {
+  CheckedWorld,
+  networkName,
+  quotaBytes,
+  type CheckedTab,
+  type TabProcess,
+} from './checked-world.ts';
+import { configureDonor } from '../../kernel/testing/world.ts';
 
 /** A bug injected into a tab's ports or services, to test the checkers. */
 export interface PlantedBug {
@@ -48,14 +52,8 @@ export interface SimWorldOptions {
   readonly plant?: PlantedBug;
 }
 
-/** One run of a tab, from start to exit. */
-export interface SimProcess {
-  /** The tab's number. */
-  readonly number: number;
-  readonly kernel: Kernel;
-  readonly clock: TabClock;
+export interface SimProcess extends TabProcess {
   readonly storage: TabStorage;
-  readonly input: () => void;
   /** How many parts it currently believes it owns. */
   readonly owns: () => number;
   /** The next item silently kills every sandbox of the tab. */
@@ -63,34 +61,25 @@ export interface SimProcess {
   /** Some of its messages have a flipped bit. */
   junk: boolean;
   leaving: boolean;
-  readonly living: { alive: boolean };
   /** The in-memory store used until the tab's database opens. It is lost with the page. */
   readonly memory: Storage | undefined;
 }
 
-export interface SimTab {
-  readonly number: number;
+export interface SimTab extends CheckedTab {
   readonly plan: TabPlan;
   readonly faults: StorageFaults;
-  store: Storage;
   process: SimProcess | undefined;
   /** A second tab of the same browser, with the same identity and only an in-memory store. */
   twin: SimProcess | undefined;
-  /** Its store and user are gone permanently. */
-  lost: boolean;
-  starting: boolean;
 }
 
-const quotaBytes = 64 * 1024 * 1024;
 const junkShare = 0.01;
 /** A tab waits this long for its database, then starts without it. */
 const databaseWaitMs = 3_000;
 const noStorageFaults: StorageFaults = { refuse: 0, full: false, writeMsMax: 0 };
 
-export class SimWorld {
-  readonly clock = new VirtualClock(undefined, 'microtasks');
-  readonly log: SimEventHash;
-  readonly violations: Violations;
+export class SimWorld extends CheckedWorld<SimTab> {
+  readonly clock = new VirtualClock();
   readonly network: MemoryNetwork;
   readonly directory: MemoryDirectory;
   readonly tabs: readonly SimTab[];
@@ -102,17 +91,16 @@ export class SimWorld {
   readonly #storeOf = new Map<PeerId, StoreId>();
   readonly #tabOf = new Map<PeerId, number>();
   readonly #openingSecondTabs = new Set<SimTab>();
-  #processes = 0;
+  #lives = 0;
 
   constructor(
-    readonly seed: string,
+    seed: string,
     readonly plan: SimPlan,
     private readonly options: SimWorldOptions,
     /** Scripts item `index` of a span. */
     private readonly script: (index: number, span: SandboxSpan, tab: number) => Scripted,
   ) {
-    this.log = new SimEventHash(options.trace);
-    this.violations = new Violations(this.log, () => this.clock.now());
+    super(seed, options.trace);
     const draw = new SeededRng(`${seed} network`);
     const bytes = seededRandom(`${seed} bindings`);
     const fraction = () => (plan.heavy ? draw.heavyTail(8) : draw.fraction());
@@ -160,18 +148,6 @@ export class SimWorld {
     }));
   }
 
-  get live(): SimTab[] {
-    return this.tabs.filter(({ process }) => process !== undefined);
-  }
-
-  note(what: string): void {
-    this.log.note(`${this.clock.now().toFixed(3)} ${what}`);
-  }
-
-  later(ms: number, run: () => void): void {
-    this.clock.after(ms, run);
-  }
-
   /**
    * Opens the tab, unless it is open. If its database takes too long (`databaseMs`), it starts
    * without it and restarts once it opens.
@@ -179,7 +155,7 @@ export class SimWorld {
   async start(tab: SimTab, databaseMs = 0): Promise<void> {
     if (tab.process !== undefined || tab.starting || tab.lost) return;
     tab.starting = true;
-    const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
+    const life = `${this.seed} tab ${tab.number} life ${this.#lives++}`;
     const memory = databaseMs > databaseWaitMs ? this.#memory(life) : undefined;
     if (memory !== undefined) {
       this.note(`tab ${tab.number} begins without its database`);
@@ -190,12 +166,8 @@ export class SimWorld {
     if (tab.process === undefined) return;
     const { kernel } = tab.process;
     this.note(`tab ${tab.number} is ${kernel.self.peer}`);
-    await kernel.bus.ask(resourcesContract, 'limits', 'update', {
-      cores: tab.plan.cores,
-      idleAfterSeconds: 1,
-      whenBusy: 'ignore',
-    });
-    await this.consent(tab, tab.plan.donates);
+    const { cores, donates } = tab.plan;
+    await configureDonor(kernel, { cores, idleAfterSeconds: 1, whenBusy: 'ignore' }, donates);
   }
 
   /** Returns undefined if the kernel cannot start. The user would see why, and retry later. */
@@ -207,7 +179,6 @@ export class SimWorld {
   ): Promise<SimProcess | undefined> {
     const own = memory ?? tab.store;
     const draw = new SeededRng(`${life} ports`);
-    const random = seededRandom(life);
     const clock = new TabClock(this.clock, {
       originMs: draw.int(0, 1_000_000),
       wallOffMs: tab.plan.wallOffMs,
@@ -224,44 +195,13 @@ export class SimWorld {
       },
     );
     const planted = this.options.plant?.storage?.(storage, draw) ?? storage;
-    let listener: Parameters<Machine['watch']>[0] | undefined;
-    const living = { alive: true };
-    const platform: Platform = {
-      clock,
-      random,
-      digest: testDigest,
-      coder: testCoder,
-      signer: testSigner(`${this.seed} ${tab.number}`),
-      storage: planted,
-      profileRole,
-      transport: this.network.transport(),
-      directory: this.directory.directory(),
-      sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span)),
-      machine: {
-        cores: tab.plan.cores,
-        memoryMiB: null,
-        visible: () => true,
-        watch: (given) => {
-          listener = given;
-          return () => (listener = undefined);
-        },
-      },
-      report: (level, message, detail) => {
-        this.note(`tab ${tab.number} ${level}: ${message}`);
-        if (level === 'bug' && living.alive)
-          this.violations.add(
-            'S12',
-            `tab ${tab.number}: ${message}: ${detail instanceof Error ? (detail.stack ?? detail.message) : String(detail)}`,
-          );
-      },
-    };
     const catalogue = instrumentedServices({
       queue: this.queueChecker,
       checkpoints: this.checkpointChecker,
       ledger: this.ledgerChecker,
       store: own.store,
       clock,
-      alive: () => living.alive,
+      alive: () => clock.alive,
       onAddress: (peer) => {
         this.#storeOf.set(peer, own.store);
         this.#tabOf.set(peer, tab.number);
@@ -276,28 +216,37 @@ export class SimWorld {
           : made;
       },
     });
-    const started = await startKernel(platform, { bootDocument, network: 'sim', catalogue });
+    const started = await this.openTab({
+      name: `${this.seed} ${tab.number}`,
+      boot: { bootDocument, network: networkName, catalogue },
+      cores: tab.plan.cores,
+      clock,
+      random: seededRandom(life),
+      storage: planted,
+      profileRole,
+      sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span)),
+      report: this.reporterOf(tab, clock),
+    });
     if (!started.ok) {
       this.note(`tab ${tab.number} did not start: ${started.fault.message}`);
       clock.die();
       storage.die();
-      living.alive = false;
       return undefined;
     }
-    const kernel = started.value;
-    return {
+    const { peer } = started.value.kernel.self;
+    const process = {
+      ...started.value,
       number: tab.number,
-      living,
-      kernel,
       clock,
       storage,
-      input: () => listener?.input(),
-      owns: () => this.queueChecker.ownedBy(kernel.self.peer),
+      owns: () => this.queueChecker.ownedBy(peer),
       sandboxDies: false,
       junk: false,
       leaving: false,
       memory,
     };
+    this.processes.set(peer, process);
+    return process;
   }
 
   /** Does nothing without a first tab, or if there is a second one already. */
@@ -310,7 +259,7 @@ export class SimWorld {
     )
       return;
     this.#openingSecondTabs.add(tab);
-    const life = `${this.seed} tab ${tab.number} life ${this.#processes++}`;
+    const life = `${this.seed} tab ${tab.number} life ${this.#lives++}`;
     const twin = await this.#open(tab, life, this.#memory(life), 'second');
     // The tab or its browser was closed meanwhile.
     if (!this.#openingSecondTabs.delete(tab) && twin !== undefined) this.#end(twin);
@@ -338,7 +287,7 @@ export class SimWorld {
     this.crash(tab);
     this.note(`the second tab of ${tab.number} takes over`);
     tab.starting = true;
-    await this.#shutDown(twin);
+    await this.shutDown(twin);
     this.#end(twin);
     await this.#carryOver(tab, memory);
     tab.starting = false;
@@ -401,11 +350,8 @@ export class SimWorld {
 
   /** Stops the process's timers, writes and messages. */
   #end(process: SimProcess): void {
-    process.living.alive = false;
-    process.clock.die();
     process.storage.die();
-    this.network.crash(process.kernel.self.peer);
-    this.directory.crash(process.kernel.self.peer);
+    this.kill(process);
   }
 
   /** Deletes the records and locks from a closed tab's store. */
@@ -471,15 +417,8 @@ export class SimWorld {
     if (process === undefined) return;
     this.note(`tab ${tab.number} leaves`);
     process.leaving = true;
-    await this.#shutDown(process);
+    await this.shutDown(process);
     if (tab.process === process) this.crash(tab);
-  }
-
-  #shutDown({ kernel }: SimProcess): Promise<void> {
-    return Promise.race([
-      kernel.stop(),
-      new Promise<void>((resolve) => this.later(1_000, resolve)),
-    ]);
   }
 
   /** The leader tab of the store. A tab that started without its database does not count. */

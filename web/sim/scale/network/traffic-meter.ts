@@ -8,7 +8,7 @@ interface KindTotals {
   bytes: number;
 }
 
-/** One shard's counts. */
+/** One thread's counts. */
 export interface TrafficCounts {
   readonly messages: number;
   readonly rawBytes: number;

@@ -7,8 +7,8 @@ import type { EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { patchHandler } from '../testing/plants.ts';
-import type { SimJob } from '../scenario/workload.ts';
 import type { PlantedBug } from '../world/world.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
 
 /** An item fails after this many results without a quorum. */
 const resultsMax = 5;

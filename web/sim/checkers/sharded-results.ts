@@ -1,21 +1,22 @@
 // The invariants of sharded jobs. Results are read through the public API, which resolves bundles
 // and has lost results recomputed.
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import type { Result } from '../../sdk/types.ts';
-import { findLeftovers, fetchJobSummary, expectEventually } from '../checkers/final-checks.ts';
 import { expectedValueOf } from '../scenario/item-scripts.ts';
-import { checkResultUnchanged, type SimJob } from '../scenario/workload.ts';
-import type { SimProcess, SimWorld } from '../world/world.ts';
-import { isNondeterministic } from './checked-plan.ts';
+import { checkResultUnchanged } from '../scenario/workload.ts';
+import type { SimProcess } from '../world/world.ts';
+import { isNondeterministic } from '../sharded/checked-plan.ts';
 import type { DisputeChecker } from './dispute-checker.ts';
+import { fetchJobSummary } from './job-queries.ts';
+import type { CheckedWorld, TabProcess } from '../world/checked-world.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
 
 const retryMs = 3_000;
 const readMsMax = 240_000;
-const cleanUpMsMax = 120_000;
 
 function checkResult(
-  { violations }: SimWorld,
+  { violations }: CheckedWorld,
   disputes: DisputeChecker,
   job: SimJob,
   result: Result,
@@ -41,9 +42,9 @@ export class CheckingReader {
   obstacle: string | undefined = 'looking for the job';
 
   constructor(
-    private readonly world: SimWorld,
+    private readonly world: CheckedWorld,
     private readonly disputes: DisputeChecker,
-    readonly process: SimProcess,
+    readonly process: TabProcess,
     readonly job: SimJob,
   ) {
     void this.#run();
@@ -78,7 +79,7 @@ export class CheckingReader {
 
 /** S3: an accepted delivery or part stays the one that decides its items. */
 export async function checkAccepted(
-  world: SimWorld,
+  world: CheckedWorld,
   { kernel, memory }: SimProcess,
   job: SimJob,
 ): Promise<void> {
@@ -100,7 +101,7 @@ export async function checkAccepted(
 
 /** S1, S2 and S6: each job's submitter reads all results, and then a member of every group does. */
 export async function checkReadable(
-  world: SimWorld,
+  world: CheckedWorld,
   disputes: DisputeChecker,
   jobs: readonly SimJob[],
 ): Promise<boolean> {
@@ -112,7 +113,7 @@ export async function checkReadable(
         late && `tab ${late.process.number} has not read job ${late.job.number}: ${late.obstacle}`
       );
     };
-    return expectEventually(world, readMsMax, 'all results are read', missing, 'S6');
+    return world.expectEventually(readMsMax, 'all results are read', missing, 'S6');
   };
   if (
     !(await read(
@@ -134,9 +135,9 @@ export async function checkReadable(
 
 /** S14: only the liar is caught. */
 export async function checkAccusations(
-  world: SimWorld,
+  world: CheckedWorld,
   jobs: readonly SimJob[],
-  liar: number,
+  liar?: number,
 ): Promise<void> {
   for (const job of jobs.filter(({ plan }) => plan.shardable?.v === 4)) {
     const caught =
@@ -145,34 +146,4 @@ export async function checkAccusations(
       if (number !== liar && caught.includes(process!.kernel.self.identity))
         world.violations.add('S14', `honest tab ${number} is caught in job ${job.number}`);
   }
-}
-
-const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
-  isNondeterministic(plan)
-    ? state === 'failed' && reason.includes('nondeterministic')
-    : state === 'done';
-
-/** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
-export async function checkCleanUp(world: SimWorld, jobs: readonly SimJob[]): Promise<void> {
-  await expectEventually(world, cleanUpMsMax, 'every home knows the end', async () => {
-    for (const { number, process } of world.live)
-      for (const job of jobs) {
-        const summary = await fetchJobSummary(process!, job.id!);
-        if (summary === undefined || summary.away || hasEndedCorrectly(job, summary)) continue;
-        if (!(job.cancelAsked && summary.state === 'cancelled'))
-          return `job ${job.number} is ${summary.state} in tab ${number}`;
-      }
-    return undefined;
-  });
-  const remains = async () => {
-    for (const { number, store, process } of world.live) {
-      for (const job of jobs)
-        if (((await fetchJobSummary(process!, job.id!))?.sharding?.here ?? 0) > 0)
-          return `tab ${number} keeps a shard of job ${job.number}`;
-      const left = await findLeftovers(store, new Set(jobs.map(({ id }) => id!)));
-      if (left !== undefined) return `tab ${number} keeps ${left}`;
-    }
-    return undefined;
-  };
-  await expectEventually(world, cleanUpMsMax, 'ended jobs are cleaned up', remains, 'S11');
 }
