@@ -1,14 +1,13 @@
 // Tabs that run only the blocks service, with membership controlled by the test.
-import type { IdentityId } from '../lib/ids.ts';
+import type { IdentityId, ObjectId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
 import type { Storage } from '../platform.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
-import { membershipContract, type GroupView } from '../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../protocol/contracts/resources.ts';
 import type { PublicationOf } from '../protocol/contract.ts';
 import { blocksService } from '../services/blocks/service.ts';
 import { ConnectedDispatchers, type DispatcherTab } from './connected-dispatchers.ts';
-import { fakeResourceState } from './fake-resources.ts';
+import { fakeResourceState, fakeOffer } from './fake-resources.ts';
 import { seededRandom } from './seeded-random.ts';
 import type { StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -78,15 +77,7 @@ export class BlocksCluster {
     const here = this.keepers.filter(({ tab }) => tab.state !== 'dead');
     for (const { tab } of here) {
       const others = here.filter((other) => other.tab !== tab);
-      const members = [here.find((other) => other.tab === tab)!, ...others].map(memberOf);
-      const view: GroupView = {
-        group: tab.group,
-        groupName: 'tern-01',
-        signaling: 'up',
-        signalingReason: '',
-        members,
-      };
-      tab.dispatcher.context(membershipContract).publish('view', view);
+      tab.see([here.find((other) => other.tab === tab)!, ...others].map(memberOf));
     }
   }
 
@@ -121,12 +112,7 @@ export class BlocksCluster {
     return this.clock.finish(put.then((answer) => unwrap(answer).body));
   }
 
-  async get(
-    blocksTab: BlocksTab,
-    object: Awaited<ReturnType<BlocksCluster['put']>>['id'],
-    segment = 0,
-    pin = false,
-  ): Promise<Uint8Array> {
+  async get(blocksTab: BlocksTab, object: ObjectId, segment = 0, pin = false): Promise<Uint8Array> {
     const got = blocksTab.tab.bus.ask(
       blocksContract,
       'segments',
@@ -138,25 +124,20 @@ export class BlocksCluster {
     return answer.buffers[answer.body.data]!;
   }
 
-  async manifest(blocksTab: BlocksTab, id: Awaited<ReturnType<BlocksCluster['put']>>['id']) {
+  async manifest(blocksTab: BlocksTab, id: ObjectId) {
     return unwrap(
       await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'get', { id })),
     ).body.manifest;
   }
 
-  async health(blocksTab: BlocksTab, id: Awaited<ReturnType<BlocksCluster['put']>>['id']) {
+  async health(blocksTab: BlocksTab, id: ObjectId) {
     return unwrap(
       await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id })),
     ).body;
   }
 
-  async copies(
-    blocksTab: BlocksTab,
-    id: Awaited<ReturnType<BlocksCluster['put']>>['id'],
-  ): Promise<number> {
-    return unwrap(
-      await this.clock.finish(blocksTab.tab.bus.ask(blocksContract, 'objects', 'lookup', { id })),
-    ).body.copies;
+  async copies(blocksTab: BlocksTab, id: ObjectId): Promise<number> {
+    return (await this.health(blocksTab, id)).copies;
   }
 
   /** The tabs whose store has the slice. */
@@ -174,20 +155,16 @@ export const slicesOf = async (blocksTab: BlocksTab) =>
   unwrap(await blocksTab.tab.storage.keys('meta', 'slice/')).map((key) =>
     key.slice('slice/'.length),
   );
-const memberOf = ({ tab, donating, storageMiB, suspect }: BlocksTab) => ({
-  peer: tab.self.peer,
-  identity: tab.self.identity,
-  store: tab.storage.durable ? tab.storage.store : null,
-  status: suspect ? ('suspect' as const) : ('alive' as const),
-  rttMs: 4,
-  offer: {
-    state: 'idle' as const,
-    reason: '',
-    machine: { cores: 2, memoryMiB: null },
-    sandbox: { workersAllowed: 1, workersRunning: 0, claimed: 0, itemsPerSecond: 0 },
-    storage: { keeps: donating && tab.storage.durable, usedMiB: 0, allowedMiB: storageMiB },
-  },
-});
+const memberOf = ({ tab, donating, storageMiB, suspect }: BlocksTab) =>
+  tab.member({
+    store: tab.storage.durable ? tab.storage.store : null,
+    status: suspect ? 'suspect' : 'alive',
+    rttMs: 4,
+    offer: fakeOffer(
+      { workersAllowed: 1 },
+      { keeps: donating && tab.storage.durable, allowedMiB: storageMiB },
+    ),
+  });
 const stateOf = ({ donating, storageMiB }: BlocksTab): ResourceState =>
   fakeResourceState({
     donating,

@@ -8,10 +8,12 @@ import {
   type EventId,
   type IdentityId,
   type PeerId,
+  jobId,
+  type JobId,
 } from '../lib/ids.ts';
 import type { EventBody, LedgerEvent } from '../protocol/jobs/ledger-event.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
-import { jobId } from '../lib/ids.ts';
+import type { JobSummary } from '../protocol/contracts/ledger.ts';
 
 export const hexNumber = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 export const someObject = (n: number) => objectId(hexNumber(n));
@@ -45,6 +47,31 @@ export function manifestOf(items: number, changes: Partial<JobManifest> = {}): J
     priority: 0,
     failuresMax: items,
     itemMs: 1_000,
+    ...changes,
+  };
+}
+
+/** The summary of a running job without results. */
+export function summaryOf(
+  id: JobId,
+  manifest: JobManifest,
+  changes: Partial<JobSummary> & Pick<JobSummary, 'items'>,
+): JobSummary {
+  return {
+    id,
+    manifest,
+    state: 'running',
+    reason: '',
+    open: false,
+    batches: 1,
+    tail: null,
+    committed: 0,
+    failed: 0,
+    priority: 0,
+    home: manifest.home,
+    ratePerSecond: 0,
+    endedAt: null,
+    events: 0,
     ...changes,
   };
 }

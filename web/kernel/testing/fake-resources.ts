@@ -2,10 +2,24 @@
 import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
 import { defaultLimits } from '../protocol/donors/default-limits.ts';
 import { noMachineSignals } from '../services/resources/worker-policy.ts';
+import type { Member } from '../protocol/contracts/membership.ts';
 
 export interface ResourceChanges extends Partial<Omit<ResourceState, 'limits'>> {
   readonly limits?: Partial<Limits>;
 }
+
+type Offer = NonNullable<Member['offer']>;
+
+export const fakeOffer = (
+  sandbox: Partial<Offer['sandbox']> = {},
+  storage: Partial<Offer['storage']> = {},
+): Offer => ({
+  state: 'idle',
+  reason: '',
+  machine: { cores: 4, memoryMiB: null },
+  sandbox: { workersAllowed: 2, workersRunning: 0, claimed: 0, itemsPerSecond: 0, ...sandbox },
+  storage: { keeps: true, usedMiB: 0, allowedMiB: 500, ...storage },
+});
 
 export function fakeResourceState({ limits, ...changes }: ResourceChanges = {}): ResourceState {
   return {

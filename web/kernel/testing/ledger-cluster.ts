@@ -1,66 +1,29 @@
 // Tabs that run only the ledger service, on a network that may lose, duplicate and reorder
 // messages.
-import { Dispatcher } from '../dispatcher.ts';
-import { groupId, makePeerId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
-import { failure, unwrap, type Outcome } from '../lib/outcome.ts';
-import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
-import { memoryStorage } from '../memory-storage.ts';
-import type { Clock, Platform, Storage } from '../platform.ts';
+import { groupId, type GroupId, type JobId, type PeerId } from '../lib/ids.ts';
+import { unwrap, type Outcome } from '../lib/outcome.ts';
+import { encodeWire } from '../lib/encoding/wire-codec.ts';
+import type { Storage } from '../platform.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../protocol/contracts/membership.ts';
 import type { EventBody } from '../protocol/jobs/ledger-event.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import type { Message, Reply } from '../protocol/transport/message.ts';
-import { SecurityManager } from '../security-manager.ts';
-import type { Bus, Service, ServiceContext } from '../service.ts';
-import { seededRandom } from './seeded-random.ts';
-import { testDigest, testSigner } from './test-crypto.ts';
-import { stoppableService, type StoppableService } from './stoppable-service.ts';
-import type { VirtualClock } from './virtual-clock.ts';
+import type { StoppableService } from './stoppable-service.ts';
 import { ledgerService } from '../services/ledger/service.ts';
 import { manifestOf } from './fake-jobs.ts';
+import { MessageNetwork, type DispatcherTab } from './connected-dispatchers.ts';
+import { TabClock } from './tab-clock.ts';
+import { hexOf } from '../lib/bytes/bytes.ts';
 
 export const ownGroup = groupId('ab'.repeat(16));
 
-export interface LedgerTab {
-  readonly name: string;
-  readonly peer: PeerId;
-  readonly platform: Platform;
-  readonly storage: Storage;
-  readonly dispatcher: Dispatcher;
-  readonly bus: Bus;
-  readonly ledger: StoppableService;
-  readonly membership: ServiceContext<typeof membershipContract>;
-  readonly reports: string[];
-  alive: boolean;
-  readonly group: GroupId;
-  readonly groups: ServiceContext<typeof groupsContract>;
-}
+export type LedgerTab = DispatcherTab & { readonly ledger: StoppableService };
 
-export interface SentMessage {
-  readonly from: string;
-  readonly to: string;
-  readonly what: string;
-  readonly bytes: number;
-}
-
-export class LedgerCluster {
-  readonly random;
+export class LedgerCluster extends MessageNetwork {
   readonly tabs: LedgerTab[] = [];
-  readonly sent: SentMessage[] = [];
-  lossShare = 0;
-  doubleShare = 0;
-  jitterMs = 0;
-  /** Returns true to drop a message. */
-  cut: (from: LedgerTab, to: LedgerTab) => boolean = () => false;
-
-  constructor(
-    readonly clock: VirtualClock,
-    private readonly seed: string,
-  ) {
-    this.random = seededRandom(seed);
-  }
+  readonly sent: { from: string; to: string; what: string; bytes: number }[] = [];
 
   /**
    * Adds a tab of the identity `name`, not yet visible to others. Pass `storage` to reopen an
@@ -72,62 +35,12 @@ export class LedgerCluster {
     group = ownGroup,
     wallAheadMs = 0,
   ): Promise<LedgerTab> {
-    const random = seededRandom(`${this.seed} ${name} ${this.tabs.length}`);
-    const signer = testSigner(name);
-    const peer = makePeerId(signer.identity, random.bytes(8));
-    const kept = storage ?? memoryStorage(random, { durable: true });
-    const reports: string[] = [];
-    const report = (level: string, message: string, detail: unknown) =>
-      void reports.push(`${level}: ${message} ${String(detail)}`);
-    const clock: Clock = {
-      now: () => this.clock.now(),
-      wall: () => this.clock.wall() + wallAheadMs,
-      after: (ms, run) => this.clock.after(ms, run),
-    };
-    const platform = {
-      clock,
-      random,
-      digest: testDigest,
-      signer,
-      storage: kept,
-      report,
-    } as unknown as Platform;
-    const dispatcher = new Dispatcher(platform, new SecurityManager(signer.identity), {
-      peer,
-      identity: signer.identity,
-      network: 'public',
-      group: () => group,
-    });
-    const ledger = stoppableService(ledgerService, dispatcher.context(ledgerContract));
-    const membership = dispatcher.context(membershipContract);
-    const tab: LedgerTab = {
-      name,
-      peer,
-      platform,
-      storage: kept,
-      dispatcher,
-      bus: dispatcher.bus('test'),
-      ledger,
-      membership,
-      reports,
-      alive: true,
-      group,
-      groups: dispatcher.context(groupsContract),
-    };
-    unwrap(dispatcher.register(ledger));
-    unwrap(
-      dispatcher.register({
-        contract: membershipContract,
-        handlers: {},
-        start: () => undefined,
-      } as unknown as Service),
-    );
-    dispatcher.connect({
-      send: (to, message) => this.#send(tab, to, message),
-      anyPeer: () => undefined,
-    });
+    const clock = new TabClock(this.clock, { wallOffMs: wallAheadMs });
+    const plain = this.connect(name, { clock, group, ...(storage && { storage }) });
+    plain.stub(membershipContract);
+    const tab = Object.assign(plain, { ledger: plain.serve(ledgerService) });
     this.tabs.push(tab);
-    await ledger.start();
+    await tab.ledger.start();
     return tab;
   }
 
@@ -140,26 +53,7 @@ export class LedgerCluster {
 
   /** All live tabs see each other. */
   async publishMembers(): Promise<void> {
-    const memberOf = (tab: LedgerTab): Member => ({
-      peer: tab.peer,
-      identity: tab.platform.signer.identity,
-      store: tab.storage.store,
-      status: 'alive',
-      rttMs: 1,
-      offer: null,
-    });
-    for (const { group, membership } of this.#live()) {
-      const members = this.#live()
-        .filter((tab) => tab.group === group)
-        .map(memberOf);
-      membership.publish('view', {
-        group,
-        groupName: 'a group',
-        signaling: 'up',
-        signalingReason: '',
-        members,
-      });
-    }
+    for (const tab of this.#live()) tab.see(this.#membersOf(tab.group));
     await this.clock.advance(20);
   }
 
@@ -174,13 +68,11 @@ export class LedgerCluster {
           group,
           name: `Group ${group.slice(0, 2)}`,
           answersFor: [group],
-          members: this.#live()
-            .filter((other) => other.group === group)
-            .map(({ peer, platform, storage }) => ({
-              peer,
-              identity: platform.signer.identity,
-              store: storage.store,
-            })),
+          members: this.#membersOf(group).map(({ peer, identity, store }) => ({
+            peer,
+            identity,
+            store,
+          })),
           states: [],
           bridges: mine
             .filter(([, there]) => there.group === group)
@@ -191,13 +83,15 @@ export class LedgerCluster {
           waitingParts: 0,
         }));
       const load = { spareWorkers: 0, waitingParts: 0 };
-      tab.groups.publish('view', { group: tab.group, answersFor: [tab.group], load, neighbours });
+      tab.dispatcher
+        .context(groupsContract)
+        .publish('view', { group: tab.group, answersFor: [tab.group], load, neighbours });
     }
     await this.clock.advance(20);
   }
 
   async leave(tab: LedgerTab): Promise<void> {
-    tab.alive = false;
+    tab.state = 'dead';
     await tab.ledger.stop();
     await this.publishMembers();
   }
@@ -211,14 +105,11 @@ export class LedgerCluster {
     items: number,
     changes: Partial<JobManifest> = {},
   ): Promise<JobId> {
-    const nonce = Array.from(this.random.bytes(16), (byte) =>
-      byte.toString(16).padStart(2, '0'),
-    ).join('');
     const now = this.clock.wall();
     const manifest = manifestOf(items, {
       home: tab.group,
       submitter: tab.platform.signer.identity,
-      nonce,
+      nonce: hexOf(this.random.bytes(16)),
       createdAt: now,
       expires: now + 3_600_000,
       ...changes,
@@ -286,46 +177,14 @@ export class LedgerCluster {
     return this.tabs.filter((tab) => tab.alive);
   }
 
-  #send(from: LedgerTab, peer: PeerId, message: Message): Promise<Reply> {
-    const to = this.tabs.find((tab) => tab.peer === peer);
-    const { deadline } = message.header;
-    const bytes = encodeWire(message.body);
-    const what = `${message.header.to.split('/').slice(5).join('/')} ${message.header.verb}`;
-    this.sent.push({ from: from.name, to: to?.name ?? '', what, bytes: bytes.length });
-    return new Promise((resolve) => {
-      const cancel = this.clock.after(deadline, () =>
-        resolve(failure('too-late', 'No answer in time.')),
-      );
-      const settle = (reply: Reply) => {
-        cancel();
-        resolve(reply);
-      };
-      if (to === undefined || !to.alive || !from.alive) {
-        this.clock.after(1, () => settle(failure('unreachable', 'There is no such tab.')));
-        return;
-      }
-      const arrive = () => {
-        if (!to.alive) return;
-        const caller = { peer: from.peer, identity: from.platform.signer.identity, local: false };
-        void to.dispatcher
-          .receive({ header: message.header, body: decodeWire(bytes) }, caller)
-          .then((reply) => {
-            const back: Reply = reply.ok
-              ? { ok: true, value: { body: decodeWire(encodeWire(reply.value.body)), buffers: [] } }
-              : reply;
-            this.#pass(to, from, () => settle(back));
-          });
-      };
-      this.#pass(from, to, arrive);
-    });
+  #membersOf(group: GroupId): Member[] {
+    return this.#live().flatMap((tab) => (tab.group === group ? tab.member() : []));
   }
 
-  #pass(from: LedgerTab, to: LedgerTab, arrive: () => void): void {
-    const times = this.random.fraction() < this.doubleShare ? 2 : 1;
-    for (let i = 0; i < times; i++) {
-      const lost = this.cut(from, to) || this.random.fraction() < this.lossShare;
-      const delay = 1 + this.random.fraction() * this.jitterMs;
-      if (!lost) this.clock.after(delay, arrive);
-    }
+  protected override send(from: DispatcherTab, peer: PeerId, message: Message): Promise<Reply> {
+    const what = `${message.header.to.split('/').slice(5).join('/')} ${message.header.verb}`;
+    const to = this.connected.get(peer)?.name ?? '';
+    this.sent.push({ from: from.name, to, what, bytes: encodeWire(message.body).length });
+    return super.send(from, peer, message);
   }
 }

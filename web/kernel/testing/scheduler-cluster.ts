@@ -1,11 +1,9 @@
 // Tabs that run only the scheduler service, over shared stubs of the ledger, queue, executor and
 // blocks.
-import { Dispatcher } from '../dispatcher.ts';
 import {
   eventId,
   groupId,
   jobId,
-  makePeerId,
   objectId,
   recordId,
   storeId,
@@ -14,14 +12,11 @@ import {
   type PeerId,
   type RecordId,
 } from '../lib/ids.ts';
-import { FaultError, unwrap } from '../lib/outcome.ts';
+import { FaultError } from '../lib/outcome.ts';
 import { pack, unpack } from '../lib/bytes/packed-list.ts';
 import { encodeResultBlob } from '../formats/result-blob-codec.ts';
 import { interruptionsMax, itemAttemptsMax } from '../limits.ts';
 import { memoryStorage } from '../memory-storage.ts';
-import type { Platform } from '../platform.ts';
-import type { Contract } from '../protocol/contract.ts';
-import { durabilityContract } from '../protocol/contracts/durability.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { executorContract, type RunOutcome } from '../protocol/contracts/executor.ts';
 import { ledgerContract, type JobSummary, type LongItem } from '../protocol/contracts/ledger.ts';
@@ -31,17 +26,17 @@ import { resourcesContract } from '../protocol/contracts/resources.ts';
 import { schedulerContract } from '../protocol/contracts/scheduler.ts';
 import type { EventBody } from '../protocol/jobs/ledger-event.ts';
 import type { Range } from '../protocol/schemas.ts';
-import { SecurityManager } from '../security-manager.ts';
-import { WithBuffers, type Service, type ServiceContext } from '../service.ts';
-import { fakeResourceState, type ResourceChanges } from './fake-resources.ts';
+import { WithBuffers, type ServiceContext } from '../service.ts';
+import { fakeResourceState, type ResourceChanges, fakeOffer } from './fake-resources.ts';
 import { seededRandom } from './seeded-random.ts';
-import { testDigest, testSigner } from './test-crypto.ts';
-import { stoppableService, type StoppableService } from './stoppable-service.ts';
+import { testSigner } from './test-crypto.ts';
+import type { StoppableService } from './stoppable-service.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { durabilityService } from '../services/durability/service.ts';
 import { schedulerService } from '../services/scheduler/service.ts';
+import { DispatcherTab } from './connected-dispatchers.ts';
+import { hexNumber as hex, manifestOf, summaryOf } from './fake-jobs.ts';
 
-export const hex = (n: number, digits = 64) => n.toString(16).padStart(digits, '0');
 export const group = groupId(hex(1, 32));
 
 export interface StubRecord {
@@ -118,17 +113,12 @@ export class SchedulerCluster {
     return tab;
   }
 
+  members(): Member[] {
+    return this.tabs.filter(({ alive }) => alive).map((tab) => tab.member());
+  }
+
   publishMembers(): void {
-    const members: Member[] = this.tabs.filter(({ alive }) => alive).map((tab) => tab.member());
-    for (const tab of this.tabs)
-      if (tab.alive)
-        tab.membership.publish('view', {
-          group,
-          groupName: '',
-          signaling: 'up',
-          signalingReason: '',
-          members,
-        });
+    for (const tab of this.tabs) if (tab.alive) tab.see(this.members());
   }
 
   publishJobs(): void {
@@ -136,47 +126,17 @@ export class SchedulerCluster {
     for (const tab of this.tabs) if (tab.alive) tab.ledger.publish('jobs', { jobs });
   }
 
-  summary(job: StubJob): JobSummary {
-    const code = objectId(hex(99));
-    const input = { kind: 'range' as const, items: job.items, offset: 0 };
-    const manifest = {
-      v: 1 as const,
-      network: 'public',
-      submitter: job.submitter,
+  summary({ id, items, submitter, state, open, decided, spans }: StubJob): JobSummary {
+    const manifest = manifestOf(items, {
+      submitter,
       home: group,
-      nonce: hex(0, 32),
       name: 'test',
       createdAt: 0,
       expires: 1e15,
-      code,
-      codeHash: hex(98),
-      reduce: null,
-      args: new Uint8Array(),
-      input,
-      runtime: 'js' as const,
-      redundancy: 1 as const,
-      priority: 0,
-      failuresMax: job.items,
       itemMs: 60_000,
-    };
-    const committed = job.decided.reduce((sum, one) => sum + (one > 0 ? 1 : 0), 0);
-    return {
-      id: job.id,
-      manifest,
-      state: job.state,
-      reason: '',
-      items: job.items,
-      open: job.open,
-      batches: 1,
-      tail: null,
-      committed,
-      failed: 0,
-      priority: 0,
-      home: group,
-      ratePerSecond: 0,
-      endedAt: null,
-      events: job.spans.length,
-    };
+    });
+    const committed = decided.reduce((sum, one) => sum + (one > 0 ? 1 : 0), 0);
+    return summaryOf(id, manifest, { state, items, open, committed, events: spans.length });
   }
 
   #interrupted(job: StubJob, item: number, ranMs: number): void {
@@ -270,16 +230,12 @@ export interface SchedulerTabOptions {
   readonly keeps?: boolean;
 }
 
-export class SchedulerTab {
+export class SchedulerTab extends DispatcherTab {
   readonly identity: IdentityId;
-  readonly peer: PeerId;
-  readonly dispatcher: Dispatcher;
   readonly scheduler: StoppableService;
-  readonly membership: ServiceContext<typeof membershipContract>;
   readonly ledger: ServiceContext<typeof ledgerContract>;
   readonly queue: ServiceContext<typeof queueContract>;
   readonly resources: ServiceContext<typeof resourcesContract>;
-  alive = true;
   workers: number;
   runs: StubRun[] = [];
   waitingFor = '';
@@ -294,56 +250,27 @@ export class SchedulerTab {
 
   constructor(
     readonly world: SchedulerCluster,
-    readonly name: string,
+    name: string,
     readonly options: SchedulerTabOptions,
   ) {
-    const random = seededRandom(name);
-    const signer = testSigner(name);
-    this.identity = signer.identity;
-    this.peer = makePeerId(signer.identity, random.bytes(8));
-    this.workers = options.workers;
-    const { clock } = world;
-    const platform = {
-      clock,
-      random,
-      digest: testDigest,
-      signer,
-      storage: memoryStorage(random),
-      report: (level: string, message: string, detail: unknown) => {
+    super(name, {
+      clock: world.clock,
+      group,
+      storage: memoryStorage(seededRandom(`${name} store`)),
+      report: (level, message, detail) => {
         if (level === 'bug') throw new Error(`${message}: ${String(detail)}`);
       },
-    } as unknown as Platform;
-    this.dispatcher = new Dispatcher(platform, new SecurityManager(signer.identity), {
-      peer: this.peer,
-      identity: signer.identity,
-      network: 'public',
-      group: () => group,
     });
-    this.scheduler = stoppableService(schedulerService, this.dispatcher.context(schedulerContract));
-    this.membership = this.dispatcher.context(membershipContract);
-    this.ledger = this.dispatcher.context(ledgerContract);
-    this.queue = this.dispatcher.context(queueContract);
-    this.resources = this.dispatcher.context(resourcesContract);
-    const registerStub = (contract: Contract, handlers: unknown) =>
-      unwrap(this.dispatcher.register({ contract, handlers } as unknown as Service));
-    registerStub(membershipContract, {
-      members: {
-        query: () => ({
-          group,
-          groupName: '',
-          signaling: 'up',
-          signalingReason: '',
-          members: world.tabs.filter(({ alive }) => alive).map((tab) => tab.member()),
-        }),
-      },
-    });
-    registerStub(resourcesContract, {});
-    registerStub(ledgerContract, this.#ledgerHandlers());
-    registerStub(queueContract, this.#queueHandlers());
-    registerStub(blocksContract, {
+    this.identity = this.self.identity;
+    this.workers = options.workers;
+    this.stub(membershipContract, { members: { query: () => this.viewOf(world.members()) } });
+    this.resources = this.stub(resourcesContract);
+    this.ledger = this.stub(ledgerContract, this.#ledgerHandlers());
+    this.queue = this.stub(queueContract, this.#queueHandlers());
+    this.stub(blocksContract, {
       objects: {
         insert: async () => {
-          await this.#pause(5);
+          await this.world.clock.sleep(5);
           if (this.failStores-- > 0) throw new FaultError('unreachable', 'No store answers.');
           return { id: objectId(hex(7)), size: 1, copies: this.copies };
         },
@@ -359,46 +286,28 @@ export class SchedulerTab {
         }),
       },
     });
-    registerStub(executorContract, {
+    this.stub(executorContract, {
       runs: {
         submit: (request: { job: JobId; record: RecordId; ranges: Range[] }) => this.#run(request),
         delete: ({ records }: { records: RecordId[] | null }) => this.#stopRuns(records),
       },
     });
-    unwrap(
-      this.dispatcher.register(durabilityService(this.dispatcher.context(durabilityContract))),
-    );
-    unwrap(this.dispatcher.register(this.scheduler));
-    this.dispatcher
-      .bus('test')
-      .watch(schedulerContract, 'given', (given) => (this.waitingFor = given.waitingFor));
+    this.serve(durabilityService);
+    this.scheduler = this.serve(schedulerService);
+    this.bus.watch(schedulerContract, 'given', (given) => (this.waitingFor = given.waitingFor));
     this.allow(this.workers);
     void this.scheduler.start();
   }
 
-  member(): Member {
-    return {
-      peer: this.peer,
-      identity: this.identity,
-      store: this.options.storeless === true ? null : storeId(this.identity.slice(0, 32)),
-      status: 'alive',
-      rttMs: 1,
-      offer: {
-        state: 'idle',
-        reason: '',
-        machine: { cores: 4, memoryMiB: null },
-        sandbox: {
-          workersAllowed: this.workers,
-          workersRunning: 0,
-          claimed: 0,
-          itemsPerSecond: 0,
-          ...(this.options.stretchSeconds !== undefined && {
-            stretchSeconds: this.options.stretchSeconds,
-          }),
-        },
-        storage: { keeps: this.options.keeps ?? true, usedMiB: 0, allowedMiB: 1 },
-      },
-    };
+  override member(): Member {
+    const { storeless, stretchSeconds, keeps = true } = this.options;
+    return super.member({
+      store: storeless === true ? null : storeId(this.identity.slice(0, 32)),
+      offer: fakeOffer(
+        { workersAllowed: this.workers, ...(stretchSeconds !== undefined && { stretchSeconds }) },
+        { keeps, allowedMiB: 1 },
+      ),
+    });
   }
 
   allow(
@@ -424,7 +333,7 @@ export class SchedulerTab {
   }
 
   async die(): Promise<void> {
-    this.alive = false;
+    this.state = 'dead';
     await this.scheduler.stop();
     for (const record of this.world.records) if (record.owner === this.peer) record.owner = null;
     this.world.publishMembers();
@@ -433,11 +342,9 @@ export class SchedulerTab {
 
   submit(job: StubJob) {
     return this.world.clock.finish(
-      this.dispatcher.bus('test').ask(schedulerContract, 'jobs', 'submit', { job: job.id }),
+      this.bus.ask(schedulerContract, 'jobs', 'submit', { job: job.id }),
     );
   }
-
-  #pause = (ms: number) => new Promise<void>((resolve) => void this.world.clock.after(ms, resolve));
 
   #ledgerHandlers() {
     const find = (id: JobId) => {
@@ -476,7 +383,7 @@ export class SchedulerTab {
       },
       events: {
         create: async ({ job, body }: { job: JobId; body: EventBody }) => {
-          await this.#pause(10);
+          await this.world.clock.sleep(10);
           this.world.written.push({ by: this.name, body });
           this.world.event(this, find(job), body);
           return { event: eventId(hex(1)), acknowledged: 1 };
@@ -490,7 +397,7 @@ export class SchedulerTab {
     return {
       records: {
         create: async ({ job, ranges }: { job: JobId; ranges: Range[] }) => {
-          await this.#pause(5);
+          await this.world.clock.sleep(5);
           world.append(this, job, ranges);
           return { lineage: 'a.1', acknowledged: 1, holders: [] };
         },
@@ -515,7 +422,7 @@ export class SchedulerTab {
           jobs: JobId[];
         }): Promise<{ claim: Claim | null; waiting: number }> => {
           this.askedFor.push(jobs);
-          await this.#pause(3);
+          await this.world.clock.sleep(3);
           const now = world.clock.now();
           const free = world.records.filter(
             ({ id, owner }) => owner === null && (this.avoid.get(id) ?? 0) <= now,
@@ -606,7 +513,7 @@ export class SchedulerTab {
 
   async #compute(run: StubRun): Promise<void> {
     if (this.options.ends !== undefined) {
-      await this.#pause(20);
+      await this.world.clock.sleep(20);
       return run.finish(
         {
           ended: this.options.ends,
@@ -628,7 +535,7 @@ export class SchedulerTab {
       // A long item runs alone, so that it is clear which item was stopped.
       while (at < items.length && ms < 20 && (ms === 0 || this.options.itemMs(items[at]!) < 20))
         ms += this.options.itemMs(items[at++]!);
-      await this.#pause(ms);
+      await this.world.clock.sleep(ms);
       this.busyMs += ms;
       run.workerMs += ms;
       for (const item of items.slice(from, at)) if (!run.stop) run.done.push(item);

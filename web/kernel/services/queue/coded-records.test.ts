@@ -244,7 +244,7 @@ describe('an owner that dies', () => {
     const [owner, other] = cluster.tabs.filter((tab) => !held.includes(tab));
     const claim = (await cluster.claim(owner!))!;
     // Frozen: silent but not suspected, and it wakes later.
-    owner!.alive = false;
+    owner!.state = 'frozen';
     const died = cluster.clock.now();
     let taken: Claim | null = null;
     while (taken === null && cluster.clock.now() - died < 60_000) {
@@ -253,7 +253,7 @@ describe('an owner that dies', () => {
     }
     expect(taken?.record).toBe(claim.record);
     expect(cluster.clock.now() - died).toBeLessThan(leaseMs + 5_000);
-    owner!.alive = true;
+    owner!.state = 'live';
     for (const holder of held) {
       const late = await cluster.clock.finish(
         owner!.dispatcher

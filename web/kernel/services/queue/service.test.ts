@@ -228,7 +228,7 @@ describe('concurrent claims', () => {
     for (let seed = 0; seed < 6; seed++) {
       const cluster = await QueueCluster.of('abcde', `loss ${seed}`);
       unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 12)));
-      cluster.loss = 0.15;
+      cluster.lossShare = 0.15;
       cluster.jitterMs = 120;
       const done = new Set<RecordId>();
       const owned = new Map<RecordId, { tab: QueueTab; stopAt: number }>();
@@ -325,7 +325,7 @@ describe('an owner', () => {
     const owner = cluster.tabs.find((tab) => !holders.includes(tab))!;
     await cluster.end(cluster.tabs[0]!, probe, 'release');
     const claim = (await cluster.claim(owner))!;
-    cluster.loss = 1;
+    cluster.lossShare = 1;
     await cluster.clock.advance(leaseMs * leaseOwnerShare + leaseRenewEveryMs + 100);
     expect(owner.lost).toEqual([claim.record]);
   });
@@ -511,7 +511,7 @@ describe('records', () => {
   it('go to other holders when the first choice does not respond', async () => {
     const cluster = await QueueCluster.of('abcdefgh');
     const [a, ...others] = cluster.tabs;
-    for (const tab of others.slice(0, 4)) tab.alive = false; // dead, but not yet suspected
+    for (const tab of others.slice(0, 4)) tab.state = 'frozen'; // dead, but not yet suspected
     const appended = unwrap(await cluster.append(a!, singles(0, 3))).body;
     const silent = others.slice(0, 4).map(({ storage }) => storage.store);
     expect(2 * appended.acknowledged).toBeGreaterThan(appended.holders.length);
