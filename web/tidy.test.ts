@@ -276,7 +276,7 @@ test('imports point one way', () => {
 test('imports form no cycle, not even those of types', () => {
   // Types still refer to each other here. The linter rejects cycles of values everywhere.
   const exempt =
-    /^web\/(sim\/|sdk\/(app-)?types\.ts|kernel\/services\/apps\/snapshots\/app-object-store\.ts)/;
+    /^web\/(sdk\/(app-)?types\.ts|kernel\/services\/apps\/snapshots\/app-object-store\.ts)/;
   const unvisited = new Set(code);
   const cycles: string[][] = [];
   const visit = (file: string, importers: readonly string[]) => {
