@@ -178,8 +178,11 @@ export async function simulateApp(
   };
   const faults: string[] = [];
   await clock.advance(draw.int(2_000, 4_000));
-  // Only once: losing half of the logs correctly stops the app permanently.
+  // Only once, and one of three: losing half of the logs correctly stops the app permanently.
   if (draw.chance(0.5)) {
+    await clock.until(() => view?.standing?.members.length === 3, 30_000, 'three keepers');
+    // The standing names a new member before the change is committed.
+    await clock.advance(1_000);
     faults.push('disk lost');
     const victim = primary();
     await crash([victim]);
