@@ -274,15 +274,12 @@ test('imports point one way', () => {
 });
 
 test('imports form no cycle, not even those of types', () => {
-  // Types still refer to each other here. The linter rejects cycles of values everywhere.
-  const exempt = /^web\/sim\//;
   const unvisited = new Set(code);
   const cycles: string[][] = [];
   const visit = (file: string, importers: readonly string[]) => {
     if (importers.includes(file)) cycles.push(importers.slice(importers.indexOf(file)));
     if (!unvisited.delete(file)) return;
-    for (const { to, typeOnly } of importsOf(file))
-      if (!(typeOnly && exempt.test(file))) visit(to, [...importers, file]);
+    for (const { to } of importsOf(file)) visit(to, [...importers, file]);
   };
   for (const file of code) visit(file, []);
   expect(cycles).toEqual([]);

@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest';
 import { peerId } from '../../kernel/lib/ids.ts';
 import type { Frame } from '../../kernel/protocol/transport/frame.ts';
-import { ForwardedOffers } from '../../kernel/testing/forwarded-offers.ts';
 import { clockContract } from '../../kernel/testing/clock-contract.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { onClock, transportContract } from '../../kernel/testing/transport-contract.ts';
@@ -11,7 +10,9 @@ import { vitestSuite } from '../../kernel/testing/vitest-suite.ts';
 import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleNetwork } from './network/network.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
-import { ProcessClock, WheelClock } from './wheel-clock.ts';
+import { WheelClock } from './wheel-clock.ts';
+import { TabClock } from '../../kernel/testing/tab-clock.ts';
+import { MemoryNetwork } from '../../kernel/testing/memory-transport.ts';
 
 const peer = (digit: string) => peerId(`${digit.repeat(32)}-${'0'.repeat(16)}`);
 const wire = { delayMs: 5, jitterMs: 10, lossShare: 0, retransmitMs: 200, noticeMs: 4_000 };
@@ -25,39 +26,26 @@ clockContract(vitestSuite(), () => {
   };
 });
 
-for (const lossShare of [0, 0.05]) {
-  transportContract(vitestSuite(`loss ${lossShare}`), () => {
-    const clock = new WheelClock();
-    const network = new ScaleNetwork(clock, seededRandom('transport'), new TrafficMeter(), {
-      ...wire,
-      lossShare,
-    });
-    return onClock(network.transport(), network.transport(), clock);
-  });
-}
-
-transportContract(vitestSuite('two shards'), () => {
-  const { clock, networks } = twoShards();
+transportContract(vitestSuite('two threads'), () => {
+  const { clock, networks } = twoThreads();
   return onClock(networks[0].transport(), networks[1].transport(), clock);
 });
 
-/** Two shards that exchange messages every 5 ms, as in a run with two threads. */
-function twoShards() {
+/** Two threads that exchange messages every 5 ms, as in a run with two threads. */
+function twoThreads() {
   const clock = new WheelClock();
-  const offers = new ForwardedOffers(seededRandom('offers'));
-  const shard = (index: number) => {
+  const thread = (index: number) => {
     const traffic = new TrafficMeter();
     const frames = new ObjectBinding(traffic, false);
-    const network = new ScaleNetwork(clock, seededRandom(`shard ${index}`), traffic, {
+    const network = new ScaleNetwork(clock, seededRandom(`thread ${index}`), traffic, {
       ...wire,
       frames,
-      offers,
-      shard: index,
-      shards: 2,
+      thread: index,
+      threads: 2,
     });
     return { frames, network };
   };
-  const [one, two] = [shard(0), shard(1)];
+  const [one, two] = [thread(0), thread(1)];
   clock.setBarrier(wire.delayMs, () => {
     const [toTwo, toOne] = [one.network.takeCrossings(1), two.network.takeCrossings(0)];
     two.network.receiveCrossings(0, toTwo);
@@ -70,8 +58,8 @@ function twoShards() {
   };
 }
 
-test('frames cross between two shards in the order sent', async () => {
-  const { clock, networks, frames } = twoShards();
+test('frames cross between two threads in the order sent', async () => {
+  const { clock, networks, frames } = twoThreads();
   const [near, far] = [networks[0].transport(), networks[1].transport()];
   const received: unknown[] = [];
   await far.start(peer('b'), (link) => {
@@ -94,8 +82,8 @@ test('frames cross between two shards in the order sent', async () => {
   expect(received).toEqual([frame, 9, { ...frame, gone: [peer('c')] }, 'closed']);
 });
 
-test('a crash or a long partition closes links on the other shard after a delay', async () => {
-  const { clock, networks } = twoShards();
+test('a crash or a long partition closes links on the other thread after a delay', async () => {
+  const { clock, networks } = twoThreads();
   const ends: string[] = [];
   const transports = [
     networks[0].transport(),
@@ -123,14 +111,14 @@ test('a crash or a long partition closes links on the other shard after a delay'
   expect(ends.toSorted()).toEqual(['from a to b', 'from a to c', 'to a']);
 });
 
-test('timers beyond one rotation of the wheel fire on time, and those of a dead process never fire', async () => {
+test('distant timers fire on time, and those of a dead process never fire', async () => {
   const clock = new WheelClock();
-  const life = new ProcessClock(clock, 500, 0);
+  const life = new TabClock(clock, { originMs: 500 });
   const ran: string[] = [];
   for (const ms of [30_000, 9_000, 8_192, 100]) clock.after(ms, () => ran.push(String(ms)));
   for (const ms of [50, 20_000]) life.after(ms, () => ran.push(`of the process ${ms}`));
   await clock.advance(100);
-  life.alive = false;
+  life.die();
   await clock.advance(30_000);
   expect(ran).toEqual(['of the process 50', '100', '8192', '9000', '30000']);
 });
@@ -149,7 +137,7 @@ test('simultaneous timers fire in creation order despite cancellations, after th
 
 test('messages sent during a partition arrive in order when it heals; a long partition closes the link on both sides', async () => {
   const clock = new WheelClock();
-  const network = new ScaleNetwork(clock, seededRandom('cut'), new TrafficMeter(), wire);
+  const network = new MemoryNetwork(clock, seededRandom('cut'), wire);
   const [near, far] = [network.transport(), network.transport()];
   const received: number[] = [];
   const ends: string[] = [];
