@@ -70,13 +70,15 @@ export function encodeResultBlob(
   return pack([header, took, values]);
 }
 
-/** undefined if the bytes are not a result blob. */
+/** undefined if the bytes are not a result blob. The values are a view, not a copy. */
 export function decodeResultBlob(bytes: Uint8Array): ResultBlob | undefined {
   const parts = unpack(bytes);
   if (parts === undefined || parts.ends.length !== 3) return undefined;
-  const part = (i: number) => parts.bytes.slice(i === 0 ? 0 : parts.ends[i - 1]!, parts.ends[i]!);
+  const part = (i: number) =>
+    parts.bytes.subarray(i === 0 ? 0 : parts.ends[i - 1]!, parts.ends[i]!);
   const header = decodeHeader(part(0));
-  const took = part(1);
+  // Copied, because floats must be aligned.
+  const took = new Uint8Array(part(1));
   const values = unpack(part(2));
   if (header === undefined || values === undefined || took.length !== 4 * values.ends.length)
     return undefined;

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { pack, unpack } from '../../kernel/lib/bytes/packed-list.ts';
 import { hashOfPacked } from '../../kernel/lib/verification/result-hash.ts';
@@ -158,6 +159,26 @@ describe('reading a batch', () => {
     await reader.readBatch(0, 5);
     Object.assign(world.spans[1]!, { event: someEvent(9), result: world.blob(1, ['again']) });
     expect((await reader.readBatch(1, 2)).results).toMatchObject([{ value: 'again' }]);
+  });
+
+  it('fetches large results only a few ahead, each once, and does not retain them', async () => {
+    const world = decided(5, new Uint8Array(8 * 2 ** 20));
+    let fetched = 0;
+    world.beforeBlob = () => void fetched++;
+    const reader = readerOf(world);
+    const counts = [];
+    for (const from of [0, 1, 2, 3, 4, 4]) {
+      await reader.readBatch(from, 5);
+      await nextTurn();
+      counts.push(fetched);
+    }
+    expect(counts).toEqual([3, 4, 5, 5, 5, 6]);
+  });
+
+  it('stays bounded when a result is missing among large ones', async () => {
+    const world = decided(4, new Uint8Array(8 * 2 ** 20));
+    world.away.add(world.spans[0]!.result);
+    expect((await readerOf(world).readBatch(0, 4)).end).toBe(3);
   });
 
   it('reads the entire range when a result is missing', async () => {

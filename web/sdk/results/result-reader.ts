@@ -1,18 +1,14 @@
 // Reads a job's results: the ledger names the event that decided each item, and the event names the
 // blob with its value. A result that the submitter has seen is fixed by an `accepted` event and
 // never changes (rule 6).
-import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
-import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import type { JobId, ObjectId } from '../../kernel/lib/ids.ts';
+import type { JobId } from '../../kernel/lib/ids.ts';
 import { announcedIn, hashOfPacked } from '../../kernel/lib/verification/result-hash.ts';
 import { RangeMap } from '../../kernel/lib/collections/range-map.ts';
-import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
 import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
 import { roundValues } from '../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../values/decode-value.ts';
-import { bufferBytesMax, slowTransferMsMax } from '../../kernel/limits.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { slowTransferMsMax } from '../../kernel/limits.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { isAudited, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
@@ -20,7 +16,7 @@ import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
-import { fetchObjectManifest } from '../storage/put-get-objects.ts';
+import { ResultBlobCache } from './result-blob-cache.ts';
 import type { Result } from '../types.ts';
 import { votesByItem } from '../../kernel/formats/job-rules.ts';
 
@@ -31,16 +27,13 @@ const spansPerQuery = 1_000;
  */
 const spansPerBatch = 24;
 const bytesPerBatch = 1024 * 1024;
+/** Once a result is missing, a batch reads this much in search of others. */
+const bytesPerSearch = 16 * 1024 * 1024;
 /**
  * How many result objects are fetched at the same time when results are read in order. Each takes a
  * round trip or two.
  */
 const blobsAhead = 8;
-/**
- * Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's
- * memory.
- */
-const resultBlobBytesMax = bufferBytesMax;
 
 const invalidMessage = 'The donor that ran this item stored an invalid result.';
 
@@ -52,11 +45,7 @@ export interface ResultBatch {
 }
 
 export class ResultReader {
-  /**
-   * Undefined if the object is not a result blob. That is cached too, because objects are
-   * immutable.
-   */
-  readonly #blobs = new Map<ObjectId, Promise<ResultBlob | undefined>>();
+  readonly #blobs: ResultBlobCache;
   /** Acceptances that this reader has already requested. */
   readonly #accepting = new Set<string>();
   /**
@@ -75,7 +64,9 @@ export class ResultReader {
     private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
     /** Resolves to true if these final results, which cannot be decoded, will be replaced. */
     private readonly onInvalid?: (invalid: readonly DecidedSpan[]) => Promise<boolean>,
-  ) {}
+  ) {
+    this.#blobs = new ResultBlobCache(bus, manifest.submitter);
+  }
 
   /**
    * Decided spans that touch [from, end), in ascending order and clipped to it. A delivery of a
@@ -143,7 +134,7 @@ export class ResultReader {
     // other.
     return batch.missing === null || batch.end === end
       ? batch
-      : this.read(from, end, 'final', decode);
+      : this.#read(await this.#spans(from, end), [from, end], 'final', decode, bytesPerSearch);
   }
 
   async #read(
@@ -195,8 +186,10 @@ export class ResultReader {
     for (const [i, span] of shown.entries()) {
       if (bytes >= bytesMax)
         return { results, taken, unreadable, invalid, missing, end: span.range[0] };
-      for (const { result, shard } of shown.slice(i, i + blobsAhead))
-        if (shard?.problem === undefined) void this.#blob(result);
+      const ahead = shown
+        .slice(i, i + blobsAhead)
+        .filter(({ shard }) => shard?.problem === undefined);
+      void this.#blobs.prefetch(ahead.map(({ result }) => result));
       let blob: ResultBlob | undefined;
       try {
         blob = await this.#blobFor(span);
@@ -206,6 +199,9 @@ export class ResultReader {
         continue;
       }
       bytes += blob?.values.bytes.length ?? 0;
+      // After a missing result, the caller will read these again.
+      if (missing === null && blob && span.range[1] >= blob.first + blob.values.ends.length)
+        this.#blobs.release(span.result);
       for (let index = span.range[0]; index < span.range[1]; index++) {
         const result =
           blob === undefined ? undefined : await this.#result(blob, index, span, decode);
@@ -298,12 +294,12 @@ export class ResultReader {
     const { result, resultHash, checked, shard } = span;
     if (shard?.problem !== undefined)
       throw new LullError('not-found', `The bundle with these results is ${shard.problem}.`);
-    if (checked === undefined || checked.unsteady) return this.#blob(result);
+    if (checked === undefined || checked.unsteady) return this.#blobs.get(result);
     const { close } = this.manifest;
     let missing: unknown;
     for (const answer of [{ result, resultHash }, ...checked.others]) {
       try {
-        const blob = await this.#blob(answer.result);
+        const blob = await this.#blobs.get(answer.result);
         const values = announcedIn(
           blob,
           checked.range,
@@ -340,40 +336,6 @@ export class ResultReader {
       by: donorsOf(span),
       tookMs: 0,
     };
-  }
-
-  #blob(id: ObjectId): Promise<ResultBlob | undefined> {
-    const existing = this.#blobs.get(id);
-    if (existing !== undefined) return existing;
-    const fetching = this.#fetch(id);
-    this.#blobs.set(id, fetching);
-    fetching.catch(() => this.#blobs.delete(id));
-    evictOldest(this.#blobs, 32);
-    return fetching;
-  }
-
-  async #fetch(id: ObjectId): Promise<ResultBlob | undefined> {
-    const bus = this.bus();
-    const { size, segments } = await fetchObjectManifest(bus, id);
-    if (size > resultBlobBytesMax) return undefined;
-    // Pin results in the submitter's browser, quota permitting, because all donors may leave
-    // afterwards.
-    const pin = bus.self.identity === this.manifest.submitter;
-    const parts: Uint8Array[] = [];
-    for (const segment of segments.keys()) {
-      const answer = valueOf(
-        await bus.ask(
-          blocksContract,
-          'segments',
-          'get',
-          { object: id, segment, pin },
-          { timeoutMs: slowTransferMsMax },
-        ),
-        'A result could not be fetched',
-      );
-      parts.push(answer.buffers[answer.body.data] ?? new Uint8Array(0));
-    }
-    return decodeResultBlob(concatBytes(parts));
   }
 
   /**

@@ -1,0 +1,106 @@
+// Fetches a job's result blobs ahead of its readers, within a bounded amount of memory.
+import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
+import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
+import type { IdentityId, ObjectId } from '../../kernel/lib/ids.ts';
+import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
+import { bufferBytesMax, slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
+import type { Bus } from '../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import { fetchObjectManifest } from '../storage/put-get-objects.ts';
+
+const bytesAhead = 24 * 1024 * 1024;
+const cachedBytesMax = 2 * bytesAhead;
+const cachedBlobsMax = 32;
+/**
+ * Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's
+ * memory.
+ */
+const resultBlobBytesMax = bufferBytesMax;
+
+interface Entry {
+  readonly id: ObjectId;
+  readonly manifest: Promise<ObjectManifest>;
+  blob?: Promise<ResultBlob | undefined>;
+  /** 0 until the blob is being fetched. */
+  bytes: number;
+}
+
+export class ResultBlobCache {
+  readonly #entries = new Map<ObjectId, Entry>();
+
+  constructor(
+    private readonly bus: () => Bus,
+    private readonly submitter: IdentityId,
+  ) {}
+
+  /** Undefined if the object is not a result blob. @throws LullError */
+  get(id: ObjectId): Promise<ResultBlob | undefined> {
+    return this.#blobOf(this.#entryOf(id));
+  }
+
+  /** Starts to fetch the first `bytesAhead` of these blobs. Never rejects. */
+  async prefetch(ids: readonly ObjectId[]): Promise<void> {
+    let bytes = 0;
+    for (const entry of new Set(ids.map((id) => this.#entryOf(id)))) {
+      if (bytes >= bytesAhead) return;
+      void this.#blobOf(entry);
+      bytes += (await entry.manifest.catch(() => undefined))?.size ?? 0;
+    }
+  }
+
+  /** Frees a large blob that was read to its end: a job's handle outlives its streams. */
+  release(id: ObjectId): void {
+    if ((this.#entries.get(id)?.bytes ?? 0) > smallBytesMax) this.#entries.delete(id);
+  }
+
+  #entryOf(id: ObjectId): Entry {
+    const existing = this.#entries.get(id);
+    if (existing !== undefined) return existing;
+    const entry = { id, manifest: fetchObjectManifest(this.bus(), id), bytes: 0 };
+    entry.manifest.catch(() => this.#entries.delete(id));
+    evictOldest(this.#entries.set(id, entry), cachedBlobsMax);
+    return entry;
+  }
+
+  #blobOf(entry: Entry): Promise<ResultBlob | undefined> {
+    if (entry.blob === undefined) {
+      entry.blob = this.#fetch(entry);
+      entry.blob.catch(() => this.#entries.delete(entry.id));
+    }
+    return entry.blob;
+  }
+
+  async #fetch(entry: Entry): Promise<ResultBlob | undefined> {
+    const { size, segments } = await entry.manifest;
+    if (size > resultBlobBytesMax) return undefined;
+    this.#makeRoomFor(size);
+    entry.bytes = size;
+    const bus = this.bus();
+    // Pin results in the submitter's browser, quota permitting, because all donors may leave
+    // afterwards.
+    const pin = bus.self.identity === this.submitter;
+    const chunks: Uint8Array[] = [];
+    for (const segment of segments.keys()) {
+      const reply = await bus.ask(
+        blocksContract,
+        'segments',
+        'get',
+        { object: entry.id, segment, pin, lent: true },
+        { timeoutMs: slowTransferMsMax },
+      );
+      chunks.push(...valueOf(reply, 'A result could not be fetched').buffers);
+    }
+    return decodeResultBlob(concatBytes(chunks));
+  }
+
+  #makeRoomFor(size: number): void {
+    let total = size;
+    for (const { id, bytes } of [...this.#entries.values()].toReversed()) {
+      total += bytes;
+      if (bytes > 0 && total > cachedBytesMax) this.#entries.delete(id);
+    }
+  }
+}
