@@ -33,6 +33,7 @@ export const runResultBytesMax = 48 * 1024 * 1024;
 /** Below the limit of one reply, because the last results may open two more blobs. */
 export const runBlobsMax = 1_000;
 export const crashesPerRunMax = 8;
+const fullMessage = 'The part reached its result size limit. The remaining items were released.';
 
 export interface RunDeps extends Pick<WorkerSlotDeps, 'clock' | 'pool'> {
   manifest(job: JobId): Promise<JobManifest>;
@@ -301,12 +302,16 @@ export class Run {
     const { itemMs } = code.job;
     while (this.#next < Math.min(input.end, this.#end)) {
       if (stoppable && this.#stopReason !== '') throw new RunEndError('stopped', this.#stopReason);
+      if (this.#isFull) {
+        this.#slot.releaseSandbox();
+        throw new RunEndError('stopped', fullMessage);
+      }
       const loadingSince = this.deps.clock.now();
       const sandbox = await this.#slot.sandbox(code);
       // Starting an engine and loading the code use the core too.
       this.#computedMs += this.deps.clock.now() - loadingSince;
       const saved = await this.#slot.unlessStopped(this.#states.load(this.#next));
-      const until = this.#states.endFrom(this.#next, this.#end);
+      const until = this.#states.endFrom(this.#next, this.#spanEnd());
       const span: SandboxSpan = {
         ...spanOf(input, this.#next, until, this.#slot.supervision.careful),
         ...(saved !== undefined && { restored: saved.pieces }),
@@ -333,11 +338,12 @@ export class Run {
         this.#slot.killSandbox();
         return;
       }
-      if (end.type === 'full')
-        throw new RunEndError(
-          'stopped',
-          'The part reached its result size limit. The remaining items were released.',
+      if (this.#collector.items > 0)
+        this.deps.pool.noteItemBytes(
+          this.request.job,
+          this.#collector.bytes / this.#collector.items,
         );
+      if (end.type === 'full') throw new RunEndError('stopped', fullMessage);
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
@@ -365,6 +371,20 @@ export class Run {
     }
   }
 
+  get #isFull(): boolean {
+    return this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax;
+  }
+
+  /**
+   * Only killing the sandbox stops a span, and an engine takes seconds to start again. So a span
+   * aims at half of the room that is left for results.
+   */
+  #spanEnd(): number {
+    const room = runResultBytesMax - this.#collector.bytes;
+    const items = Math.floor(room / 2 / (this.deps.pool.itemBytes(this.request.job) ?? 1));
+    return Math.min(this.#end, this.#next + Math.max(1, items));
+  }
+
   #log(index: number, text: string): void {
     this.#collector.log(index, text);
     this.deps.log(this.request.job, index, text);
@@ -389,8 +409,7 @@ export class Run {
         this.#progress = null;
         this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });
-        if (this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax)
-          resolve({ type: 'full' });
+        if (this.#isFull && this.#next < span.end) resolve({ type: 'full' });
         return;
       }
       case 'checkpoint':

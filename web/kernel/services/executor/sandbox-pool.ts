@@ -15,6 +15,7 @@ import type {
 } from '../../protocol/sandbox/sandbox-types.ts';
 
 export const idleSandboxMs = 10_000;
+const sizedJobsMax = 64;
 
 type Listener = (event: SandboxEvent) => void;
 
@@ -69,6 +70,7 @@ export class SandboxHandle {
 export class SandboxPool {
   readonly #idle: IdleSandbox[] = [];
   readonly #loadTimeouts = new Map<string, number>();
+  readonly #itemBytes = new Map<string, number>();
   #latest: EngineKind | undefined;
 
   /** `pace` is read at the start of every span. */
@@ -108,6 +110,15 @@ export class SandboxPool {
     if (this.#latest !== undefined && hasTrait(this.#latest.runtime, 'prestarts'))
       this.sandbox.prestart?.(this.#latest);
     this.#latest = undefined;
+  }
+
+  /** The mean size of the latest results for `key`. */
+  itemBytes(key: string): number | undefined {
+    return this.#itemBytes.get(key);
+  }
+
+  noteItemBytes(key: string, bytes: number): void {
+    evictOldest(this.#itemBytes.set(key, bytes), sizedJobsMax);
   }
 
   killIdle(): void {

@@ -34,7 +34,7 @@ import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { crashesPerRunMax } from './run.ts';
+import { crashesPerRunMax, runResultBytesMax } from './run.ts';
 import { idleSandboxMs } from './sandbox-pool.ts';
 import { executorService } from './service.ts';
 
@@ -256,6 +256,18 @@ test('returns one blob per range, with the value of every item', async () => {
   expect(sandbox.opened).toMatchObject([
     { code: Uint8Array.of(1, 2, 3), seed: jobs.one, itemMs: 1_000 },
   ]);
+});
+
+test('once the size of results is known, a run that they fill keeps its sandbox', async () => {
+  const value = new Uint8Array(runResultBytesMax / 4);
+  const { run, sandbox } = await setUp({
+    script: (index) => ({ ms: 500, value: index < 5 ? value : 0 }),
+  });
+  await run([[0, 1]]);
+  const { ended, values } = await run([[1, 9]]);
+  expect([ended, [...values.keys()]]).toEqual(['stopped', [1, 2, 3, 4]]);
+  expect((await run([[5, 9]])).ended).toBe('finished');
+  expect(sandbox.opened).toHaveLength(1);
 });
 
 test('fails an item that throws, and continues with the others', async () => {
