@@ -6,6 +6,7 @@ import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job } from '../../sdk/types.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { attachmentsType } from '../output/attachments.ts';
 import {
   toJsonLine,
   FormattedResultStream,
@@ -47,6 +48,9 @@ const resultsQuery = {
 };
 const results = {
   'application/x-ndjson': schemaOf('Result'),
+  [attachmentsType]: text(
+    'For typed and encoded, if Accept prefers it. A line "#<length>" and that many bytes are an attachment of the next result, in which a number in "$bytes" or "$file" refers to it, counted from 0.',
+  ),
   'text/csv': text(),
   'application/octet-stream': text(),
 };
@@ -83,7 +87,11 @@ function streamResults(
 ): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
+  const withAttachments =
+    (form === 'typed' || form === 'encoded') &&
+    exchange.accepts(forms[form], attachmentsType) === attachmentsType;
   const options = {
+    withAttachments,
     asCompleted: query['order'] === 'completed',
     formulaGuard: query['formulaGuard'] !== 'off',
   };
@@ -92,7 +100,7 @@ function streamResults(
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
   }
   setJobHeaders(exchange, job.id);
-  return exchange.stream(forms[form], pieces());
+  return exchange.stream(withAttachments ? attachmentsType : forms[form], pieces());
 }
 
 /**

@@ -19,6 +19,8 @@ export interface RequestContext {
   /** The body as a temporary file, so that it may be larger than memory. */
   readonly upload: () => Promise<Blob>;
   readonly type: string | undefined;
+  /** Which of these media types the client prefers; the first if it has no preference. */
+  readonly accepts: (...types: string[]) => string | false;
   /** The gateway's URL, including the token. */
   readonly address: string;
   /** Aborted when the client disconnects. */

@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { envelope, readEnvelope } from '../../kernel/lib/encoding/soap.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
 import type { Result } from '../../sdk/types.ts';
-import { fakeNet, jobId as id } from '../testing/fake-net.ts';
+import { attachmentsType } from '../output/attachments.ts';
+import { fakeNet, jobId as id, valueAt } from '../testing/fake-net.ts';
 import type { openApi } from './openapi.ts';
 import { gatewayServer } from './server.ts';
 import { serviceNamespace } from './wsdl.ts';
@@ -316,6 +317,28 @@ describe('SOAP', () => {
   });
 });
 
+test('large byte strings are attachments, only for a client that asks', async () => {
+  const text = '#\n'.repeat(2_500);
+  const value = [
+    new File([text], 'f'),
+    new TextEncoder().encode(text),
+    Uint8Array.of(97),
+    { $bytes: 0 },
+  ];
+  results = [valueAt(0, value)];
+  const read = async (Accept: string) => {
+    const response = await ask(`/jobs/${id}/results?form=typed`, { headers: { Accept } });
+    return [response.headers.get('content-type'), await response.text()];
+  };
+  const line = ($file: unknown, $bytes: unknown) =>
+    `${JSON.stringify(valueAt(0, [{ $file, name: 'f', type: '' }, { $bytes }, { $bytes: 'YQ==' }, { $map: [['$bytes', 0]] }]))}\n`;
+  expect(await read(`${attachmentsType}, */*;q=0.5`)).toEqual([
+    attachmentsType,
+    `#5000\n${text}`.repeat(2) + line(0, 1),
+  ]);
+  expect(await read('*/*')).toEqual(['application/x-ndjson', line(btoa(text), btoa(text))]);
+});
+
 describe('results', () => {
   const fault = { code: 'job-ended', message: 'The code cannot be loaded.' };
   beforeAll(() => void Object.assign(net.job(id)!, { state: 'failed', reason: fault.message }));
@@ -326,15 +349,18 @@ describe('results', () => {
     expect([response.status, await response.json()]).toEqual([409, fault]);
   });
 
-  test('a failure after some results adds an error line and aborts the response', async () => {
-    results = complete.slice(0, 1);
-    const response = await post('/jobs?form=full', '{ "inputs": [1] }');
-    expect([response.status, response.headers.get('lull-job')]).toEqual([200, id]);
-    let text = '';
-    const reading = (async () => {
-      for await (const chunk of response.body!) text += Buffer.from(chunk).toString();
-    })();
-    await expect(reading).rejects.toThrow('terminated');
-    expect(text).toBe(`${JSON.stringify(complete[0])}\n${JSON.stringify(fault)}\n`);
-  });
+  test.each(['*/*', attachmentsType])(
+    'a later failure adds an error line and aborts %s',
+    async (Accept) => {
+      results = complete.slice(0, 1);
+      const response = await post('/jobs?form=typed', '{ "inputs": [1] }', { Accept });
+      expect([response.status, response.headers.get('lull-job')]).toEqual([200, id]);
+      let text = '';
+      const reading = (async () => {
+        for await (const chunk of response.body!) text += Buffer.from(chunk).toString();
+      })();
+      await expect(reading).rejects.toThrow('terminated');
+      expect(text).toBe(`${JSON.stringify(complete[0])}\n${JSON.stringify(fault)}\n`);
+    },
+  );
 });

@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import type { NodeNet } from '../../node/connect.ts';
 import { badInput, LullError } from '../../sdk/errors.ts';
 import { InputFiles } from '../input/input-files.ts';
+import { attachmentsType } from '../output/attachments.ts';
 import type { ResultChunk } from '../output/formatted-result-stream.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { openApi } from './openapi.ts';
@@ -134,6 +135,7 @@ async function handleRequest(
         }),
       upload: () => files.spool(request),
       type,
+      accepts: (...types) => request.accepts(types),
       address,
       signal: disconnected.signal,
       header: (name, content) => void response.setHeader(name, content),
@@ -195,10 +197,11 @@ function fail(response: Response, error: unknown): void {
   if (!response.headersSent) return sendError(response, fault);
   // Some results are already sent. A last line gives the reason, and the aborted response signals
   // failure to any HTTP client.
-  const lastLine =
-    response.getHeader('content-type') === 'application/x-ndjson'
-      ? `${JSON.stringify(errorBodyOf(fault))}\n`
-      : '';
+  const lastLine = ['application/x-ndjson', attachmentsType].includes(
+    String(response.getHeader('content-type')),
+  )
+    ? `${JSON.stringify(errorBodyOf(fault))}\n`
+    : '';
   // Destroying the response immediately would discard the results that are still buffered.
   response.write(lastLine, () => response.destroy());
 }

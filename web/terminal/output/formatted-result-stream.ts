@@ -1,7 +1,7 @@
 // Formats a job's results for the command line and the gateway, with bounded read-ahead.
 import { finishedResults } from '../../api/finished-results.ts';
 import { programOutput } from '../../text/program-output.ts';
-import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
+import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job, Result } from '../../sdk/types.ts';
@@ -11,6 +11,7 @@ import { plainJsonReplacer } from '../../text/json/plain-json.ts';
 import { inputsWithCells, resultsTable } from '../../text/csv/results-table.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
+import { toLineWithAttachments } from './attachments.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
@@ -58,6 +59,8 @@ export interface FormattedResultStreamOptions extends CsvOptions {
   readonly columns?: readonly string[] | undefined;
   /** In the order in which items finish. */
   readonly asCompleted?: boolean;
+  /** For 'typed' and 'encoded': large byte strings are attachments instead of base64. */
+  readonly withAttachments?: boolean;
   /** Also collects the files that programs wrote. */
   readonly withFiles?: boolean;
   /**
@@ -214,6 +217,10 @@ export class FormattedResultStream {
       if (logs !== undefined) this.#push(await toJsonLine({ index, logs }));
       return;
     }
+    if (this.options.withAttachments) {
+      for (const chunk of await toLineWithAttachments(result)) this.#push(chunk);
+      return;
+    }
     // A failed item has a line too, so that later lines stay aligned with their inputs.
     const isTyped = this.form === 'typed' || this.form === 'encoded';
     const isFullResult = this.form === 'full' || isTyped;
@@ -244,7 +251,7 @@ export class FormattedResultStream {
   async #addFiles(index: number, value: unknown): Promise<void> {
     const files = printedOf(value)?.files ?? [];
     for (const [path, file] of files) {
-      const bytes = new Uint8Array(await file.arrayBuffer());
+      const bytes = fileBytes(file) ?? new Uint8Array(await file.arrayBuffer());
       this.#files.push({ index, path, bytes });
       this.#chars += bytes.length;
     }

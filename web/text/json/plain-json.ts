@@ -23,10 +23,7 @@ export function plainJsonReplacer(_key: string, value: unknown): unknown {
 /** JSON allows -0, but `JSON.stringify` writes 0. */
 const minusZero = (JSON as { readonly rawJSON?: (text: string) => unknown }).rawJSON?.('-0') ?? 0;
 
-/**
- * Only in Node, where it is a hundred times faster: the gateway sends all bytes of results as
- * base64.
- */
+/** Only in Node, where it is a hundred times faster. */
 const { Buffer } = globalThis as {
   readonly Buffer?: {
     from(

@@ -5,10 +5,20 @@ import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { fileBytes, isFile, makeFile } from '../../kernel/lib/encoding/file-values.ts';
 import { base64Of, plainJsonReplacer } from './plain-json.ts';
 
+type BytesWriter = (bytes: Uint8Array) => string | number;
+
 /** A `JSON.stringify` replacer. Files must have been read beforehand. */
-export function typedJsonReplacer(this: unknown, key: string, given: unknown): unknown {
-  // For a Date, `toJSON` has already turned `given` into a string, so read the original.
-  const value = (this as Readonly<Record<string, unknown>>)[key];
+export const createTypedJsonReplacer = (writeBytes: BytesWriter) =>
+  function (this: unknown, key: string, given: unknown): unknown {
+    // For a Date, `toJSON` has already turned `given` into a string, so read the original.
+    const tag = tagged((this as Readonly<Record<string, unknown>>)[key], writeBytes);
+    return tag === undefined ? plainJsonReplacer(key, given) : tag;
+  };
+
+export const typedJsonReplacer = createTypedJsonReplacer(base64Of);
+
+/** Undefined if the value needs no tag. */
+function tagged(value: unknown, writeBytes: BytesWriter): object | null | undefined {
   if (value instanceof Date)
     return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
   if (typeof value === 'bigint') return { $integer: String(value) };
@@ -17,13 +27,13 @@ export function typedJsonReplacer(this: unknown, key: string, given: unknown): u
   if (value instanceof Set) return { $set: [...value] };
   if (value instanceof Map) return { $map: [...value] };
   if (isFile(value))
-    return { $file: base64Of(fileBytes(value)!), name: value.name ?? '', type: value.type };
+    return { $file: writeBytes(fileBytes(value)!), name: value.name ?? '', type: value.type };
   const bytes = isNumericArray(value) ? undefined : bytesIn(value);
-  if (bytes !== undefined) return { $bytes: base64Of(bytes) };
+  if (bytes !== undefined) return { $bytes: writeBytes(bytes) };
   // Escape objects that a reader would mistake for a tagged value.
   if (isObject(value) && Object.keys(value).some((name) => name.startsWith('$')))
     return { $map: Object.entries(value) };
-  return plainJsonReplacer(key, given);
+  return undefined;
 }
 
 /** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
