@@ -150,6 +150,11 @@ test('on a full disk, waits until other peers store the job, and prints the comm
   expect(calls).not.toContain('cancel');
 });
 
+test('the command that collects a kept job saves its files too', async () => {
+  const { complaints } = await mapped(0, full, ['--out', join(folder, 'kept')]);
+  expect(complaints).toContain(`"lull results ${id} --out <new folder>"`);
+});
+
 test('reports the job id on standard error if standard output fails', async () => {
   expect((await mapped(0, full, ['--detach'])).complaints).toContain(`"lull results ${id}"`);
 });

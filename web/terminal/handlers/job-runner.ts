@@ -11,6 +11,7 @@ import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
+import { DownloadMeter } from '../output/download-meter.ts';
 import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -133,6 +134,7 @@ const untilClosable = (job: Job) =>
 
 class JobRunner {
   readonly #bar: ProgressBar;
+  readonly #download = new DownloadMeter();
   /** Once aborted, result streams end with the results that exist. */
   readonly #stopWaiting = new AbortController();
   #job: Job | undefined;
@@ -277,8 +279,10 @@ class JobRunner {
       await this.#pause(job);
       return exitCodes.brokenPipe;
     }
+    const { out } = this.command;
+    const flags = `${this.#reduces ? ' --reduced' : ''}${out === undefined ? '' : ' --out <new folder>'}`;
     this.#report(
-      `${message} The job is kept: "lull results ${job.id}${this.#reduces ? ' --reduced' : ''}" prints its results.`,
+      `${message} The job is kept: "lull results ${job.id}${flags}" prints its results.`,
     );
     await this.#waitUntilDetached(job, feeding);
     return exitCodes.outputFailed;
@@ -347,6 +351,8 @@ class JobRunner {
     });
     for await (const output of results) {
       const { pieces, failures, files } = output;
+      // A table is formatted only after all results have arrived.
+      if (form !== 'csv') this.#download.add(output, performance.now());
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
       if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
         for (const chunk of pieces)
@@ -460,7 +466,7 @@ class JobRunner {
     const stalls = new StallDetector();
     const draw = () => {
       this.#wasClosable ||= job.closable;
-      this.#bar.show(jobStatusReportOf(job, this.net));
+      this.#bar.show(jobStatusReportOf(job, this.net), this.#download.read(performance.now()));
       const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
       if (stall !== undefined) this.#report(stall + this.#remedyFor(stall, job));
     };

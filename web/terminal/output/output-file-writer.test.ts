@@ -1,8 +1,9 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import fs, { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { OutputFileWriter } from './output-file-writer.ts';
 
 const root = await mkdtemp(join(tmpdir(), 'lull-out-'));
@@ -100,4 +101,21 @@ test('lull results does not overwrite what lull run wrote under a numeric name',
     isNameOfAnother: async () => true,
   });
   await expect(writer.write(note(1))).rejects.toThrow('Use a new folder');
+});
+
+test('a full disk is named as the cause, and leaves only whole files', async () => {
+  const out = await newFolder();
+  const writer = writerOf(out, []);
+  await writer.write(note(0, 'whole'));
+  const spy = vi.spyOn(fs, 'writeFile').mockImplementation(async (file) => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+    await writeFile(file, '');
+    throw Object.assign(new Error(), { errno: -constants.errno.ENOSPC, syscall: 'write' });
+  });
+  syncBuiltinESMExports();
+  await expect(writer.write(note(0, 'cut'))).rejects.toThrow(
+    'cut cannot be written: no space left on device.',
+  );
+  expect(await readdir(join(out, '0'))).toEqual(['whole']);
 });

@@ -1,10 +1,10 @@
 // Writes the output files of programs for `--out`: one folder per item, named after the item. No
 // two items share a folder.
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
-import { OutputError } from './stdout-writer.ts';
+import { causeOf, OutputError } from './stdout-writer.ts';
 import type { ItemOutputFile } from './formatted-result-stream.ts';
 
 const nameBytesMax = 255;
@@ -62,9 +62,9 @@ export class OutputFileWriter {
     try {
       await mkdir(dirname(file), { recursive: true });
       if (replaces) this.items.backedUp(index, await backUp(file));
-      await writeFile(file, bytes);
+      await writeWhole(file, bytes);
     } catch (error) {
-      throw new OutputError(`${file} cannot be written: ${(error as Error).message}.`, false);
+      throw new OutputError(`${file} cannot be written: ${causeOf(error)}.`, false);
     }
   }
 
@@ -110,6 +110,16 @@ export class OutputFileWriter {
       if (other === path || (await isSameFile(path, other))) return false;
     this.#claimed.set(folded, [...similar, path]);
     return true;
+  }
+}
+
+/** A file that a full disk has cut short would pass for a result. */
+async function writeWhole(file: string, bytes: Uint8Array): Promise<void> {
+  try {
+    await writeFile(file, bytes);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === 'write') await rm(file, { force: true });
+    throw error;
   }
 }
 

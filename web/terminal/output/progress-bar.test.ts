@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DownloadMeter } from './download-meter.ts';
 import { progressLine } from './progress-bar.ts';
 
 test('the bar shows the available figures and fits the terminal width', () => {
@@ -23,6 +24,12 @@ test('the bar shows the available figures and fits the terminal width', () => {
     '######.................. 500 of 2,000  1 failed  12/s  3 min left',
   );
   expect(progressLine(status, 20)).toHaveLength(19);
+  const meter = new DownloadMeter();
+  const files = [{ index: 0, path: 'a', bytes: new Uint8Array(2 ** 21) }];
+  meter.add({ pieces: [], files, ranges: [[0, 1]] }, 60_000);
+  expect(meter.read(61_000)).toBeUndefined();
+  meter.add({ pieces: [], files, ranges: [[1, 2]] }, 61_000);
+  expect(progressLine(status, 100, meter.read(61_000))).toMatch(/ 4 MB at 2 MB\/s {2}34 min left$/);
   const nothing = {
     ...status,
     others: 0,

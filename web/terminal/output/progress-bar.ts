@@ -1,4 +1,6 @@
 // A single-line progress bar for a terminal.
+import { bytes } from '../../text/format.ts';
+import type { Download } from './download-meter.ts';
 import type { JobStatusReport } from './job-status.ts';
 
 const barWidth = 24;
@@ -8,9 +10,14 @@ const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 export function progressLine(
   { state, reason, progress, others }: JobStatusReport,
   columns: number,
+  download?: Download,
 ): string {
   if (state === 'uploading' && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
-  const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
+  const { items, committed, failed, ratePerSecond } = progress;
+  const etaSeconds = Math.max(
+    progress.etaSeconds ?? 0,
+    download ? secondsLeft(download, items) : 0,
+  );
   const share = items === 0 ? 0 : (committed + failed) / items;
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${integerFormat.format(committed)} of ${integerFormat.format(items)}`,
@@ -18,7 +25,10 @@ export function progressLine(
     ...(ratePerSecond > 0
       ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`]
       : []),
-    ...(etaSeconds !== null && etaSeconds > 0 ? [`${formatRemaining(etaSeconds)} left`] : []),
+    ...(download
+      ? [`${bytes(download.bytes)} at ${bytes(Math.round(download.bytesPerSecond))}/s`]
+      : []),
+    ...(etaSeconds > 0 ? [`${formatRemaining(etaSeconds)} left`] : []),
     ...(others === 0 && progress.running === 0
       ? ['no other peers yet']
       : committed === 0 && state === 'queued'
@@ -29,6 +39,9 @@ export function progressLine(
   ];
   return parts.join('  ').slice(0, Math.max(0, columns - 1));
 }
+
+const secondsLeft = (download: Download, items: number) =>
+  ((items / download.items - 1) * download.bytes) / download.bytesPerSecond;
 
 export function formatRemaining(seconds: number): string {
   if (seconds < 60) return `${Math.ceil(seconds)} s`;
@@ -45,10 +58,10 @@ export class ProgressBar {
     private readonly isShown: boolean,
   ) {}
 
-  show(status: JobStatusReport): void {
+  show(status: JobStatusReport, download?: Download): void {
     if (!this.isShown) return;
     this.clear();
-    this.#line = progressLine(status, this.stream.columns || 80);
+    this.#line = progressLine(status, this.stream.columns || 80, download);
     this.stream.write(this.#line);
   }
 

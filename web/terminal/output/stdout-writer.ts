@@ -15,6 +15,12 @@ export class OutputError extends Error {
   }
 }
 
+/** In the system's words, such as "no space left on device". */
+export function causeOf(error: unknown): string {
+  const { errno = 0, message } = error as NodeJS.ErrnoException;
+  return getSystemErrorMap().get(errno)?.[1] ?? message;
+}
+
 export class StdoutWriter {
   constructor(
     private readonly stream: Writable & { readonly fd: number; readonly isTTY?: boolean },
@@ -38,10 +44,9 @@ export class StdoutWriter {
       // Node's stream for a file silently drops the rest of a partial write.
       else await promisify(writeFile)(stream.fd, text);
     } catch (error) {
-      const { code, errno, message } = error as NodeJS.ErrnoException;
-      const [, why = message] = getSystemErrorMap().get(errno ?? 0) ?? [];
+      const { code } = error as NodeJS.ErrnoException;
       throw new OutputError(
-        `Standard output cannot be written: ${why}.`,
+        `Standard output cannot be written: ${causeOf(error)}.`,
         code === 'EPIPE' || code === 'ERR_STREAM_DESTROYED',
       );
     }
