@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 import sys
 import threading
+import time
 from typing import Any, Callable
 
+from lull._download_meter import Download, DownloadMeter
 from lull._errors import LullError
 from lull._progress_bars import progress_bar
 
@@ -22,6 +24,7 @@ def printable(text: str) -> str:
 class Display:
     def __init__(self, job_id: str, status: Callable[[], Any], progress: bool) -> None:
         self.job_id = job_id
+        self.meter = DownloadMeter()
         self._status = status
         self._bar = progress_bar() if progress else None
         self._closed = threading.Event()
@@ -55,9 +58,10 @@ class Display:
                 # The thread that reads the results reports this.
                 return
             if self._bar:
+                line = _progress_line(status, self.meter.read(time.monotonic()))
                 with self._lock:
                     if not self._closed.is_set():
-                        self._bar.draw(_fraction_done(status), printable(_progress_line(status)))
+                        self._bar.draw(_fraction_done(status), printable(line))
             elif _waiting_reason(status) not in ("", reason):
                 reason = _waiting_reason(status)
                 self._print(reason)
@@ -81,7 +85,7 @@ def _fraction_done(status: Any) -> float:
     return float((progress["committed"] + progress["failed"]) / (progress["items"] or 1))
 
 
-def _progress_line(status: Any) -> str:
+def _progress_line(status: Any, download: Download | None) -> str:
     progress = status["progress"]
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
     parts = [f"{done:,} of {items:,}"]
@@ -89,8 +93,13 @@ def _progress_line(status: Any) -> str:
         parts.append(f"{failed:,} failed")
     if progress["ratePerSecond"]:
         parts.append(f"{progress['ratePerSecond']:.3g}/s")
-    if progress["etaSeconds"]:
-        minutes, seconds = divmod(round(progress["etaSeconds"]), 60)
+    left = progress["etaSeconds"] or 0
+    if download:
+        received, size, rate = download
+        parts.append(f"{size / 2**20:,.0f} MB at {rate / 2**20:.2f} MB/s")
+        left = max(left, (items / received - 1) * size / rate)
+    if left:
+        minutes, seconds = divmod(round(left), 60)
         parts.append(f"{minutes}:{seconds:02} left")
     if reason := _waiting_reason(status):
         parts.append(reason)

@@ -18,6 +18,8 @@ from lull._errors import PACKAGE, LullError
 from lull._gateway_process import advertised_gateway, start_gateway
 
 _JSON = "application/json"
+# An older gateway ignores this, and sends bytes as base64.
+_ACCEPT = "application/vnd.lull.attachments, */*;q=0.5"
 _PROBE_TIMEOUT_SECONDS = 60
 _EMBEDDED_NOTICE = "lull: No site is named or running, so this machine computes alone."
 
@@ -151,7 +153,7 @@ def _send(
 ) -> http.client.HTTPResponse:
     parts = urllib.parse.urlsplit(address)
     token = base64.b64encode(f"{parts.username}:{parts.password}".encode()).decode()
-    headers = {"Authorization": f"Basic {token}", "Connection": "close"}
+    headers = {"Authorization": f"Basic {token}", "Accept": _ACCEPT, "Connection": "close"}
     if body is not None:
         headers["Content-Type"] = type
     connection = http.client.HTTPConnection(parts.hostname or "", parts.port or 80, timeout)

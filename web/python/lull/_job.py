@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import contextlib
-import http.client
 import time
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from lull._display import Display, printable
+from lull._download_meter import DownloadMeter
 from lull._errors import ItemError, LullError, warn
 from lull._gateway import Gateway, current_gateway
+from lull._lines import read_lines
 from lull._results import Results
 from lull._shipping.bundle import Bundle
-from lull._typed_json import load_typed
 from lull._values.decoder import Decoder
 
 ENCODED_VALUE = "lull:python"
@@ -118,8 +118,10 @@ class Job:
         form = "encoded" if self._gateway.reads_encoded_values else "typed"
         next_index, reconnects = 0, 0
         while True:
+            # Each connection starts again from the first result.
+            display.meter = DownloadMeter()
             try:
-                for line in self._lines(f"results?form={form}"):
+                for line in self._lines(f"results?form={form}", display.meter):
                     if "index" not in line:
                         raise LullError(printable(line["message"]), line["code"])
                     if line["index"] >= next_index:
@@ -140,8 +142,8 @@ class Job:
                 time.sleep(0.25 * 2**reconnects)
                 reconnects += 1
 
-    def _lines(self, resource: str) -> Iterator[Any]:
-        return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
+    def _lines(self, resource: str, meter: DownloadMeter | None = None) -> Iterator[Any]:
+        return read_lines(self._gateway, f"/jobs/{self.id}/{resource}", meter)
 
     def _outcome(self, line: dict[str, Any]) -> Any:
         if "error" in line:
@@ -173,21 +175,6 @@ class Job:
             input = self._item(index)
         texts = {"name": printable(name), "message": printable(message), "stack": printable(stack)}
         return ItemError(index, {**texts, "input": input})
-
-
-def read_lines(gateway: Gateway, path: str) -> Iterator[Any]:
-    with gateway.open("GET", path) as response:
-        pieces: list[bytes] = []
-        try:
-            # Iterating over the response would take a cut connection for its end.
-            while chunk := response.read1(2**20):
-                *complete, rest = chunk.split(b"\n")
-                for end in complete:
-                    yield load_typed(b"".join([*pieces, end]))
-                    pieces = []
-                pieces.append(rest)
-        except (OSError, http.client.HTTPException):
-            raise LullError("Lost the connection to the gateway.", "unreachable") from None
 
 
 def with_local_paths(traceback: str, file_aliases: Mapping[str, str]) -> str:

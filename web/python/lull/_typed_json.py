@@ -8,6 +8,7 @@ import json
 import math
 import os
 import pathlib
+from collections.abc import Sequence
 from typing import Any
 
 from lull._errors import LullError
@@ -59,11 +60,11 @@ def _as_utc(value: datetime.date) -> datetime.datetime:
     return value.astimezone(utc) if value.tzinfo else value.replace(tzinfo=utc)
 
 
-def load_typed(text: bytes) -> Any:
-    return json.loads(text, object_hook=_from_typed)
+def load_typed(text: bytes, attachments: Sequence[bytes] = ()) -> Any:
+    return json.loads(text, object_hook=lambda found: _from_typed(found, attachments))
 
 
-def _from_typed(found: dict[str, Any]) -> Any:
+def _from_typed(found: dict[str, Any], attachments: Sequence[bytes]) -> Any:
     key = next(iter(found), "")
     if not key.startswith("$"):
         return found
@@ -78,7 +79,7 @@ def _from_typed(found: dict[str, Any]) -> Any:
         return {_hashable(element) for element in content}
     if key == "$map":
         return {_hashable(name): value for name, value in content}
-    data = base64.b64decode(content)
+    data = attachments[content] if isinstance(content, int) else base64.b64decode(content)
     return data if key == "$bytes" else File(found["name"], data, found["type"])
 
 

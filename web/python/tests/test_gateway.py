@@ -52,6 +52,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path == "/":
             self.respond([self.server.info])
         elif "results" in self.path:
+            self.server.accept = self.headers["Accept"]
             self.respond(self.server.readings.pop(0), cut=bool(self.server.readings))
         else:
             self.respond([{"progress": {"items": 4}, "state": "failed", "others": 1, "reason": ""}])
@@ -61,8 +62,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Transfer-Encoding", "chunked")
         self.send_header("Connection", "close")
         self.end_headers()
-        for text in [json.dumps(line) + "\n" for line in lines] + ([] if cut else [""]):
-            self.wfile.write(f"{len(text):x}\r\n{text}\r\n".encode())
+        for line in lines + ([] if cut else [b""]):
+            data = line if isinstance(line, bytes) else json.dumps(line).encode() + b"\n"
+            self.wfile.write(b"%x\r\n%b\r\n" % (len(data), data))
 
 
 @pytest.fixture
@@ -145,6 +147,16 @@ def results(*indexes):
 def test_a_cut_connection_neither_shortens_nor_repeats_results(lull, gateway):
     gateway.readings = [results(0, 1), results(0, 1, 2, 3)]
     assert lull.map(abs, range(4)) == [0, 10, 20, 30]
+
+
+def test_attachments_arrive_whole_after_a_connection_is_cut_inside_one(lull, gateway):
+    value = [{"$bytes": 1}, {"$bytes": 0}, {"$bytes": "YQ=="}]
+    first = [b"#3\n#1", b"\n#", b"2\n\xff\n", {"index": 0, "value": value}]
+    second = [b"#4\nab", b"cd", {"index": 1, "value": {"$file": 0, "name": "f", "type": ""}}]
+    gateway.readings = [first + second[:1], first + second]
+    strings, file = lull.map(abs, range(2))
+    assert (strings, file.bytes()) == ([b"\xff\n", b"#1\n", b"a"], b"abcd")
+    assert gateway.accept.startswith("application/vnd.lull.attachments,")
 
 
 def test_results_of_a_job_that_ended_early_stay_beside_their_items(lull, gateway):

@@ -7,6 +7,9 @@ import sys
 
 from jupyter_client.manager import run_kernel
 
+from lull._display import _progress_line
+from lull._download_meter import DownloadMeter
+
 WAITS = """
 import lull
 with lull.Executor(progress=True) as pool:
@@ -52,3 +55,12 @@ def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
     quarter = next(markup for _, markup in outputs if "1 of 4" in markup)
     assert quarter.startswith('<progress value="0.2500"') and "No &lt;idle&gt; donor" in quarter
     assert outputs[-1] == ("update_display_data", "")
+
+
+def test_a_download_that_outlasts_the_job_sets_the_time_left():
+    progress = dict(items=100, committed=100, failed=0, ratePerSecond=0, etaSeconds=None)
+    status, meter = {"state": "done", "reason": "", "progress": progress}, DownloadMeter()
+    meter.add(2**21, 60)
+    assert _progress_line(status, meter.read(61)) == "100 of 100"
+    meter.add(2**21, 61)
+    assert _progress_line(status, meter.read(61)) == "100 of 100  4 MB at 2.00 MB/s  1:38 left"

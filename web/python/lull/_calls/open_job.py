@@ -13,7 +13,8 @@ from lull._calls.call import Call, CallThread
 from lull._display import printable
 from lull._errors import LullError
 from lull._gateway import Gateway
-from lull._job import ENCODED_VALUE, RECONNECTS_MAX, read_lines
+from lull._job import ENCODED_VALUE, RECONNECTS_MAX
+from lull._lines import read_lines
 from lull._submit import post_job, with_local_packages
 from lull._typed_json import dump_fields
 

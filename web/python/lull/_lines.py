@@ -1,0 +1,46 @@
+"""Reads the gateway's streams: lines of typed JSON, each after its attachments, if it has any."""
+
+from __future__ import annotations
+
+import http.client
+import io
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from lull._download_meter import DownloadMeter
+from lull._errors import LullError
+from lull._gateway import Gateway
+from lull._typed_json import load_typed
+
+
+class _Body(io.RawIOBase):
+    """The response's own `readline` would take a cut connection for its end."""
+
+    def __init__(self, response: http.client.HTTPResponse) -> None:
+        self._response = response
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        chunk = self._response.read1(len(buffer))
+        buffer[: len(chunk)] = chunk
+        return len(chunk)
+
+
+def read_lines(gateway: Gateway, path: str, meter: DownloadMeter | None = None) -> Iterator[Any]:
+    with gateway.open("GET", path) as response:
+        body = io.BufferedReader(_Body(response), 2**16)
+        attachments: list[bytes] = []
+        try:
+            while (line := body.readline()).endswith(b"\n"):
+                if line.startswith(b"#"):
+                    attachments.append(body.read(int(line[1:])))
+                else:
+                    if meter:
+                        meter.add(sum(len(part) for part in (line, *attachments)), time.monotonic())
+                    value, attachments = load_typed(line, attachments), []
+                    yield value
+        except (OSError, http.client.HTTPException):
+            raise LullError("Lost the connection to the gateway.", "unreachable") from None
