@@ -5,6 +5,7 @@
 //
 // Claiming continues while other parts run and commit. A part that ends early first commits its
 // finished items.
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import {
   executorContract,
@@ -54,6 +55,8 @@ const claimsInFlightMax = 4;
  * claimed.
  */
 const commitsMax = (workers: number) => 2 * workers + 4;
+/** Results wait in memory until they are stored. Beyond this, no more of their job is claimed. */
+const commitBytesMax = (workers: number) => (96 + 16 * workers) * 1024 * 1024;
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
 
@@ -75,6 +78,8 @@ interface ClaimedPart extends SheddablePart {
   preemptedBefore: readonly number[];
   runnable: readonly UndecidedRange[] | undefined;
   workerMs: number;
+  /** The size of the results that it is committing. */
+  resultBytes: number;
 }
 
 export class DonorLoop {
@@ -439,6 +444,7 @@ export class DonorLoop {
       preemptedBefore: [],
       runnable: undefined,
       workerMs: 0,
+      resultBytes: 0,
       shortenedTo: undefined,
       shedFrom: undefined,
       shedding: undefined,
@@ -462,6 +468,7 @@ export class DonorLoop {
           mayHaveWork(job, this.#pacer.mayHaveParts) &&
           this.#excluded(job) === '' &&
           this.#backoff.get(job.id) === undefined &&
+          !this.#hasCommitBacklog(job.id) &&
           !this.#preemptor.isSaturated(job.manifest.submitter),
       )
       // A job that this tab was not allocated to is not claimed ahead of need.
@@ -474,6 +481,12 @@ export class DonorLoop {
         isSharded: !!sharding,
       }));
     return this.#fairShare.order(backlogged);
+  }
+
+  #hasCommitBacklog(job: JobId): boolean {
+    const parts = [...this.#claimed.values()].filter(({ claim }) => claim.job === job);
+    const bytes = parts.reduce((sum, { resultBytes }) => sum + resultBytes, 0);
+    return bytes > commitBytesMax(this.#allowed());
   }
 
   /** Runs and commits one claimed part. */
@@ -520,6 +533,7 @@ export class DonorLoop {
       { timeoutMs: runTimeoutMs },
     );
     claimedPart.phase = 'committing';
+    claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
     this.#pump();
     await endEarly();
     if (!reply.ok) {
