@@ -6,10 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import express from 'express';
-import type { Page } from 'playwright';
-import { Profile, waitForMembers } from '../harness/profile.ts';
-import { startServer } from '../harness/server.ts';
-import { connect, pumped, watchConnections } from './raw-channel.ts';
+import { Profile } from '../harness/profile.ts';
+import { rawChannelRate } from './raw-channel.ts';
 
 /** As in dask_work.py. */
 const items = 32;
@@ -54,23 +52,4 @@ export async function plainPyodideSeconds(): Promise<number> {
   }
 }
 
-export async function rawChannelSeconds(): Promise<number> {
-  const bytes = items * 2 ** 20;
-  const server = await startServer();
-  const profiles = await Promise.all([Profile.open(), Profile.open()]);
-  try {
-    await Promise.all(profiles.map(watchConnections));
-    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
-      Page,
-      Page,
-    ];
-    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
-    await connect(from, to, bytes);
-    // The first transfer opens the congestion window, and outlasts the browsers' startup.
-    await pumped(to, bytes);
-    return items / (await pumped(to, bytes));
-  } finally {
-    await Promise.allSettled(profiles.map((profile) => profile.close()));
-    await server.stop();
-  }
-}
+export const rawChannelSeconds = async (): Promise<number> => items / (await rawChannelRate(items));

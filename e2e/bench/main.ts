@@ -17,6 +17,7 @@ import { idle } from './idle-cost.ts';
 import { million } from './million-items.ts';
 import { pages } from './page-load.ts';
 import { intervalText, report } from './report.ts';
+import { results } from './results.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './program-checkpoints.ts';
@@ -43,6 +44,7 @@ const figures = [
   'blackout',
   'apps',
   'terminal',
+  'results',
   'dask',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
@@ -96,6 +98,7 @@ try {
     await donate((await open()).page);
     await terminal(server.url);
   });
+  await measure('results', results);
   await measure('dask', async () => {
     await donate((await open()).page);
     await dask(server.url);

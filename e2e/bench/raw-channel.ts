@@ -1,6 +1,7 @@
 // A raw RTCDataChannel between two tabs: the baseline for Lull's transfers.
 import type { Page } from 'playwright';
-import type { Profile } from '../harness/profile.ts';
+import { Profile, waitForMembers } from '../harness/profile.ts';
+import { startServer } from '../harness/server.ts';
 
 declare global {
   /* oxlint-disable no-var -- a global can only be declared so */
@@ -98,3 +99,25 @@ export const pumped = (to: Page, transferBytes: number): Promise<number> =>
       }),
     transferBytes,
   );
+
+/** MiB/s between two new browsers. */
+export async function rawChannelRate(mebibytes: number): Promise<number> {
+  const bytes = mebibytes * 2 ** 20;
+  const server = await startServer();
+  const profiles = await Promise.all([Profile.open(), Profile.open()]);
+  try {
+    await Promise.all(profiles.map(watchConnections));
+    const [from, to] = (await Promise.all(profiles.map((profile) => profile.tab(server.url)))) as [
+      Page,
+      Page,
+    ];
+    await Promise.all([from, to].map((page) => waitForMembers(page, 2)));
+    await connect(from, to, bytes);
+    // The first transfer opens the congestion window, and outlasts the browsers' startup.
+    await pumped(to, bytes);
+    return await pumped(to, bytes);
+  } finally {
+    await Promise.allSettled(profiles.map((profile) => profile.close()));
+    await server.stop();
+  }
+}

@@ -1,0 +1,108 @@
+// Measures results of 1 MiB each from one donor into Python, and into files by `lull map --out`: the
+// rate from the first result to the last, against a raw data channel between two tabs before and
+// after, and each side's memory. MIB sets the size, and INTO=python or INTO=files picks one.
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { donate, Profile } from '../harness/profile.ts';
+import { startServer } from '../harness/server.ts';
+import { browserMiB, residentMiB } from './process-memory.ts';
+import { rawChannelRate } from './raw-channel.ts';
+
+const items = Number(process.env['MIB'] ?? 1_024);
+const rawMiB = 32;
+const printEveryItems = 128;
+const sampleEveryItems = 16;
+const commandLine = 'web/terminal/lull.mjs';
+const fileCode = `export default (item) => ({
+  stdout: item + '\\n',
+  files: { block: new File([new Uint32Array(2 ** 18).fill(item)], 'block') },
+});`;
+
+type Child = ChildProcessByStdio<null, Readable, null>;
+/** Returns its processes by name. The first prints a line for each result. */
+type Submitter = (
+  start: (...command: [string, ...string[]]) => Child,
+  folder: string,
+) => Promise<Record<string, Child>>;
+
+const submitters: Record<string, Submitter> = {
+  async python(start) {
+    const gateway = start(process.execPath, commandLine, 'gateway');
+    await once(gateway.stdout, 'readable');
+    return { Python: start('python3', 'e2e/bench/results_work.py', String(items)), gateway };
+  },
+  async files(start, folder) {
+    const module = join(folder, 'block.mjs');
+    await writeFile(module, fileCode);
+    const flags = ['--range', `0..${items}`, '--stdout', '--out', join(folder, 'out'), '--quiet'];
+    return { 'lull map': start(process.execPath, commandLine, 'map', module, ...flags) };
+  },
+};
+
+export async function results(): Promise<void> {
+  let before = await rawChannelRate(rawMiB);
+  for (const [name, submitter] of Object.entries(submitters)) {
+    if (name !== (process.env['INTO'] ?? name)) continue;
+    console.log(`${items} results of 1 MiB into ${name}`);
+    const rate = await withDonor(submitter);
+    const after = await rawChannelRate(rawMiB);
+    console.log(
+      `  ${((2 * rate) / (before + after)).toFixed(2)} of a raw channel, which had ${before.toFixed(1)} MiB/s before and ${after.toFixed(1)} after`,
+    );
+    before = after;
+  }
+}
+
+async function withDonor(submitter: Submitter) {
+  const server = await startServer();
+  const folder = await mkdtemp(join(tmpdir(), 'lull-bench-'));
+  // A browser of its own: a shared one keeps its store in memory.
+  const donor = await Profile.open();
+  const children: Child[] = [];
+  const env = {
+    ...process.env,
+    LULL_URL: server.url,
+    XDG_CONFIG_HOME: folder,
+    PYTHONPATH: 'web/python',
+  };
+  try {
+    const page = await donor.tab(server.url);
+    await donate(page, { storageMiB: 4 * items, uploadMiBPerDay: 4 * items });
+    const processes = await submitter((command, ...args) => {
+      const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
+      children.push(child);
+      return child;
+    }, folder);
+    return await measure(processes, donor);
+  } finally {
+    for (const child of children) if (child.kill()) await once(child, 'exit');
+    await donor.close();
+    await server.stop();
+    await rm(folder, { recursive: true });
+  }
+}
+
+/** Returns MiB/s. Prints as it goes, each time with the peak memory since the line before. */
+async function measure(processes: Record<string, Child>, donor: Profile): Promise<number> {
+  const peaks = new Map<string, number>();
+  const record = (who: string, mebibytes: number) =>
+    peaks.set(who, Math.max(peaks.get(who) ?? 0, Math.round(mebibytes)));
+  const arrivals: number[] = [];
+  const rate = () => (1_000 * (arrivals.length - 1)) / (arrivals.at(-1)! - arrivals[0]!);
+  for await (const _ of createInterface(Object.values(processes)[0]!.stdout)) {
+    const count = arrivals.push(performance.now());
+    for (const [who, { pid }] of Object.entries(processes)) record(who, residentMiB(pid!));
+    if (count % sampleEveryItems === 1) record('donor', await browserMiB(donor.context));
+    if (count % printEveryItems !== 0 && count < items) continue;
+    const memory = [...peaks].map(([who, mebibytes]) => `${who} ${mebibytes} MiB`);
+    console.log(`  ${count}: ${rate().toFixed(1)} MiB/s; ${memory.join(', ')}`);
+    peaks.clear();
+  }
+  if (arrivals.length !== items) throw new Error(`${arrivals.length} of ${items} results came.`);
+  return rate();
+}
