@@ -13,16 +13,16 @@ import type { Port } from '../sdk/remote/port-calls.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 
 /** Two ends of a port that delivers cloned messages in order. */
-function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
+function ports(): { page: Port; host: HostPort; messages: { t: string }[] } {
   const listeners: Record<'page' | 'host', ((event: { data?: unknown }) => void)[]> = {
     page: [],
     host: [],
   };
-  const said: { t: string }[] = [];
+  const messages: { t: string }[] = [];
   const end = (here: 'page' | 'host', there: 'page' | 'host') => ({
     postMessage: (message: unknown) => {
       const data: unknown = structuredClone(message);
-      if (here === 'host') said.push(data as { t: string });
+      if (here === 'host') messages.push(data as { t: string });
       queueMicrotask(() => listeners[there].forEach((listener) => listener({ data })));
     },
     addEventListener: (type: string, listener: (event: { data?: unknown }) => void) => {
@@ -34,7 +34,7 @@ function ports(): { page: Port; host: HostPort; said: { t: string }[] } {
       listeners[here].length = 0;
     },
   });
-  return { page: end('page', 'host'), host: end('host', 'page') as HostPort, said };
+  return { page: end('page', 'host'), host: end('host', 'page') as HostPort, messages };
 }
 
 const closing: (() => void)[] = [];
@@ -54,11 +54,11 @@ async function served(
   const embedded = await group.start('embedded');
   const givers: TestPeer[] = [];
   for (let i = 0; i < donors; i++) givers.push(await group.start(`donor ${i}`));
-  for (const giver of givers) await group.donate(giver);
+  for (const donor of givers) await group.donate(donor);
   await group.joined([embedded, ...givers], donors);
   const lull = lullOf(group, embedded);
   await group.clock.until(() => lull.peers().length > donors, 5_000, 'the view');
-  const { page, host, said } = ports();
+  const { page, host, messages } = ports();
   const { bus } = embedded.kernel;
   new EmbedHost({
     lull,
@@ -79,7 +79,7 @@ async function served(
   });
   closing.push(() => connection.net.close());
   await group.clock.finish(connection.up);
-  return { group, embedded, lull, net: connection.net, page, said, givers };
+  return { group, embedded, lull, net: connection.net, page, messages, givers };
 }
 
 describe('an embedding page', () => {
@@ -226,7 +226,7 @@ describe('an embedding page', () => {
   });
 
   it('is refused every operation on the job of another identity', async () => {
-    const { group, page, said, givers } = await served('embed by id', 1);
+    const { group, page, messages, givers } = await served('embed by id', 1);
     const theirs = await group.clock.finish(
       lullOf(group, givers[0]!).submit({
         name: 'theirs',
@@ -238,11 +238,11 @@ describe('an embedding page', () => {
     page.postMessage({ t: 'open', id: 901, job: theirs.id, order: 'input' });
     page.postMessage({ t: 'pull', id: 901, max: 10 });
     await group.clock.until(
-      () => said.filter(({ t }) => t === 'fault').length >= 2,
+      () => messages.filter(({ t }) => t === 'fault').length >= 2,
       5_000,
       'the refusals',
     );
-    expect(said.filter(({ t }) => t === 'fault')).toEqual([
+    expect(messages.filter(({ t }) => t === 'fault')).toEqual([
       expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
       expect.objectContaining({ fault: expect.objectContaining({ code: 'not-found' }) }),
     ]);
@@ -260,11 +260,11 @@ describe('an embedding page', () => {
         (page: Port) => Array.from({ length: 60 }, (_, n) => page.postMessage({ t: 'ping', n })),
       ],
     ] as const) {
-      const { group, page, said, net } = await served(seed, 0, {
+      const { group, page, messages, net } = await served(seed, 0, {
         messages: { perSecond: 1, burst: 50 },
       });
       send(page);
-      await group.clock.until(() => said.some(({ t }) => t === 'refused'), 1_000, 'the end');
+      await group.clock.until(() => messages.some(({ t }) => t === 'refused'), 1_000, 'the end');
       await expect(net.find('0'.repeat(64))).rejects.toMatchObject({ name: 'LullError' });
     }
   });

@@ -232,7 +232,7 @@ export class EmbedHost {
     if (isJobMethod(method)) return this.#callJob(method, call);
     const signal = this.#calls.get(id)!.signal;
     const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
-    const onStatus = (sentence: string) => this.#send({ t: 'status', id, sentence });
+    const onStatus = (message: string) => this.#send({ t: 'status', id, sentence: message });
     switch (method) {
       case 'findApps':
         return this.#lull.findApps();
@@ -286,7 +286,7 @@ export class EmbedHost {
 
   async #callApp(
     [{ id, credential }, method, args]: ArgsOf<'app'>,
-    onStatus: (sentence: string) => void,
+    onStatus: (message: string) => void,
   ): Promise<unknown> {
     const key = `${id} ${credential}`;
     const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });

@@ -64,7 +64,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
       blocksContract,
       'objects',
       'lookup',
-      { id, abroad: true },
+      { id, remote: true },
       { timeoutMs: lookupTimeoutMs },
     );
   /** Replaces the health of unreadable objects with what a neighbouring group reports. */

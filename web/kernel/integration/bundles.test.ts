@@ -84,7 +84,7 @@ test('300 results are bundled in about a second, replace their loose copies, and
   expect(await open(reader, id)).toMatchObject({ body: { objects: ids }, buffers: [header] });
   for (const [i, member] of ids.entries()) expect(await net.read(reader, member)).toEqual(data[i]);
   expect(
-    (await net.call(reader, 'objects', 'lookup', { id: ids[0]!, abroad: true })).body.online,
+    (await net.call(reader, 'objects', 'lookup', { id: ids[0]!, remote: true })).body.online,
   ).toBe(6);
   for (const tab of net.tabs) expect(await stored(tab)).toEqual([id]);
 });

@@ -366,7 +366,7 @@ test('a lookup reports the health of an object in a neighbouring group, and no h
       blocksContract,
       'objects',
       'lookup',
-      { id, abroad: remote },
+      { id, remote },
       { timeoutMs: 20_000 },
     );
     const { k, online } = unwrap(await town.clock.finish(lookup)).body;

@@ -50,8 +50,8 @@ const incrementOf = ([done, value]: ChainState, now: ChainState): ChainState => 
 ];
 const restoreChain = ([whole, ...changes]: readonly Uint8Array[], seed: number): ChainState =>
   changes.reduce<ChainState>(
-    ([done, value], piece) => {
-      const [by, change] = decodeValue(piece) as ChainState;
+    ([done, value], chunk) => {
+      const [by, change] = decodeValue(chunk) as ChainState;
       return [done + by, change + 2 * value];
     },
     whole === undefined ? [0, seed] : (decodeValue(whole) as ChainState),
@@ -259,10 +259,10 @@ function runSpan(
         ? (decodeValue(restored.at(-1)!) as ChainState)
         : [0, seed];
     let still = false;
-    let [pieces, savedAt]: [number, ChainState] = [restored.length, [done, value]];
+    let [chunks, savedAt]: [number, ChainState] = [restored.length, [done, value]];
     const save = (stay: boolean): SavedStateChunk => {
       still ||= stay;
-      const follows = pieces++ % fullStateEvery !== 0;
+      const follows = chunks++ % fullStateEvery !== 0;
       const state = encodeValue(follows ? incrementOf(savedAt, [done, value]) : [done, value]);
       savedAt = [done, value];
       return { index, state, follows };

@@ -9,8 +9,8 @@ import type { Inputs } from '../types.ts';
  * not fit in an item
  */
 export function filesAsItems(files: Extract<Inputs, { files: unknown }>['files']): readonly Blob[] {
-  const given: unknown = files;
-  if (typeof given !== 'object' || given === null || !('length' in given))
+  const raw: unknown = files;
+  if (typeof raw !== 'object' || raw === null || !('length' in raw))
     throw badInput('"files" must be a list of Files or Blobs.');
   return Array.from(files, (file, index) => {
     if (!isFile(file)) throw badInput(`files[${index}] is not a File or Blob.`);

@@ -112,8 +112,8 @@ describe('uploadInputs', () => {
       { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] },
       'a.fa is 16 MiB',
     ],
-  ])('rejects %s', async (_, inputs, sentence) => {
-    await expect(new Uploads().upload(inputs)).rejects.toThrow(sentence);
+  ])('rejects %s', async (_, inputs, message) => {
+    await expect(new Uploads().upload(inputs)).rejects.toThrow(message);
   });
 
   it('counts the lines that begin in each segment', async () => {

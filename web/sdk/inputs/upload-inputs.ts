@@ -99,8 +99,8 @@ export async function uploadInputs(
   upload: InputUploadContext,
   inputs: Inputs,
 ): Promise<UploadedInput> {
-  const given: unknown = inputs;
-  if (typeof given !== 'object' || given === null) throw badInput(invalidInputsMessage);
+  const raw: unknown = inputs;
+  if (typeof raw !== 'object' || raw === null) throw badInput(invalidInputsMessage);
   if ('range' in inputs) {
     if (!Array.isArray(inputs.range)) throw badInput(invalidInputsMessage);
     const [first, end] = inputs.range;
@@ -244,13 +244,13 @@ async function packedPage(
 /**
  * Donors split UTF-8 text at LF. A text that was saved in another way is stored again in that form.
  */
-async function uploadLines(upload: InputUploadContext, given: ObjectId): Promise<UploadedInput> {
-  let object = given;
+async function uploadLines(upload: InputUploadContext, raw: ObjectId): Promise<UploadedInput> {
+  let object = raw;
   let copies = 0;
   let perSegment = await linesPerSegment(upload, object);
   if (perSegment === null) {
     const { expires, signal } = upload;
-    const text = await plainText(await getObject(upload.bus, given, { ...(signal && { signal }) }));
+    const text = await plainText(await getObject(upload.bus, raw, { ...(signal && { signal }) }));
     ({ object, copies } = await upload.put(() => segmentsOf(text), {
       name: 'input',
       type: 'text/plain',

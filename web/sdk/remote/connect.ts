@@ -122,9 +122,9 @@ function connectThroughFrame(
     const giveUp = (error: LullError) => (end === undefined ? fail(error) : end(error));
     const timer = setTimeout(() => {
       const answered = end !== undefined;
-      const problem = answered ? 'did not join a network in time' : 'did not respond';
+      const error = answered ? 'did not join a network in time' : 'did not respond';
       const hint = answered ? '' : ' Check the URL, and the frame-src policy of this page.';
-      giveUp(new LullError('unreachable', `${site} ${problem}.${hint}`));
+      giveUp(new LullError('unreachable', `${site} ${error}.${hint}`));
     }, timeoutMs);
     signal?.addEventListener('abort', () => giveUp(abortedError()), {
       signal: stopListening.signal,

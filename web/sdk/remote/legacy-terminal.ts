@@ -23,11 +23,11 @@ export async function* withoutGaps(results: AsyncIterable<Result>): AsyncGenerat
  * Their gateway cannot call `encodedResults()`, but it passes on the options that the current
  * lull.py adds to a job.
  */
-export function legacyOptions(given: JobSpec & { readonly encodedResults?: boolean }): {
+export function legacyOptions(raw: JobSpec & { readonly encodedResults?: boolean }): {
   spec: JobSpec;
   encodedResults: boolean;
 } {
-  if (!isLegacyTerminal()) return { spec: given, encodedResults: false };
-  const { encodedResults = false, ...spec } = given;
+  if (!isLegacyTerminal()) return { spec: raw, encodedResults: false };
+  const { encodedResults = false, ...spec } = raw;
   return { spec, encodedResults };
 }

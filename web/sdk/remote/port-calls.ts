@@ -32,7 +32,7 @@ export interface Port {
 
 export interface PortListener {
   state(state: StateUpdate): void;
-  up(kept: boolean): void;
+  up(persistent: boolean): void;
   /** The connection has ended; called once. */
   ended(error: LullError): void;
 }
@@ -41,7 +41,7 @@ export interface CallOptions {
   readonly job?: JobKey;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((done: number, all: number) => void) | undefined;
-  readonly onStatus?: ((sentence: string) => void) | undefined;
+  readonly onStatus?: ((message: string) => void) | undefined;
 }
 
 interface PendingCall {

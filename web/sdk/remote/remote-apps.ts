@@ -48,17 +48,17 @@ export function remoteApps(calls: PortCalls): {
         return infos.find((each) => each.id === id);
       },
       stream: (values) => pipelineCalls(forwarded.call, values),
-      upgrade: async (code, given) =>
-        request('upgrade', sendable(code, given), given?.onStatus) as ReturnType<App['upgrade']>,
+      upgrade: async (code, raw) =>
+        request('upgrade', sendable(code, raw), raw?.onStatus) as ReturnType<App['upgrade']>,
     };
   };
 
   return {
     apps: {
-      host: async (code, given) =>
+      host: async (code, raw) =>
         app(
-          (await calls.call('host', sendable(code, given), {
-            onStatus: given?.onStatus,
+          (await calls.call('host', sendable(code, raw), {
+            onStatus: raw?.onStatus,
           })) as string,
         ),
       app,
@@ -78,8 +78,8 @@ export function remoteApps(calls: PortCalls): {
   };
 }
 
-function sendable(code: AppSource, given: HostOptions | undefined): unknown[] {
-  checkOptions(given);
-  const { onStatus: _, ...options } = given ?? {};
+function sendable(code: AppSource, raw: HostOptions | undefined): unknown[] {
+  checkOptions(raw);
+  const { onStatus: _, ...options } = raw ?? {};
   return [isObjectRef(code) ? code : appSourceOf(code), options];
 }

@@ -182,10 +182,10 @@ export class RemoteJob implements Job {
   }
 
   append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    const given = Array.isArray(inputs)
+    const raw = Array.isArray(inputs)
       ? { items: inputs as readonly unknown[] }
       : (inputs as Inputs);
-    return this.host.withInputs(given, (sent) => this.#call('append', sent) as Promise<number>);
+    return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);
   }
 
   subscribe(listener: () => void): () => void {

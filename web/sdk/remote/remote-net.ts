@@ -56,7 +56,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   let peers: readonly PeerInfo[] = [];
   let groups: readonly GroupInfo[] = [];
   let metrics: Metrics | undefined;
-  let kept = false;
+  let persistent = false;
   let nextKey = 1;
   let nextList = 1;
   const lists = callSemaphore(concurrentListsMax);
@@ -65,8 +65,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   up.catch(() => undefined);
 
   const calls = new PortCalls(port, {
-    up: (isKept) => {
-      kept = isKept;
+    up: (isPersistent) => {
+      persistent = isPersistent;
       resolve();
     },
     state: (state) => take(state),
@@ -105,13 +105,13 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   };
 
   async function sendInputs(inputs: Inputs): Promise<SentInputs> {
-    const given: unknown = inputs;
-    if (typeof given === 'object' && given !== null && 'files' in inputs)
+    const raw: unknown = inputs;
+    if (typeof raw === 'object' && raw !== null && 'files' in inputs)
       return sendInputs({ items: filesAsItems(inputs.files) });
     // The frame rejects invalid inputs, with the proper message.
     if (
-      typeof given !== 'object' ||
-      given === null ||
+      typeof raw !== 'object' ||
+      raw === null ||
       !('items' in inputs) ||
       !Array.isArray(inputs.items)
     )
@@ -164,8 +164,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       throwIfAborted(signal);
       await quota
         .take(() =>
-          host.withInputs(inputs, (given) =>
-            calls.call('start', [key, { ...plain, inputs: given }], { signal }),
+          host.withInputs(inputs, (raw) =>
+            calls.call('start', [key, { ...plain, inputs: raw }], { signal }),
           ),
         )
         .catch((error: unknown) => {
@@ -197,7 +197,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     },
     ready: up,
     get kept() {
-      return kept;
+      return persistent;
     },
     get self() {
       if (self === undefined) throw notUp();
@@ -212,8 +212,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       ),
     ...jobStarters(begin),
     wrap: ((fn, options) => wrap(net.map, Date.now, fn as () => unknown, options)) as Lull['wrap'],
-    async submit(given) {
-      const { spec, encodedResults } = legacyOptions(submitSpec(given));
+    async submit(raw) {
+      const { spec, encodedResults } = legacyOptions(submitSpec(raw));
       const job = begin(spec);
       if (encodedResults) job.defaultOrder = 'encoded';
       await job.ready;
@@ -231,17 +231,17 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await up;
       return jobOf((await calls.call('find', [id])) as JobSnapshot);
     },
-    async put(data, given) {
-      checkOptions(given);
-      const { signal, onProgress, ...options } = given ?? {};
+    async put(data, raw) {
+      checkOptions(raw);
+      const { signal, onProgress, ...options } = raw ?? {};
       await up;
       // Copy the bytes, because cloning a view would send its entire underlying buffer.
       const bytes = bytesIn(data)?.slice() ?? data;
       return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
     },
-    async get(ref, given) {
-      checkOptions(given);
-      const { signal, onProgress } = given ?? {};
+    async get(ref, raw) {
+      checkOptions(raw);
+      const { signal, onProgress } = raw ?? {};
       await up;
       return (await calls.call('get', [ref], { signal, onProgress })) as Blob;
     },
@@ -267,9 +267,11 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
 
 function unsendableOption(options: object): LullError | undefined {
   for (const [name, value] of Object.entries(options)) {
-    const why = unsendable(value);
-    if (why !== undefined)
-      return badInput(`${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${why}.`);
+    const reason = unsendable(value);
+    if (reason !== undefined)
+      return badInput(
+        `${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${reason}.`,
+      );
   }
   return undefined;
 }

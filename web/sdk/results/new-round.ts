@@ -62,6 +62,6 @@ async function isReadable(bus: Bus, object: ObjectId): Promise<boolean> {
   const options = { timeoutMs: slowTransferMsMax };
   const found = await bus.ask(blocksContract, 'objects', 'get', { id: object }, options);
   if (!found.ok || found.value.body.manifest.size === 0) return found.ok;
-  const request = { object, segment: 0, pin: true, lent: true };
+  const request = { object, segment: 0, pin: true, borrowed: true };
   return (await bus.ask(blocksContract, 'segments', 'get', request, options)).ok;
 }

@@ -88,7 +88,7 @@ export class ResultBlobCache {
         blocksContract,
         'segments',
         'get',
-        { object: entry.id, segment, pin, lent: true },
+        { object: entry.id, segment, pin, borrowed: true },
         { timeoutMs: slowTransferMsMax },
       );
       chunks.push(...valueOf(reply, 'A result could not be fetched').buffers);

@@ -251,13 +251,13 @@ export class ResultReader {
     const lines = blob.logs.filter((entry) => entry.index === index).map(({ text }) => text);
     const logs = lines.length === 0 ? {} : { logs: lines };
     if (span.outcome === 'failed' || error !== undefined) {
-      const unsteady = {
+      const nondeterministic = {
         name: 'UnsteadyResult',
         message: 'The item returns a different result on each run.',
         stack: '',
       };
       const { name, message, stack } = span.checked?.nondeterministic
-        ? unsteady
+        ? nondeterministic
         : (error ?? { name: 'Error', message: 'The item failed.', stack: '' });
       return {
         index,

@@ -199,13 +199,13 @@ export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Pro
   return bytes;
 }
 
-async function requestSegment(bus: Bus, object: ObjectId, segment: number, lent: boolean) {
+async function requestSegment(bus: Bus, object: ObjectId, segment: number, borrowed: boolean) {
   return valueOf(
     await bus.ask(
       blocksContract,
       'segments',
       'get',
-      { object, segment, lent },
+      { object, segment, borrowed },
       { timeoutMs: slowTransferMsMax },
     ),
     'A segment of the object could not be fetched',

@@ -23,11 +23,11 @@ const setsMax = 256;
 /** @throws LullError 'bad-input' */
 export async function withResolvedLayers(
   bus: Bus,
-  { layers: given, ...spec }: JobSpec,
+  { layers: specs, ...spec }: JobSpec,
 ): Promise<ResolvedSpec> {
-  if (given === undefined) return spec;
+  if (specs === undefined) return spec;
   const files: Files = new Map(Object.entries(spec.shared ?? {}));
-  const { layers, inline } = await resolve(bus, given, files);
+  const { layers, inline } = await resolve(bus, specs, files);
   const shared = new Map([...inline, ...files]);
   for (const path of modulePathsOf(layers))
     await textOf(bus, shared, path, 'layer module', moduleBytesMax);
@@ -41,17 +41,17 @@ export async function withResolvedLayers(
 export async function resolveLayersFor(
   bus: Bus,
   manifest: JobManifest,
-  given: readonly LayerSpec[],
+  specs: readonly LayerSpec[],
 ): Promise<Layer[]> {
   const data = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
   const files: Files = new Map(data.map(({ path, object }) => [path, { object } as ObjectRef]));
-  const { layers } = await resolve(bus, given, files);
+  const { layers } = await resolve(bus, specs, files);
   const refusal = refusalOfLayers(manifest, layers);
   if (refusal !== undefined) throw badInput(refusal);
   return layers;
 }
 
-async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
+async function resolve(bus: Bus, specs: readonly LayerSpec[], files: Files) {
   const layers: Layer[] = [];
   const inline = new Map<string, string>();
   const databases = new Map<string, ReadonlyMap<string, unknown>>();
@@ -93,7 +93,7 @@ async function resolve(bus: Bus, given: readonly LayerSpec[], files: Files) {
       } else layers.push(spec);
     }
   };
-  await expand(given, undefined, []);
+  await expand(specs, undefined, []);
   if (layers.length > layersMax)
     throw badInput(
       `A job may have at most ${layersMax} layers; with its sets expanded, this one has ${layers.length}.`,

@@ -63,9 +63,9 @@ it.each([
   [{ open: 'yes' }, 'bad-input', '"open" must be a boolean, not "yes".'],
   [{ signal: new AbortController() }, 'bad-input', '"signal" must be an AbortSignal'],
   [{ expiresAt: '2030-01-01' }, 'bad-input', '"expiresAt" must be a Date'],
-])('%j is refused as %s: %s', (more, code, sentence) => {
+])('%j is refused as %s: %s', (more, code, message) => {
   expect(() => checkSpec({ ...spec, ...(more as object) })).toThrow(
-    expect.objectContaining({ code, message: expect.stringContaining(sentence) }),
+    expect.objectContaining({ code, message: expect.stringContaining(message) }),
   );
 });
 

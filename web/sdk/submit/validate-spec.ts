@@ -16,14 +16,14 @@ export function checkSpec(spec: JobSpec): void {
       'not-built',
       'There is no "comparator" option. Use compare: { module }, or compare: { close: 1e-9 }.',
     );
-  const problem = jobSpecError(spec);
-  if (problem !== undefined) throw badInput(problem);
+  const error = jobSpecError(spec);
+  if (error !== undefined) throw badInput(error);
   checkOptions(spec);
   listSharedFiles(spec);
 }
 
 /** @throws LullError 'bad-input' */
 export function checkValue(name: string, domain: OptionDomain, value: unknown): void {
-  const problem = valueError(`"${name}"`, domain, value);
-  if (problem !== undefined) throw badInput(problem);
+  const error = valueError(`"${name}"`, domain, value);
+  if (error !== undefined) throw badInput(error);
 }

@@ -151,7 +151,7 @@ class CallBatcher {
 
   async #read(callJob: CallJob): Promise<void> {
     const { job, calls, early } = callJob;
-    let why: unknown;
+    let reason: unknown;
     try {
       for await (const result of job.asCompleted()) {
         hintAtLogs(job, result);
@@ -161,10 +161,10 @@ class CallBatcher {
         else settle(call, result);
       }
     } catch (error) {
-      why = error;
+      reason = error;
     }
     if (job.state !== 'done') this.#endError ??= jobEndedError(job);
-    for (const call of calls.values()) call.reject(why ?? this.#endError);
+    for (const call of calls.values()) call.reject(reason ?? this.#endError);
     calls.clear();
   }
 }

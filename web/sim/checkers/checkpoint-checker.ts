@@ -44,8 +44,8 @@ export class CheckpointChecker {
             end: item + 1,
             max: 1,
           });
-          const [piece] = found.ok ? found.value.body.undecided : [];
-          return piece !== undefined && piece.range[0] <= item && piece.round === round;
+          const [chunk] = found.ok ? found.value.body.undecided : [];
+          return chunk !== undefined && chunk.range[0] <= item && chunk.round === round;
         }),
       );
       if (open.every(Boolean))

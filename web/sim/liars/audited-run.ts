@@ -102,5 +102,5 @@ export function runAudited(
   const wrong = fold
     .decidedSpans(0, parts)
     .filter(({ accepted, resultHash }) => accepted && resultHash === lie).length;
-  return { wrong, ended: fold.state === 'done', computed: computations, caught: 0, innocent: 0 };
+  return { wrong, ended: fold.state === 'done', computed: computations, convicted: 0, innocent: 0 };
 }

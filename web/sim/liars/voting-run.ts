@@ -35,7 +35,7 @@ export interface LiarsResult {
   readonly wrong: number;
   readonly ended: boolean;
   readonly computed: number;
-  readonly caught: number;
+  readonly convicted: number;
   readonly innocent: number;
 }
 
@@ -63,7 +63,7 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   let events = 0;
   let computations = 0;
   let innocent = 0;
-  let caught = 0;
+  let convicted = 0;
   const fold = new JobFold({ ...manifestOf(parts), v: 4, votes: 2, redundancy } as JobManifest);
   const colluders = new Set<string>();
   const addDonor = (
@@ -104,12 +104,12 @@ export function runLiars(options: LiarsOptions): LiarsResult {
     });
     write(body, identity);
   };
-  const resultOf = (donor: SimDonor, part: number, said: PartVotes | undefined): string => {
+  const resultOf = (donor: SimDonor, part: number, votes: PartVotes | undefined): string => {
     const named = revealedByPart.get(part) ?? [];
     const lie = donor.liar?.lie(
       {
         part,
-        said,
+        said: votes,
         named,
         resultCount: donor.resultCount,
         isColluder: (id) => colluders.has(id),
@@ -150,12 +150,12 @@ export function runLiars(options: LiarsOptions): LiarsResult {
   const takePart = (donor: SimDonor): boolean => {
     const open = fold.undecided(0, parts, 4 * count);
     const mine: { part: number; said: PartVotes | undefined }[] = [];
-    for (const { range, votes: said } of open) {
+    for (const { range, votes } of open) {
       const taken =
-        said?.answered.includes(donor.identity) === true ||
+        votes?.answered.includes(donor.identity) === true ||
         sealedByPart.get(range[0])?.some(({ identity }) => identity === donor.identity) === true;
       for (let part = range[0]; part < range[1] && !taken && mine.length < 2 * count; part++)
-        mine.push({ part, said });
+        mine.push({ part, said: votes });
     }
     const next = mine[Math.floor(nextRandom() * mine.length)];
     if (next === undefined) {
@@ -197,12 +197,12 @@ export function runLiars(options: LiarsOptions): LiarsResult {
     people = people.flatMap((each) => {
       if (!gone.has(each.identity)) return [each];
       if (each.liar === undefined) innocent++;
-      else caught++;
+      else convicted++;
       return each.lives > 0 ? [addDonor(each.number, each.liar, each.lives - 1)] : [];
     });
   }
   let wrong = 0;
   for (const { range, resultHash } of fold.decidedSpans(0, parts))
     if (resultHash !== truth(range[0])) wrong += range[1] - range[0];
-  return { wrong, ended: fold.ended, computed: computations, caught, innocent };
+  return { wrong, ended: fold.ended, computed: computations, convicted, innocent };
 }

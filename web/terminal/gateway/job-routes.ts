@@ -74,9 +74,9 @@ async function* chunksOf(
   onRead?: (items: number) => void,
 ): AsyncGenerator<ResultChunk> {
   signal.addEventListener('abort', () => resultStream.stop(), { once: true });
-  for await (const { chunks: pieces, ranges } of resultStream) {
+  for await (const { chunks, ranges } of resultStream) {
     for (const [first, end] of ranges) onRead?.(end - first);
-    yield* pieces;
+    yield* chunks;
   }
 }
 
@@ -95,12 +95,12 @@ function streamResults(
     asCompleted: query['order'] === 'completed',
     formulaGuard: query['formulaGuard'] !== 'off',
   };
-  async function* pieces(): AsyncGenerator<ResultChunk> {
+  async function* chunks(): AsyncGenerator<ResultChunk> {
     yield* chunksOf(new FormattedResultStream(job, form, options), signal, onRead);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
   }
   setJobHeaders(exchange, job.id);
-  return exchange.stream(withAttachments ? attachmentsType : forms[form], pieces());
+  return exchange.stream(withAttachments ? attachmentsType : forms[form], chunks());
 }
 
 /**

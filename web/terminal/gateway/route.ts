@@ -81,7 +81,7 @@ export function methodRoutes<Target>(
         const text = body === undefined ? '' : await exchange.body().text();
         const args = text === '' ? [] : [parseBody(text)];
         const target = await resource.find(exchange);
-        const value = await (target as Record<string, (...given: unknown[]) => Promise<unknown>>)[
+        const value = await (target as Record<string, (...rawArgs: unknown[]) => Promise<unknown>>)[
           name
         ]!(...args);
         exchange.write(

@@ -91,13 +91,13 @@ function authenticate({ headers }: Request, token: string): Fault | undefined {
       'refused',
       "Web pages cannot use the gateway. Import the site's /sdk.js instead.",
     );
-  const [, scheme = '', given = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
+  const [, scheme = '', raw = ''] = /^(\w+) +(\S+)$/.exec(headers.authorization ?? '') ?? [];
   const presented =
     scheme.toLowerCase() === 'basic'
-      ? Buffer.from(given, 'base64')
+      ? Buffer.from(raw, 'base64')
           .toString()
           .replace(/^[^:]*:/, '')
-      : given;
+      : raw;
   const [expected, actual] = [Buffer.from(token), Buffer.from(presented)];
   if (expected.length === actual.length && timingSafeEqual(expected, actual)) return undefined;
   return {
@@ -150,9 +150,9 @@ async function handleRequest(
 
 function checkedQuery(
   { query: parameters = {} }: GatewayRoute,
-  given: Request['query'],
+  raw: Request['query'],
 ): Readonly<Record<string, string>> {
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(raw)) {
     const schema = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
     const names = Object.keys(parameters);
     if (schema === undefined)
@@ -165,7 +165,7 @@ function checkedQuery(
         `${name} must be ${values === undefined ? 'a single string' : `one of ${values.join(', ')}`}.`,
       );
   }
-  return given as Readonly<Record<string, string>>;
+  return raw as Readonly<Record<string, string>>;
 }
 
 /** Writes with backpressure, until the end or until the client disconnects. */

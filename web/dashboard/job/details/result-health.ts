@@ -87,7 +87,7 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
       blocksContract,
       'objects',
       'lookup',
-      { id, abroad: true },
+      { id, remote: true },
       { timeoutMs: 8_000 },
     );
     missing.delete(id);

@@ -132,7 +132,7 @@ export const blocksContract = contract({
        */
       lookup: operation(
         'local',
-        v.strictObject({ id: objectIdSchema, abroad: v.optional(v.boolean()) }),
+        v.strictObject({ id: objectIdSchema, remote: v.optional(v.boolean()) }),
         v.strictObject({ copies, ...health, heldHereBytes: natural, repairing: v.boolean() }),
       ),
       /**
@@ -346,7 +346,7 @@ export const blocksContract = contract({
           object: objectIdSchema,
           segment: natural,
           pin: v.optional(v.boolean()),
-          lent: v.optional(v.boolean()),
+          borrowed: v.optional(v.boolean()),
           shared,
         }),
         v.strictObject({ data: bufferIndex }),

@@ -53,7 +53,7 @@ export function createBlocksComponents(
   const members = new MemberView(context, clock, onUsageChanged);
   const own = {
     store: () => ownStore,
-    keeps: () => (state.donating || isStoreNode) && ownStore !== null,
+    storesData: () => (state.donating || isStoreNode) && ownStore !== null,
   };
   const placer = new SlicePlacer(platform, context, store, members, own);
   const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);

@@ -116,14 +116,14 @@ it('a copy evicted for its own manifest is rewritten before it is acknowledged',
   unwrap(await store.storeSlice(hash, bytes, { expires, pinned: true }));
   // The cached copy fills all but a few bytes of the quota.
   store.limit(bytes.length + manifest.length - 10);
-  const kept = await store.storeSlice(hash, bytes, { expires }, [
+  const stored = await store.storeSlice(hash, bytes, { expires }, [
     await idOfManifest(testDigest, manifest),
     manifest,
   ]);
   const again = new SliceStore({ ...platform, storage }, () => undefined);
   await again.load();
   expect({
-    kept: kept.ok,
+    kept: stored.ok,
     objects: [...again.objects()],
     claimed: again.has(hash),
     read: await again.chunks(hash),

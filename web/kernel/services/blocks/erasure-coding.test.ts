@@ -313,14 +313,14 @@ describe('a store', () => {
     two.donating = true;
     two.publishState();
     world.view();
-    const kept = await world.put(one, [bytesOf(700_000, 'kept')]);
-    expect(kept.copies).toBe(1);
+    const stored = await world.put(one, [bytesOf(700_000, 'kept')]);
+    expect(stored.copies).toBe(1);
     expect(await slicesOf(two)).toHaveLength(1);
     // Slots held for others are never evicted for new data.
     expect((await world.put(one, [bytesOf(700_001, 'more')])).copies).toBe(0);
     await world.clock.advance(1_000);
     expect(two.problem()).toMatch(/full|room/);
-    await read(two, kept.id, [bytesOf(700_000, 'kept')]);
+    await read(two, stored.id, [bytesOf(700_000, 'kept')]);
   });
 
   it('that is cleared while in use is reported and announced as empty, and reads fall back to other holders', async () => {

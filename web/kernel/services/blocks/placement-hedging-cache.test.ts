@@ -256,13 +256,13 @@ describe('the byte cache', () => {
     for (let i = 0; i < 10; i++) cache.put(`old ${i}`, [new Uint8Array(10)]);
     for (let i = 0; i < 8; i++) cache.put(`new ${i}`, [new Uint8Array(10)], true);
     for (let i = 0; i < 100; i++) cache.put(`read ${i}`, [new Uint8Array(10)]);
-    const kept = () =>
+    const stored = () =>
       Array.from({ length: 8 }, (_, i) => cache.get(`new ${i}`)).filter(
         (bytes) => bytes !== undefined,
       ).length;
-    expect(kept()).toBe(8);
+    expect(stored()).toBe(8);
     for (let i = 0; i < 100; i++) cache.put(`more ${i}`, [new Uint8Array(10)]);
-    expect(kept()).toBeLessThan(8);
+    expect(stored()).toBeLessThan(8);
   });
 
   it('evicts at random when all entries are awaited', () => {

@@ -394,8 +394,8 @@ describe('the storage quota', () => {
     expect(two.usedBytes()).toBeGreaterThanOrEqual(0);
     two.donating = true;
     world.view();
-    const kept = await world.put(one, [bytesOf(700_000, 'kept')]);
-    expect(kept.copies).toBe(1);
+    const stored = await world.put(one, [bytesOf(700_000, 'kept')]);
+    expect(stored.copies).toBe(1);
     expect(await slicesOf(two)).toHaveLength(1);
     const more = await world.put(one, [bytesOf(700_000, 'more')]);
     expect(more.copies).toBe(0);
@@ -570,12 +570,12 @@ describe('a list of objects', () => {
     expect(idsOf(await page('mine', sorted[1]))).toEqual(
       [...mine, later].toSorted().filter((id) => id > sorted[1]!),
     );
-    const kept = await page('kept');
-    expect(idsOf(kept)).toEqual(theirs.toSorted());
-    expect(kept.objects.map(({ heldHereBytes, mine: isMine }) => [heldHereBytes, isMine])).toEqual(
-      theirs.toSorted().map((id) => [id === theirs[0] ? 200 : 201, false]),
-    );
-    expect(kept.next).toBeNull();
+    const stored = await page('kept');
+    expect(idsOf(stored)).toEqual(theirs.toSorted());
+    expect(
+      stored.objects.map(({ heldHereBytes, mine: isMine }) => [heldHereBytes, isMine]),
+    ).toEqual(theirs.toSorted().map((id) => [id === theirs[0] ? 200 : 201, false]));
+    expect(stored.next).toBeNull();
     expect(await world.health(one, theirs[0]!)).toMatchObject({
       heldHereBytes: 200,
       repairing: false,

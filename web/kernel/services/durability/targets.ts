@@ -68,7 +68,7 @@ export class Targets {
     const { copies, heldHereBytes } = here.value.body;
     if (copies > 0 || heldHereBytes > 0) return success(copies > 0);
     // A job may name a file that was stored in another group.
-    const there = await this.bus.ask(blocksContract, 'objects', 'lookup', { id, abroad: true });
+    const there = await this.bus.ask(blocksContract, 'objects', 'lookup', { id, remote: true });
     return success(there.ok && there.value.body.online > here.value.body.online);
   }
 

@@ -120,7 +120,7 @@ export class JobDataSource {
    * is space.
    */
   shared(object: ObjectId): SharedObject {
-    const body = { object, pin: true, lent: true, shared: true };
+    const body = { object, pin: true, borrowed: true, shared: true };
     return {
       sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>

@@ -70,7 +70,7 @@ test('the health of results counts their copies in other groups beside the submi
   const id = unwrap(await net.settle(bus.ask(ledgerContract, 'decisions', 'query', query))).body
     .spans[0]!.result;
   const heldBy = async (remote: boolean) =>
-    unwrap(await net.settle(bus.ask(blocksContract, 'objects', 'lookup', { id, abroad: remote })))
-      .body.held;
+    unwrap(await net.settle(bus.ask(blocksContract, 'objects', 'lookup', { id, remote }))).body
+      .held;
   expect([await heldBy(false), await heldBy(true)]).toEqual([1, 3]);
 });

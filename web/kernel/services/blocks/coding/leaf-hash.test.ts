@@ -34,8 +34,8 @@ test('does not depend on how the bytes are chunked', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat({ max: size }), { maxLength: 8 }), async (cuts) => {
         const ends = [...cuts, size].toSorted((a, b) => a - b);
-        const pieces = ends.map((end, i) => whole.subarray(ends[i - 1] ?? 0, end));
-        return (await leafHash(testDigest, pieces)) === expected;
+        const chunks = ends.map((end, i) => whole.subarray(ends[i - 1] ?? 0, end));
+        return (await leafHash(testDigest, chunks)) === expected;
       }),
       { numRuns: 15 },
     );
@@ -43,11 +43,11 @@ test('does not depend on how the bytes are chunked', async () => {
 });
 
 test('changes with a single bit in any chunk', async () => {
-  const pieces = [bytes.slice(0, 300_000), bytes.slice(300_000, 300_010), bytes.slice(300_010)];
-  const expected = await leafHash(testDigest, pieces);
-  for (const piece of pieces) {
-    piece[piece.length - 1]! ^= 1;
-    expect(await leafHash(testDigest, pieces)).not.toBe(expected);
-    piece[piece.length - 1]! ^= 1;
+  const chunks = [bytes.slice(0, 300_000), bytes.slice(300_000, 300_010), bytes.slice(300_010)];
+  const expected = await leafHash(testDigest, chunks);
+  for (const chunk of chunks) {
+    chunk[chunk.length - 1]! ^= 1;
+    expect(await leafHash(testDigest, chunks)).not.toBe(expected);
+    chunk[chunk.length - 1]! ^= 1;
   }
 });

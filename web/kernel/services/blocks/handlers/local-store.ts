@@ -54,19 +54,19 @@ export function createStoreHandlers(
       },
       create: async ({ slices }, call) => {
         await state.loaded;
-        const kept = await Promise.all(
+        const stored = await Promise.all(
           slices.map((slice) =>
             admission.admitSlice(slice, call, true).then(() => true, ignoreFault),
           ),
         );
-        return { kept: slices.flatMap((_, i) => (kept[i] === true ? [i] : [])) };
+        return { kept: slices.flatMap((_, i) => (stored[i] === true ? [i] : [])) };
       },
       get: async ({ hash }) => {
         await state.loaded;
-        const pieces = await store.chunks(hash);
-        if (pieces === undefined)
+        const chunks = await store.chunks(hash);
+        if (chunks === undefined)
           throw new FaultError('not-found', 'This tab does not have the slice.');
-        return new WithBuffers({}, splitBuffers(pieces, dataChunkBytes, buffersPerMessageMax));
+        return new WithBuffers({}, splitBuffers(chunks, dataChunkBytes, buffersPerMessageMax));
       },
       query: async ({ hashes, kept }) => {
         await state.loaded;
@@ -116,7 +116,7 @@ export function createStoreHandlers(
     copies: {
       create: async ({ id, owner, groups = [], retain }) => {
         await state.loaded;
-        if (!own.keeps() && (owner !== self.identity || own.store() === null))
+        if (!own.storesData() && (owner !== self.identity || own.store() === null))
           throw new FaultError('refused', 'This tab does not store data for others.');
         locations.hint([id], groups);
         if (retain === true) repair.releases.retain(id);

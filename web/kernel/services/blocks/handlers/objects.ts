@@ -68,7 +68,7 @@ export function createObjectHandlers(
             : (await bundles.encodedManifest(id)).manifest,
         };
       },
-      lookup: async ({ id: member, abroad: includeRemote = false }) => {
+      lookup: async ({ id: member, remote: includeRemote = false }) => {
         await state.loaded;
         const id = await bundles.containerOf(member);
         const { k, n, type } = await reader.manifest(id);
@@ -146,12 +146,12 @@ export function createObjectHandlers(
       },
     },
     segments: {
-      get: async ({ object, segment, pin, lent, shared }) => {
+      get: async ({ object, segment, pin, borrowed, shared }) => {
         await state.loaded;
-        const pieces = await (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
+        const chunks = await (shared ? swarm : bundles).chunks(object, segment, pin ?? false);
         // A reader that does not merely borrow the bytes gets a copy, because it may transfer them
         // to a Worker.
-        return new WithBuffers({ data: 0 }, lent === true ? pieces : [concatBytes(pieces)]);
+        return new WithBuffers({ data: 0 }, borrowed === true ? chunks : [concatBytes(chunks)]);
       },
     },
     locations: {

@@ -82,7 +82,7 @@ export class ObjectReader {
     private readonly store: SliceStore,
     private readonly memberView: MemberView,
     private readonly holdings: CorrectableHoldings,
-    private readonly abroad: RemoteGroupReader,
+    private readonly remote: RemoteGroupReader,
     private readonly scattered: ScatteredSliceReader,
     private readonly pinned: (id: ObjectId) => void,
   ) {}
@@ -225,7 +225,7 @@ export class ObjectReader {
     id: ObjectId,
     manifest: ObjectManifest,
     index: number,
-    abroad: boolean,
+    remote: boolean,
   ): Promise<BufferList> {
     const tried = new Set<number>();
     const attempt = async (
@@ -280,7 +280,7 @@ export class ObjectReader {
     const searches = this.#knownScattered.has(id)
       ? [everywhere, ...byGroup]
       : [...byGroup, everywhere];
-    for (const search of abroad ? searches : [inGroup]) {
+    for (const search of remote ? searches : [inGroup]) {
       const found = await search();
       if (found !== undefined) return found;
     }
@@ -468,10 +468,10 @@ export class ObjectReader {
     return recoding === undefined ? undefined : layoutOf(manifest, recoding);
   }
 
-  async #fetchManifest(id: ObjectId, abroad: boolean): Promise<EncodedManifest> {
+  async #fetchManifest(id: ObjectId, remote: boolean): Promise<EncodedManifest> {
     const inGroup = () => this.#manifestFromMembers(id);
     const inOtherGroups = async () => {
-      const bytes = abroad ? await this.abroad.manifest(id) : undefined;
+      const bytes = remote ? await this.abroad.manifest(id) : undefined;
       const manifest = bytes && parseManifest(bytes);
       return bytes && manifest && { manifest, bytes };
     };

@@ -54,7 +54,7 @@ export class ObjectCopier {
         await this.#store(id, call.identity);
     };
     await this.#backups.run(() => {
-      if (!this.own.keeps()) return this.#delegate(request, call);
+      if (!this.own.storesData()) return this.#delegate(request, call);
       this.locations.hint(request.ids, request.groups);
       return forEachConcurrently(request.ids, objectsAtOnce, (id) =>
         this.#withReferences(id, storeUnlessHeld),

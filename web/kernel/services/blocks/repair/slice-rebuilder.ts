@@ -214,10 +214,10 @@ export class SliceRebuilder {
   /** @returns the indexes of the slices that were stored durably */
   async #sendBatch(to: StoreMember, batch: readonly SmallSlice[]): Promise<ReadonlySet<number>> {
     if (to.peer === this.bus.self.peer) {
-      const kept = batch.map(({ id, hash, bytes, expires, manifest }) =>
+      const stored = batch.map(({ id, hash, bytes, expires, manifest }) =>
         this.store.storeSlice(hash, bytes, { expires }, [id, manifest]),
       );
-      return new Set((await Promise.all(kept)).flatMap(({ ok }, i) => (ok ? [i] : [])));
+      return new Set((await Promise.all(stored)).flatMap(({ ok }, i) => (ok ? [i] : [])));
     }
     const slices = batch.map(({ hash, bytes, expires, owner, manifest }, data) => ({
       hash,
@@ -349,8 +349,8 @@ export class SliceRebuilder {
       signedRecoding = made.signed;
       await this.store.storeRecoding(made.signed, made.recoding);
       // Another tab's re-coding may have arrived in the meantime.
-      const kept = this.store.signedRecoding(id, k);
-      madeRecoding = kept !== undefined && equalBytes(kept.bytes, signedRecoding.bytes);
+      const stored = this.store.signedRecoding(id, k);
+      madeRecoding = stored !== undefined && equalBytes(stored.bytes, signedRecoding.bytes);
     }
     await Promise.all(
       left.map(async (receiver) => {

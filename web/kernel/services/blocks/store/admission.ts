@@ -125,7 +125,7 @@ export function createAdmission(
     isRepair = false,
   ): Promise<void> => {
     const parsed = manifest === undefined ? undefined : parseManifest(manifest);
-    const consented = call.identity === self.identity || own.keeps();
+    const consented = call.identity === self.identity || own.storesData();
     if (own.store() === null)
       throw new FaultError('refused', 'This tab has no persistent storage.');
     if (!consented && owner !== self.identity && parsed?.by !== self.identity)
@@ -163,7 +163,7 @@ export function createAdmission(
         call.identity,
         hash,
         size,
-        allowed * (own.keeps() ? shareOfOne : shareOfOneUndonated),
+        allowed * (own.storesData() ? shareOfOne : shareOfOneUndonated),
         writeWithManifest,
       );
     if (call.identity === self.identity || store.has(hash)) await writeWithManifest();

@@ -69,8 +69,8 @@ export class Blocklist {
    * belonged to
    */
   checkDenied(by: IdentityId | undefined, id: ObjectId | undefined): void {
-    const why = by === undefined ? undefined : this.#denied.identityDenial(by);
-    if (why !== undefined) throw new FaultError('refused', why);
+    const reason = by === undefined ? undefined : this.#denied.identityDenial(by);
+    if (reason !== undefined) throw new FaultError('refused', reason);
     if (id !== undefined && this.#banned.has(id))
       throw new FaultError(
         'refused',

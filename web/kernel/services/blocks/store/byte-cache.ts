@@ -4,7 +4,7 @@ import { totalLength, type BufferList } from '../../../lib/bytes/buffer-list.ts'
 import { chunkHeaderBytes } from '../../../protocol/transport/frame.ts';
 
 interface CacheEntry {
-  readonly pieces: BufferList;
+  readonly chunks: BufferList;
   /** Bytes. */
   readonly size: number;
   /** The list that holds this key, and its index there. */
@@ -41,7 +41,7 @@ export class ByteCache {
       this.#unlist(entry);
       this.#list(key, entry, this.#read);
     }
-    return entry.pieces;
+    return entry.chunks;
   }
 
   delete(key: string): void {
@@ -54,15 +54,15 @@ export class ByteCache {
   }
 
   /** Ignores values larger than a quarter of the cache. `awaited` means that a read is imminent. */
-  put(key: string, pieces: BufferList, awaited = false): void {
+  put(key: string, chunks: BufferList, awaited = false): void {
     this.delete(key);
-    const size = totalLength(pieces);
+    const size = totalLength(chunks);
     if (size > this.bytesMax / 4) return;
     while (this.#bytes + size > this.bytesMax) {
       const keys = this.#read.length > 0 ? this.#read : this.#awaited;
       this.delete(keys[Math.floor(this.fraction() * keys.length)]!);
     }
-    const entry = { pieces: pieces.map(compacted), size, keys: [], at: 0, used: true };
+    const entry = { chunks: chunks.map(compacted), size, keys: [], at: 0, used: true };
     this.#entries.set(key, entry);
     this.#list(key, entry, awaited ? this.#awaited : this.#read);
     this.#bytes += size;

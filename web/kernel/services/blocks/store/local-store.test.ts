@@ -61,7 +61,7 @@ function setUp({ donating = true } = {}) {
     return again;
   };
   const self = { peer: someActor(me), identity: me, network: 'public', group: () => someGroup(0) };
-  const own = { store: () => platform.storage.store, keeps: () => donating };
+  const own = { store: () => platform.storage.store, storesData: () => donating };
   const admission = createAdmission(platform, self, store, own, () => undefined);
   const send = async (sender: number, content: string, by = someIdentity(sender)) => {
     const { hash, expires, data, bytes } = await objectOf(content, { by });
@@ -252,7 +252,7 @@ describe('admission', () => {
 
   it("drops and refuses a denied author's data, but keeps the user's own", async () => {
     const { me, store, admission, put, send } = setUp();
-    const kept = [await put('mine', { by: me }), await put('allowed', { by: someIdentity(2) })];
+    const stored = [await put('mine', { by: me }), await put('allowed', { by: someIdentity(2) })];
     await put('denied');
     const entries = [me, someIdentity(1)].map((id) => ({
       what: 'identity' as const,
@@ -260,7 +260,7 @@ describe('admission', () => {
       reason: 'Spam.',
     }));
     await admission.deny(new Denied(entries), Promise.resolve());
-    expect([...store.objects()]).toEqual(kept.map(({ id }) => id).toSorted());
+    expect([...store.objects()]).toEqual(stored.map(({ id }) => id).toSorted());
     expect(await send(2, 'forwarded', someIdentity(1))).toBe('refused');
   });
 });

@@ -75,7 +75,7 @@ export class SliceStore {
   async load(): Promise<void> {
     const loaded = await loadStore(this.platform.storage);
     if (!loaded.ok) {
-      this.#quota.setProblem(loaded.fault.message);
+      this.#quota.setError(loaded.fault.message);
       return;
     }
     const { slices, manifests, recodings, stray } = loaded.value;
@@ -178,7 +178,7 @@ export class SliceStore {
     const meta = this.#slices.get(hash);
     if (meta === undefined) return undefined;
     const read = await readSlice(this.platform.storage, hash, meta.size);
-    if (!read.ok) this.#quota.setProblem(read.fault.message);
+    if (!read.ok) this.#quota.setError(read.fault.message);
     const bytes = read.ok ? read.value : undefined;
     if (bytes !== undefined && (await leafHash(this.platform.digest, bytes)) === hash) {
       this.#cache.put(hash, [bytes]);
@@ -635,7 +635,7 @@ export class SliceStore {
 
   async #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
     const written = await this.platform.storage.write(ops);
-    this.#quota.setProblem(written.ok ? '' : written.fault.message);
+    this.#quota.setError(written.ok ? '' : written.fault.message);
     return written;
   }
 

@@ -115,7 +115,7 @@ export class StorageQuota {
   }
 
   /** Pass '' once a write has succeeded again. */
-  setProblem(message: string): void {
+  setError(message: string): void {
     const next = message.slice(0, 300);
     if (next === this.#refusal) return;
     this.#refusal = next;

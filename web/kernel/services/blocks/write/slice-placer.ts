@@ -75,7 +75,7 @@ export interface LocalStore {
   /** This tab's store, if it has one that other peers can see. */
   store(): StoreId | null;
   /** Whether this tab stores data for others. */
-  keeps(): boolean;
+  storesData(): boolean;
 }
 
 export class SlicePlacer {
@@ -107,7 +107,7 @@ export class SlicePlacer {
     const others = new Set(donors.map(({ identity }) => identity));
     if (!storeless) others.delete(self);
     // If no other member stores data, this store does, even without consent to store for others.
-    const storesLocally = this.own.keeps() || others.size === 0;
+    const storesLocally = this.own.storesData() || others.size === 0;
     const identities = others.size + (storesLocally ? 1 : 0);
     const coding = codingFor(identities, small);
     return { coding, slots: placedOf(coding, identities), storesLocally, order };
