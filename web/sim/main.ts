@@ -255,7 +255,7 @@ function reportLiars(): void {
     printRow(name, [
       sum('wrong'),
       (sum('computed') / jobs / parts).toFixed(2),
-      sum('caught'),
+      sum('convicted'),
       sum('innocent'),
       sum('ended'),
     ]);

@@ -57,7 +57,7 @@ it('uses a neighbouring group’s health for objects that this group cannot read
     { id: idOf(0), ...here },
     { id: idOf(1), ...here },
   ]);
-  expect(asked).toEqual([{ id: idOf(1), abroad: true }]);
+  expect(asked).toEqual([{ id: idOf(1), remote: true }]);
 });
 
 it('looks up an object’s manifest and health', async () => {

@@ -126,7 +126,7 @@ export const blocksContract = contract({
         v.strictObject({ manifest: objectManifestSchema }),
       ),
       /**
-       * The object's redundancy in this group. With `abroad`, if too few hold it here, its
+       * The object's redundancy in this group. With `remote`, if too few hold it here, its
        * redundancy in a remote group that can read it. For a member of an open bundle, that of the
        * bundle.
        */
@@ -336,7 +336,7 @@ export const blocksContract = contract({
     },
     /**
      * A segment's verified bytes, from any group. `pin` caches a copy here while there is space.
-     * With `lent`, the segment is the concatenation of the reply's buffers, which are shared and
+     * With `borrowed`, the segment is the concatenation of the reply's buffers, which are shared and
      * must not be changed or transferred.
      */
     segments: {

@@ -180,7 +180,7 @@ export const schedulerContract = contract({
           failed: natural,
           home: groupIdSchema,
           /**
-           * Parts in this group's queue (waiting, claimed), and undecided items that are lent, here
+           * Parts in this group's queue (waiting, claimed), and undecided items that are leased, here
            * or elsewhere.
            */
           waiting: natural,

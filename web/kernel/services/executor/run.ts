@@ -29,7 +29,7 @@ import { ItemStates, type RemoteItemState, type LocalItemState } from './item-re
 /** One result and its blob's header must fit one segment. */
 export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax - 128 * 1024);
 /** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
-const runResultBytesMax = 48 * 1024 * 1024;
+export const runResultBytesMax = 48 * 1024 * 1024;
 /** Below the limit of one reply, because the last results may open two more blobs. */
 const runBlobsMax = 1_000;
 export const crashesPerRunMax = 8;

@@ -82,7 +82,7 @@ export class ObjectReader {
     private readonly store: SliceStore,
     private readonly memberView: MemberView,
     private readonly holdings: CorrectableHoldings,
-    private readonly remote: RemoteGroupReader,
+    private readonly remoteReader: RemoteGroupReader,
     private readonly scattered: ScatteredSliceReader,
     private readonly pinned: (id: ObjectId) => void,
   ) {}
@@ -262,7 +262,7 @@ export class ObjectReader {
       return undefined;
     };
     const inOtherGroups = async () => {
-      const bytes = await this.abroad.segment(id, manifest, index);
+      const bytes = await this.remoteReader.segment(id, manifest, index);
       if (bytes !== undefined) await this.store.cache(manifest.segments[index]!.hash, [bytes]);
       return bytes && [bytes];
     };
@@ -276,7 +276,9 @@ export class ObjectReader {
       this.#knownScattered.delete(id);
       return undefined;
     };
-    const byGroup = this.abroad.isHinted(id) ? [inOtherGroups, inGroup] : [inGroup, inOtherGroups];
+    const byGroup = this.remoteReader.isHinted(id)
+      ? [inOtherGroups, inGroup]
+      : [inGroup, inOtherGroups];
     const searches = this.#knownScattered.has(id)
       ? [everywhere, ...byGroup]
       : [...byGroup, everywhere];
@@ -471,12 +473,12 @@ export class ObjectReader {
   async #fetchManifest(id: ObjectId, remote: boolean): Promise<EncodedManifest> {
     const inGroup = () => this.#manifestFromMembers(id);
     const inOtherGroups = async () => {
-      const bytes = remote ? await this.abroad.manifest(id) : undefined;
+      const bytes = remote ? await this.remoteReader.manifest(id) : undefined;
       const manifest = bytes && parseManifest(bytes);
       return bytes && manifest && { manifest, bytes };
     };
     const found =
-      this.abroad.isHinted(id) && this.holdings.of(id).length === 0
+      this.remoteReader.isHinted(id) && this.holdings.of(id).length === 0
         ? await hedgedFirst(this.platform.clock, [inOtherGroups, inGroup], readHedgeMs, (search) =>
             search(),
           )
@@ -494,7 +496,8 @@ export class ObjectReader {
     if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
-    const transient = this.abroad.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
+    const transient =
+      this.remoteReader.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
     if (transient || !(await this.store.storeManifest(id, bytes, manifest)).ok)
       this.#unstored.put(id, [bytes]);
     return found;
