@@ -51,7 +51,7 @@ const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
 if (unknown.length > 0) {
   console.error(
-    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling, or volunteers.`,
+    `There is no figure "${unknown[0]}": npm run bench -- ${figures.join(' ')}, or some of them; or npm run bench -- scaling, volunteers or files.`,
   );
   process.exit(2);
 }

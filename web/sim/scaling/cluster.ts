@@ -81,13 +81,11 @@ export class Cluster extends World {
   }
 
   /**
-   * The uplink delays only data channels. This includes control messages, to show that they would
-   * fit too.
+   * By each tab, in order of opening. The uplink delays only data channels. This includes control
+   * messages, to show that they would fit too.
    */
-  get bytesSentMax(): number {
-    return Math.max(
-      ...this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes),
-    );
+  get bytesSent(): number[] {
+    return this.#senders.map(({ uplink, control }) => uplink.sentBytes + control.bytes);
   }
 
   async open({ donating, limits, sandbox, ...options }: TabOptions): Promise<Tab> {

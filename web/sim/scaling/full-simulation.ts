@@ -79,7 +79,7 @@ export async function simulateScaling(
   const { events } = unwrap(await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'query', {}))
     .body.jobs[0]!;
   log(
-    `Done after ${seconds} s. The busiest tab sent ${((8e-6 * cluster.bytesSentMax) / seconds).toFixed(2)} Mbit/s on average.`,
+    `Done after ${seconds} s. The busiest tab sent ${((8e-6 * Math.max(...cluster.bytesSent)) / seconds).toFixed(2)} Mbit/s on average.`,
   );
 
   const values = await clock.finish(job.values(), deadlineMsOf(scenario));
