@@ -1,5 +1,6 @@
 // Erasure-coded data and work survive the loss of tabs, in separate browsers.
 import { createHash } from 'node:crypto';
+import type { StoredObject } from '../web/sdk/storage/put-get-objects.ts';
 import {
   finishRange,
   waitForCommitted,
@@ -15,7 +16,7 @@ import { sized } from './harness/soak-size.ts';
 import {
   readStoreContents,
   heldPerSegment,
-  manifestIn,
+  recodedManifestIn,
   sliceHashesOf,
 } from './harness/stored-slices.ts';
 
@@ -26,9 +27,9 @@ async function holdersAmong(peers: readonly Peer[], object: string) {
     peers.map(async (peer) => ({ peer, contents: await readStoreContents(peer.page) })),
   );
   const manifest = contents
-    .map((one) => manifestIn(one.contents, object))
+    .map((one) => recodedManifestIn(one.contents, object, 2))
     .find((found) => found !== undefined);
-  if (manifest === undefined) throw new Error('no store has the manifest');
+  if (manifest === undefined) throw new Error('no store has the slices for k = 2');
   const hashes = sliceHashesOf(manifest);
   const held = heldPerSegment(
     hashes,
@@ -67,13 +68,15 @@ test(
     const expected = { size, sha256: createHash('sha256').update(noise(size)).digest('hex') };
 
     const putAt = performance.now();
-    const { object } = await putNoise(peers[0]!.page, size);
+    const { object, copies } = (await putNoise(peers[0]!.page, size)) as StoredObject;
     console.log(
       `put of ${size / MiB} MiB among nine tabs: ${((performance.now() - putAt) / 1000).toFixed(1)} s`,
     );
     const { manifest, held } = await holdersAmong(peers, object);
-    expect([manifest.k, manifest.n]).toEqual([2, 6]);
-    expect(Math.min(...held)).toBeGreaterThanOrEqual(manifest.holders.length);
+    expect(manifest.n).toBe(6);
+    // The uploader holds a slot too.
+    expect(copies).toBeGreaterThan(0);
+    expect(Math.min(...held)).toBeGreaterThanOrEqual(2 * copies + 1);
     // A put gives up on holders that stall, and repair then fills their slots.
     await waitForHolders(peers, object, 6);
     const before = await holdersAmong(peers, object);

@@ -1,12 +1,15 @@
 // Reads what a tab really stores from its IndexedDB, instead of trusting the kernel.
 import type { Page } from 'playwright';
 import { decodeWire } from '../../web/kernel/lib/encoding/wire-codec.ts';
-import type { ObjectManifest } from '../../web/kernel/protocol/objects/object-manifest.ts';
+import type {
+  ObjectManifest,
+  Recoding,
+} from '../../web/kernel/protocol/objects/object-manifest.ts';
 
 export interface StoreContents {
   /** Hashes of the complete slices. A slice's meta entry is written with its last bytes. */
   readonly slices: ReadonlySet<string>;
-  /** Encoded manifests by object id. */
+  /** Encoded manifests by object id, and re-codings by `<id>/<k>`. */
   readonly manifests: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -32,12 +35,13 @@ export async function readStoreContents(page: Page): Promise<StoreContents> {
       );
       const objects = transaction.objectStore('objects');
       const ids = (await request(objects.getAllKeys())) as string[];
-      const values = (await request(objects.getAll())) as unknown[];
+      const values = (await request(objects.getAll())) as (Uint8Array | { bytes: Uint8Array })[];
       return {
         slices: meta.map((key) => key.slice('slice/'.length)).filter((hash) => stored.has(hash)),
-        manifests: ids.flatMap((id, i) =>
-          values[i] instanceof Uint8Array ? [[id, Array.from(values[i])] as const] : [],
-        ),
+        manifests: ids.map((id, i) => {
+          const value = values[i]!;
+          return [id, Array.from(value instanceof Uint8Array ? value : value.bytes)] as const;
+        }),
       };
     } finally {
       database.close();
@@ -56,6 +60,20 @@ export const manifestIn = (
   const bytes = manifests.get(object);
   return bytes === undefined ? undefined : (decodeWire(bytes) as ObjectManifest);
 };
+
+/** The manifest with the slices of its re-coding under `k`, if the store has both. */
+export function recodedManifestIn(
+  contents: StoreContents,
+  object: string,
+  k: number,
+): ObjectManifest | undefined {
+  const manifest = manifestIn(contents, object);
+  const bytes = contents.manifests.get(`${object}/${k}`);
+  if (manifest === undefined || bytes === undefined) return undefined;
+  const { n, slices } = decodeWire(bytes) as Recoding;
+  const segments = manifest.segments.map((segment, i) => ({ ...segment, slices: slices[i]! }));
+  return { ...manifest, k, n, segments };
+}
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
