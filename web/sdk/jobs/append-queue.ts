@@ -69,6 +69,12 @@ export class AppendQueue {
     private readonly onUnreplicated: () => void,
   ) {}
 
+  /** One past the last item that this tab has appended. */
+  get end(): number {
+    const last = this.#own.findLast(({ event }) => event !== null);
+    return last === undefined ? 0 : last.first + last.input.items;
+  }
+
   /**
    * Resolves with the index of the first item once the append is acknowledged and counts.
    * @throws LullError 'job-ended' if the job is closed

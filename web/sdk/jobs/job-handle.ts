@@ -196,7 +196,9 @@ export class JobHandle implements Job {
     const summary = this.#summary;
     if (summary === undefined)
       return { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null };
-    const { items, committed, failed, ratePerSecond } = summary;
+    const { committed, failed, ratePerSecond } = summary;
+    // Summaries are throttled, but a caller must see its own append.
+    const items = Math.max(summary.items, summary.open ? this.#appends.end : 0);
     const left = items - committed - failed;
     const etaSeconds =
       left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;

@@ -33,6 +33,15 @@ const upTo = (n: number) => Array.from({ length: n }, (_, i) => i);
 const inputsOf = async (job: Job, items: number) => job.inputs(0, items);
 
 describe('an open job', () => {
+  it('counts appended items as soon as the append resolves', async () => {
+    const { group, lull } = await groupOf('count');
+    const job = await group.clock.finish(lull.submit(spec));
+    const counts = [];
+    for (const item of upTo(5))
+      counts.push(await group.clock.finish(job.append([item]).then(() => job.progress.items)));
+    expect(counts).toEqual([21, 22, 23, 24, 25]);
+  });
+
   it('accepts input while running, waits when it runs out, and finishes once closed', async () => {
     const { group, lull } = await groupOf('append');
     const { clock } = group;
