@@ -5,7 +5,14 @@ import type { CheckedWorld } from '../world/checked-world.ts';
 import type { SimWorld } from '../world/world.ts';
 import type { DisputeChecker } from './dispute-checker.ts';
 import type { HistoryChecker } from './history-checker.ts';
-import { awaitCleanUp, awaitConvergence, awaitGroupsFormed, awaitJobsEnded } from './liveness.ts';
+import {
+  awaitCleanUp,
+  awaitConvergence,
+  awaitGroupsFormed,
+  awaitJobsEnded,
+  defaultBounds,
+  type LivenessBounds,
+} from './liveness.ts';
 import { checkAccusations, checkReadable } from './sharded-results.ts';
 import { checkCheckpointsSurvive, checkFolds, checkReads } from './stored-data.ts';
 import { checkUsage } from './usage-checker.ts';
@@ -22,10 +29,12 @@ export interface CheckedRun {
   readonly liar?: number;
   /** Other users replace those that leave, and submit their jobs. */
   readonly replacesUsers?: boolean;
+  readonly bounds?: LivenessBounds;
 }
 
 const usageMsMax = 300_000;
 
+const boundsOf = ({ bounds, jobs }: CheckedRun) => bounds ?? defaultBounds(jobs);
 const submitted = ({ jobs }: CheckedRun) => jobs.filter(({ id }) => id !== undefined);
 const shardable = (run: CheckedRun) => submitted(run).filter(({ plan }) => plan.shardable);
 const unsharded = (run: CheckedRun) => submitted(run).filter(({ plan }) => !plan.shardable);
@@ -34,10 +43,10 @@ const unsharded = (run: CheckedRun) => submitted(run).filter(({ plan }) => !plan
 const finalChecks = {
   groups: ({ world, oneGroup }) => awaitGroupsFormed(world, oneGroup && 1),
   checkpoints: ({ oneGroup, jobs }) => oneGroup && checkCheckpointsSurvive(oneGroup, jobs),
-  ends: ({ world, jobs, replacesUsers }) => awaitJobsEnded(world, jobs, replacesUsers),
+  ends: (run) => awaitJobsEnded(run.world, run.jobs, boundsOf(run), run.replacesUsers),
   ledgers: (run) => awaitConvergence(run.world, run.history, unsharded(run)),
   // Before any read, because a reader would notify its group that the job has ended.
-  leftovers: (run) => awaitCleanUp(run.world, submitted(run)),
+  leftovers: (run) => awaitCleanUp(run.world, submitted(run), boundsOf(run)),
   folds: (run) => run.world.clock.finish(checkFolds(run.world, run.history, unsharded(run))),
   accusations: (run) =>
     run.world.clock.finish(checkAccusations(run.world, shardable(run), run.liar)),

@@ -19,8 +19,14 @@ import type { SimJob } from '../scenario/sim-job.ts';
 
 const gatherMsMax = 60_000;
 const convergeMsMax = 60_000;
+
+export interface LivenessBounds {
+  readonly finishMs: number;
+  readonly cleanUpMs: number;
+}
+
 /** Sharded jobs also wait for leases to expire. */
-const boundsOf = (jobs: readonly SimJob[]) =>
+export const defaultBounds = (jobs: readonly SimJob[]): LivenessBounds =>
   jobs.some(({ plan }) => plan.shardable !== undefined)
     ? { finishMs: 300_000, cleanUpMs: 120_000 }
     : { finishMs: 180_000, cleanUpMs: 60_000 };
@@ -62,9 +68,10 @@ export function awaitGroupsFormed(world: CheckedWorld, groupsMax = Infinity): Pr
 export function awaitJobsEnded(
   world: CheckedWorld,
   jobs: readonly SimJob[],
+  { finishMs }: LivenessBounds,
   mustSubmitAll = false,
 ): Promise<boolean> {
-  return world.expectEventually(boundsOf(jobs).finishMs, 'every job ends', async () => {
+  return world.expectEventually(finishMs, 'every job ends', async () => {
     const own = jobs.flatMap(({ number, id, origin }) => (origin ? { number, id, origin } : []));
     for (const known of world.gather('jobs', own).flat()) Object.assign(jobs[known.number]!, known);
     for (const job of jobs) {
@@ -117,8 +124,11 @@ const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boo
     : state === 'done';
 
 /** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
-export async function awaitCleanUp(world: CheckedWorld, jobs: readonly SimJob[]): Promise<void> {
-  const { cleanUpMs } = boundsOf(jobs);
+export async function awaitCleanUp(
+  world: CheckedWorld,
+  jobs: readonly SimJob[],
+  { cleanUpMs }: LivenessBounds,
+): Promise<void> {
   const byId = new Map(jobs.map((job) => [job.id!, job]));
   await world.expectEventually(cleanUpMs, 'every home knows the end', async () => {
     for (const process of world.processes.values())

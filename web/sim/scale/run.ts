@@ -136,7 +136,9 @@ export async function runAtScale(
   reportProgress('the faults are over');
   const sentByCalm = traffic.snapshot();
   let sent = sentByCalm;
-  const endedMs = await runFinalChecks({ world, history, jobs, replacesUsers: true }, (name) => {
+  const bounds = { finishMs: 120_000, cleanUpMs: 30_000 };
+  const run = { world, history, jobs, bounds, replacesUsers: true };
+  const endedMs = await runFinalChecks(run, (name) => {
     // Later traffic is the checkers' own.
     if (name === 'ledgers') sent = traffic.snapshot();
     reportProgress(`checked ${name}`);
