@@ -1,7 +1,8 @@
-// Measures results of 1 MiB each from one donor into Python, and into files by `lull map --out`: the
-// rate from the first result to the last, against a raw data channel between two tabs before and
-// after, and each side's memory. MIB sets the size, and INTO=python or INTO=files picks one.
+// Measures results from one donor into Python, into files by `lull map --out`, and into copies of
+// input files: the rate from the first result to the last, against a raw data channel between two
+// tabs before and after, and each side's memory. MIB sets the total size, and INTO picks one case.
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,6 +23,7 @@ const fileCode = `export default (item) => ({
   stdout: item + '\\n',
   files: { block: new File([new Uint32Array(2 ** 18).fill(item)], 'block') },
 });`;
+const copyCode = `export default (file) => ({ stdout: file.name + '\\n', files: { copy: file } });`;
 
 type Child = ChildProcessByStdio<null, Readable, null>;
 /** Returns its processes by name. The first prints a line for each result. */
@@ -40,6 +42,14 @@ const submitters: Record<string, Submitter> = {
     const module = join(folder, 'block.mjs');
     await writeFile(module, fileCode);
     const flags = ['--range', `0..${items}`, '--stdout', '--out', join(folder, 'out'), '--quiet'];
+    return { 'lull map': start(process.execPath, commandLine, 'map', module, ...flags) };
+  },
+  async copies(start, folder) {
+    const module = join(folder, 'copy.mjs');
+    await writeFile(module, copyCode);
+    const paths = Array.from({ length: items }, (_, item) => join(folder, `input-${item}`));
+    for (const path of paths) await writeFile(path, randomBytes(2 ** 20));
+    const flags = ['--stdout', '--out', join(folder, 'out'), '--quiet', '--files', ...paths];
     return { 'lull map': start(process.execPath, commandLine, 'map', module, ...flags) };
   },
 };

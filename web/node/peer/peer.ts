@@ -2,7 +2,6 @@
 // sandbox, so it never runs untrusted code. Importing this module fails if the library's binary
 // does not load.
 import { readFile } from 'node:fs/promises';
-import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { proxy } from 'comlink';
 import { ErasureCoder } from '../../../worker/codec/erasure-coder.ts';
@@ -18,7 +17,6 @@ import { stubMachine, noSandbox } from '../../embed/stub-ports.ts';
 import { kernelStarter } from '../../startup/kernel-starter.ts';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import { networkIdOf, publicNetwork } from '../../kernel/lib/identity/network-key-derivation.ts';
-import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Platform, Storage } from '../../kernel/platform.ts';
 import type { InputCodec } from '../../sdk/inputs/upload-inputs.ts';
 import { createLull } from '../../sdk/lull.ts';
@@ -32,13 +30,14 @@ import { allowIceServer, useLoopback } from '../shims/webrtc.ts';
 import { siteFetch, type SiteAddress } from '../site.ts';
 import { inThread, threadFile } from './in-thread.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
+import { scratchStorage } from './scratch-storage.ts';
 
 export interface PeerOptions {
   readonly address: SiteAddress;
   readonly site: Site;
   /** The identity's secret, 64 hex digits. */
   readonly identity: string;
-  /** Default: memory. The peer does not close it. */
+  /** Default: a temporary one. The peer does not close it. */
   readonly storage?: Storage;
   /** A 'store' peer stores the data of every group. */
   readonly role?: 'speaker' | 'store';
@@ -50,8 +49,6 @@ export interface Peer {
   /** Leaves the group gracefully. Afterwards the peer does not keep the process alive. */
   stop(): Promise<void>;
 }
-
-const memoryStorageBytesMax = 2 ** 30;
 
 const codec: InputCodec = {
   countLines: async (...input) => countLines(...input),
@@ -124,9 +121,7 @@ export async function startPeer({
     checkIceServer: allowIceServer,
     onOutdated: kernel.markOutdated,
   });
-  const store =
-    storage ??
-    memoryStorage(random, { quotaBytes: Math.min(memoryStorageBytesMax, totalmem() / 4) });
+  const store = storage ?? scratchStorage(random);
   void kernel.run(() => start(store, role));
   return {
     lull,
@@ -134,6 +129,7 @@ export async function startPeer({
     async stop() {
       await kernel.stop();
       clock.stop();
+      if (storage === undefined) store.close();
     },
   };
 }

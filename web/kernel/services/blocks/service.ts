@@ -98,7 +98,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       state.loaded = store.load();
       context.watch(resourcesContract, 'state', ({ donating, limits }) => {
         state.donating = donating;
-        store.limit(limits.storageMiB * MiB);
+        // The limit is on what a user lends. A temporary store holds only its owner's data.
+        store.limit(platform.storage.durable ? limits.storageMiB * MiB : Number.MAX_SAFE_INTEGER);
       });
       context.watch(
         abuseContract,
