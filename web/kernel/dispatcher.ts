@@ -178,7 +178,7 @@ export class Dispatcher {
     const buffers = options.buffers ?? [];
     if (buffers.length > buffersPerMessageMax)
       return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
-    if (buffers.some((buffer) => buffer.length > bufferBytesMax))
+    if (peer !== this.self.peer && buffers.some((buffer) => buffer.length > bufferBytesMax))
       return failure('too-large', `A buffer may have at most ${bufferBytesMax} bytes.`);
     const message = this.#message(
       from,

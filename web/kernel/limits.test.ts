@@ -1,6 +1,7 @@
 // The documented limits of a job agree with the code, and with each other.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { itemMiBMaxOf } from './lib/jobs/item-size.ts';
 import * as limits from './limits.ts';
 import { exportedSpansMax } from './protocol/contracts/ledger-shards.ts';
 import { smallestShard } from './services/shards/planner.ts';
@@ -16,8 +17,10 @@ test("the manual's table of limits agrees with the code", () => {
   ]);
   expect(Object.fromEntries(documented)).toEqual({
     'items of a job': limits.jobItemsMax,
-    'an item': limits.segmentBytesMax,
-    "an item's result": limits.resultItemBytesMax,
+    'an item, or its result': itemMiBMaxOf({}) * 2 ** 20,
+    'the same, with more memory': limits.itemMiBRange[1] * 2 ** 20,
+    'a line or chunk': limits.segmentBytesMax,
+    "a function's checkpoint": limits.checkpointValueBytesMax,
     code: limits.codeBytesMax,
     '`args`': limits.argsBytesMax,
     'shared files': limits.sharedFilesMax,

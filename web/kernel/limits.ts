@@ -315,6 +315,7 @@ export const spotCheckShare = 0.1;
  * more parts of such jobs.
  */
 export const sealedAheadMax = 256;
+export const sealedAheadBytesMax = 128 * 1024 * 1024;
 /**
  * One donor's work on an item is cut into at most this many intervals, and at least half as many if
  * it has enough checkpoints.
@@ -344,7 +345,11 @@ export const sandboxCrashesMax = 3;
  * it has run.
  */
 export const interruptionsMax = 3;
-export const resultItemBytesMax = 16 * 1024 * 1024;
+/** A job's memory, divided by this, limits an item and its result, within `itemMiBRange`. */
+export const memoryPerItemSize = 4;
+export const itemMiBRange = [16, 512] as const;
+/** A state that a function saves itself. */
+export const checkpointValueBytesMax = 16 * 1024 * 1024;
 /** The full state of an unfinished item, or one increment. A larger state is not saved. */
 export const stateBytesMax = 256 * 1024 * 1024;
 /**

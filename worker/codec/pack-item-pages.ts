@@ -1,5 +1,6 @@
 // Packs a list of values into pages of items.
 import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
 import { encodeWithFiles } from '../../web/kernel/lib/encoding/value-codec.ts';
 
 export type PackedPage =
@@ -33,11 +34,12 @@ export async function packPage(
       return {
         ok: false,
         index,
-        message: `has ${bytes.length} bytes; the limit is ${itemBytesMax}`,
+        message: `has ${describeOversize(bytes.length, itemBytesMax)}`,
       };
     if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
     parts.push(bytes);
     size += 4 + bytes.length;
+    if (size >= bytesMax) break;
   }
   return { ok: true, page: pack(parts), items: parts.length };
 }

@@ -1,6 +1,6 @@
 // Builds an item's result or error from a finished command line.
-import { resultItemBytesMax } from '../../web/kernel/limits.ts';
 import { errorMessageCharsMax } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { describeOversize, itemBytesMaxOf } from '../../web/kernel/lib/jobs/item-size.ts';
 import { contentOf, entryAt, type Folder, type MemoryFile } from '../machine/file-system.ts';
 import { encodeRecording } from '../machine/layer-state.ts';
 import { filesBelow, type Machine, type Process } from '../machine/machine-state.ts';
@@ -32,8 +32,8 @@ export class ProgramError extends Error {
 export const resultFolder = '/out';
 /** The result file that holds the output of the `record` layer. */
 const recordingName = 'recording';
-/** Leaves headroom for the file names in a result. */
-export const outputMax = resultItemBytesMax - 64 * 1024;
+/** What any program may print. Saved states contain it and are compared, so it must not change. */
+export const outputMax = 16 * 1024 * 1024 - 64 * 1024;
 const decoder = new TextDecoder();
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -71,15 +71,22 @@ const endOf = (output: MemoryFile) =>
   'The program printed no error message.';
 
 /** @throws ProgramError if the output exceeds the size limit of a result */
-export function resultOf({ root, output, posix, memory: { recording } }: Machine): CommandResult {
+export function resultOf({
+  root,
+  room,
+  output,
+  posix,
+  memory: { recording },
+}: Machine): CommandResult {
   const files = posix
     ? outputFiles(root, resultFolder)
     : filesBelow(entryAt(root, resultFolder) as Folder);
   const bytes = files.reduce((sum, [, { size }]) => sum + size, output.size);
-  if (bytes > outputMax)
+  const bytesMax = itemBytesMaxOf({ memoryMiB: room.max / 2 ** 20 });
+  if (bytes > bytesMax)
     throw new ProgramError(
       'Stopped',
-      `The output and the files in the folder "out" total ${mebibytes(bytes)} MiB, but the limit for one item is ${mebibytes(resultItemBytesMax)} MiB.`,
+      `The output and the files in the folder "out" total ${describeOversize(bytes, bytesMax)}.`,
     );
   const named = files.map(
     ([path, file]) =>

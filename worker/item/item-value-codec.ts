@@ -1,5 +1,6 @@
 // Decodes an item's input and encodes its result.
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import type { SandboxSpan } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { describeThrown, ResultError } from './describe-error.ts';
@@ -50,8 +51,10 @@ export function encodeResult(
   return bytes;
 }
 
-const tooLarge = (what: string, bytes: number, bytesMax: number) =>
+const tooLarge = (what: 'result' | 'state', bytes: number, bytesMax: number) =>
   new ResultError(
-    `The ${what} is too large: ${mebibytes(bytes)} MiB, but the limit for one item is ${mebibytes(bytesMax)} MiB.`,
+    what === 'result'
+      ? `The result is too large: ${describeOversize(bytes, bytesMax)}.`
+      : `The state is too large: ${mebibytes(bytes)} MiB, but the limit for one item is ${mebibytes(bytesMax)} MiB.`,
   );
 const mebibytes = (bytes: number) => (bytes / 2 ** 20).toFixed(1);

@@ -1,5 +1,6 @@
 // A machine's in-memory file system, as plain data.
 import { errors, Stopped, type FileTimes } from './syscall-types.ts';
+import { memoryPerItemSize } from '../../web/kernel/limits.ts';
 
 /** Absent until they change, and always before manifest version 3. */
 interface Metadata {
@@ -16,7 +17,7 @@ export interface MemoryFile extends Metadata {
   /** The number of names and open descriptors. At zero, the bytes are freed. */
   uses: number;
   readonly readOnly: boolean;
-  /** For standard output: writes always append, up to this size. */
+  /** For standard output: writes always append, up to this size or an item's share of the quota. */
   readonly outputMax?: number;
 }
 /** Connects two programs. It is not seekable and reports no size. */
@@ -190,9 +191,10 @@ export function requireQuota(quota: FileQuota, bytes: number): void {
 function reserve(quota: FileQuota, file: MemoryFile, end: number): void {
   const { length } = file.bytes;
   if (end <= length) return;
-  if (file.outputMax !== undefined && end > file.outputMax)
+  const outputMax = Math.max(file.outputMax ?? Infinity, quota.max / memoryPerItemSize);
+  if (end > outputMax)
     throw new Stopped(
-      `The program printed more than ${mebibytes(file.outputMax)} MiB, the limit for one item.`,
+      `The program printed more than ${mebibytes(outputMax)} MiB, the limit for one item. Raise limits.memoryMiB.`,
     );
   requireQuota(quota, end - length);
   const free = quota.max - quota.held;

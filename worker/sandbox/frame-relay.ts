@@ -60,7 +60,8 @@ function relay(host: MessagePort): void {
   const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) =>
     host.postMessage(message, transfer);
   const emit = (event: SandboxEvent) => sendToPage({ t: 'event', event });
-  const sendToWorker = (message: FrameToWorker) => worker.postMessage(message);
+  const sendToWorker = (message: FrameToWorker, transfer: Transferable[] = []) =>
+    worker.postMessage(message, transfer);
   // One URL, so that a job gets the module that was prestarted.
   const importable = ({ script, assets }: EngineFiles) => ({
     url: (engineUrl ??= blobUrl([script as Blob])),
@@ -214,10 +215,13 @@ function relay(host: MessagePort): void {
       case 'save':
         pendingSaves++;
         return sendToWorker(message);
-      case 'run':
+      case 'run': {
         running = { next: message.span.first, end: message.span.end };
         sinceMs = performance.now();
-        return sendToWorker({ t: 'run', span: message.span });
+        const { inputs } = message.span;
+        const buffers = inputs.kind === 'range' ? [] : [inputs.bytes.buffer as ArrayBuffer];
+        return sendToWorker({ t: 'run', span: message.span }, buffers);
+      }
       case 'taken':
         // A Worker without credits has to wait for the page, so that time does not count as its
         // own.

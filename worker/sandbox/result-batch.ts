@@ -3,6 +3,10 @@ import type {
   SandboxError,
   SandboxResults,
 } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+
+/** A larger value that is alone in its batch gives up its own buffer. */
+const copiedBytesMax = 1024 * 1024;
 
 export class ResultBatch {
   readonly #values: Uint8Array[] = [];
@@ -31,8 +35,8 @@ export class ResultBatch {
     const ends = new Uint32Array(this.count);
     let size = 0;
     for (let i = 0; i < this.count; i++) ends[i] = size += this.#values[i]!.length;
-    const bytes = new Uint8Array(size);
-    for (let i = 0; i < this.count; i++) bytes.set(this.#values[i]!, i === 0 ? 0 : ends[i - 1]!);
+    const only = this.#values[0];
+    const bytes = size > copiedBytesMax && only?.length === size ? only : concatBytes(this.#values);
     const results = {
       first: this.#first,
       bytes,

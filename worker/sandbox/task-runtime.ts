@@ -8,6 +8,7 @@ import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import { stateBytesMax, wasmMiBDefault } from '../../web/kernel/limits.ts';
 import {
+  checkpointBytesMaxOf,
   flushBytes,
   flushEveryMs,
   flushItems,
@@ -450,7 +451,7 @@ function itemContext(
       checkpoint: (value: unknown) => {
         const state = encodeResult(
           value,
-          job.resultItemBytesMax - checkpointOverheadBytes,
+          checkpointBytesMaxOf(job) - checkpointOverheadBytes,
           'state',
         );
         return job.checkpoints === true

@@ -1,7 +1,8 @@
 // The bytes of a part's result object.
 import * as v from 'valibot';
+import { totalLength } from '../lib/bytes/buffer-list.ts';
 import { bytesOfHex, concatBytes } from '../lib/bytes/bytes.ts';
-import { pack, unpack } from '../lib/bytes/packed-list.ts';
+import { packedHeader, unpack } from '../lib/bytes/packed-list.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { ResultBlob } from '../lib/jobs/result-blob.ts';
 import { fileUsesIn, type FileUse } from '../lib/usage/sandbox-metering.ts';
@@ -62,12 +63,13 @@ export function encodeResultBlob(
   });
   const took = new Uint8Array(blob.tookMs.buffer, blob.tookMs.byteOffset, blob.tookMs.byteLength);
   const ends = blob.values.ends;
-  const values = concatBytes([
+  const values = [
     new Uint8Array(Uint32Array.of(ends.length).buffer),
     new Uint8Array(ends.buffer, ends.byteOffset, ends.byteLength),
     blob.values.bytes,
-  ]);
-  return pack([header, took, values]);
+  ];
+  const sizes = [header.length, took.length, totalLength(values)];
+  return concatBytes([packedHeader(sizes), header, took, ...values]);
 }
 
 /** undefined if the bytes are not a result blob. The values are a view, not a copy. */

@@ -1,6 +1,7 @@
 // Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the
 // same way as the executor.
-import { unpack, type Packed } from '../../kernel/lib/bytes/packed-list.ts';
+import type { Packed } from '../../kernel/lib/bytes/packed-list.ts';
+import { readPage } from '../../kernel/lib/jobs/input-pages.ts';
 import { decodeItem } from '../../values/table-row-codec.ts';
 import { segmentBytes } from '../../kernel/limits.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
@@ -52,7 +53,11 @@ async function valueIn(
       case 'items': {
         const { segment, within } = positionOf(input.perSegment, index);
         const key = `${input.object} ${segment}`;
-        if (!pages.has(key)) pages.set(key, fetchSegment(bus, input.object, segment).then(unpack));
+        if (!pages.has(key))
+          pages.set(
+            key,
+            readPage(input.perSegment, segment, (at) => fetchSegment(bus, input.object, at)),
+          );
         const page = await pages.get(key);
         if (page === undefined) return unknownInput;
         return decode(

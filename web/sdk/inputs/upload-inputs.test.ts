@@ -109,8 +109,15 @@ describe('uploadInputs', () => {
     ['no file', { files: ['a.txt'] as never }, 'files[0] is not a File or Blob.'],
     [
       'a file too large for an item',
-      { files: [new File([new Uint8Array(2 ** 24)], 'a.fa')] },
-      'a.fa is 16 MiB',
+      {
+        files: [
+          new File(
+            Array.from<Blob>({ length: 300 }).fill(new Blob([new Uint8Array(2 ** 20)])),
+            'a.fa',
+          ),
+        ],
+      },
+      'a.fa has 300 MiB, but the limit for one item is 256 MiB. Raise limits.memoryMiB to 1200',
     ],
   ])('rejects %s', async (_, inputs, message) => {
     await expect(new Uploads().upload(inputs)).rejects.toThrow(message);

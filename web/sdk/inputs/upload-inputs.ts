@@ -1,6 +1,8 @@
 // Uploads a job's inputs and returns the manifest's `input`. Values are packed into pages; stored
 // objects are used as they are.
 import { itemsType } from '../../kernel/protocol/objects/object-manifest.ts';
+import { segmentCountOf, segmentsOfPage } from '../../kernel/lib/jobs/input-pages.ts';
+import { itemBytesMaxOf, type JobMemory } from '../../kernel/lib/jobs/item-size.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import {
@@ -19,7 +21,7 @@ import type { JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { LineReader, NotTextError } from '../../text/split-lines.ts';
 import type { TableOptions } from '../../text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { filesAsItems } from './files-input.ts';
+import { checkFileSizes, filesAsItems } from './files-input.ts';
 import {
   getObject,
   objectIdOf,
@@ -46,7 +48,7 @@ export interface UploadedInput {
   readonly copies: number | null;
 }
 
-/** Packed values, stored as one segment. */
+/** Packed values (kernel/lib/jobs/input-pages.ts). */
 interface PackedPage {
   readonly page: Uint8Array;
   readonly items: number;
@@ -80,11 +82,10 @@ export interface InputCodec {
 }
 
 const lineFeed = 0x0a;
-const itemBytesMax = segmentBytesMax - 16;
 const itemsInFirstCall = 256;
 const itemsPerCallMax = 65_536;
 
-interface InputUploadContext {
+interface InputUploadContext extends JobMemory {
   readonly bus: Bus;
   readonly put: PutSource;
   readonly codec: InputCodec;
@@ -117,6 +118,7 @@ export async function uploadInputs(
   if ('items' in inputs) {
     if (!Array.isArray(inputs.items)) throw badInput(invalidInputsMessage);
     if (upload.mayBeEmpty === true && inputs.items.length === 0) return noInput;
+    checkFileSizes(inputs.items, itemBytesMaxOf(upload));
     return uploadItems(upload, inputs.items);
   }
   if ('files' in inputs) return uploadInputs(upload, { items: filesAsItems(inputs.files) });
@@ -158,7 +160,7 @@ async function uploadTable(
     getObject(upload.bus, ref, { ...(upload.signal && { signal: upload.signal }) }),
   );
   const pageBytes = tablePageBytes(source.length);
-  const packed = await upload.codec.packTable(source, options, pageBytes, itemBytesMax);
+  const packed = await upload.codec.packTable(source, options, pageBytes, itemBytesMaxOf(upload));
   if ('message' in packed) throw badInput(packed.message);
   const { columns, notes, pages } = packed;
   const rows = pages.reduce((sum, { items }) => sum + items, 0);
@@ -181,12 +183,13 @@ async function uploadPages(
   async function* segments(): AsyncGenerator<Uint8Array> {
     perSegment = [];
     for await (const packed of pages()) {
-      if (perSegment.push(packed.items) > objectSegmentsMax)
+      const continuations = Array.from({ length: segmentCountOf(packed.page) - 1 }, () => 0);
+      if (perSegment.push(packed.items, ...continuations) > objectSegmentsMax)
         throw new LullError(
           'too-large',
           'The input is too large. Store it with put() and map over its lines or chunks.',
         );
-      yield packed.page;
+      yield* segmentsOfPage(packed.page);
     }
   }
   const stored = await upload.put(segments, {
@@ -207,12 +210,13 @@ async function* pagesOf(
   items: readonly unknown[],
 ): AsyncGenerator<PackedPage> {
   const done = { pages: 0, items: 0, bytes: 0 };
-  for (let batch = itemsInFirstCall; done.items < items.length; done.pages++) {
+  for (let batch = itemsInFirstCall; done.items < items.length;) {
     throwIfAborted(upload.signal);
     const at = done.items;
     const bytesMax = nextPageBytes(done, items.length - at);
     const values = items.slice(at, at + batch);
-    const packed = await packedPage(upload.codec, values, at, bytesMax);
+    const packed = await packedPage(upload, values, at, bytesMax);
+    done.pages += segmentCountOf(packed.page);
     done.items += packed.items;
     done.bytes += packed.page.length;
     // Offer about as many values as fill a page, because the excess is copied to the Worker in vain.
@@ -223,13 +227,13 @@ async function* pagesOf(
 }
 
 async function packedPage(
-  codec: InputCodec,
+  upload: InputUploadContext,
   values: readonly unknown[],
   first: number,
   bytesMax: number,
 ) {
   try {
-    const packed = await codec.packPage(values, bytesMax, itemBytesMax);
+    const packed = await upload.codec.packPage(values, bytesMax, itemBytesMaxOf(upload));
     if (packed.ok) return packed;
     throw badInput(`Item ${first + packed.index} ${packed.message}.`);
   } catch (error) {
@@ -287,7 +291,7 @@ async function linesPerSegment(
     if (openBytes + (lineEnd < 0 ? bytes.length : lineEnd) > segmentBytesMax)
       throw new LullError(
         'too-large',
-        `Line ${begun.toLocaleString('en')} of the file is longer than ${segmentBytesMax / 2 ** 20} MiB, the limit for one item. Split it, or map over the file's chunks.`,
+        `Line ${begun.toLocaleString('en')} of the file is longer than ${segmentBytesMax / 2 ** 20} MiB, the limit for one line. Split it, or map over the file's chunks.`,
       );
     openBytes =
       lineEnd < 0 ? openBytes + bytes.length : bytes.length - bytes.lastIndexOf(lineFeed) - 1;

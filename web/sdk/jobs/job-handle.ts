@@ -85,8 +85,8 @@ export interface JobHost {
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
   identityOf(peer: string): IdentityId | '';
-  /** Uploads the input if it needs storing, to be retained until `expires`. @throws LullError */
-  upload(inputs: Inputs, expires: number): Promise<UploadedInput>;
+  /** Uploads the input if it needs storing, to be retained as long as the job. @throws LullError */
+  upload(inputs: Inputs, manifest: JobSummary['manifest']): Promise<UploadedInput>;
   /** False if this page has no sandbox. */
   readonly runsCode: boolean;
 }
@@ -119,10 +119,7 @@ export class JobHandle implements Job {
     () => this.host.bus(),
     () => this.#id(),
     async (inputs) => {
-      const uploaded = await this.host.upload(
-        inputs,
-        (await this.#loadedSummary()).manifest.expires,
-      );
+      const uploaded = await this.host.upload(inputs, (await this.#loadedSummary()).manifest);
       this.addNotes(uploaded.notes ?? []);
       return uploaded;
     },

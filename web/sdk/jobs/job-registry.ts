@@ -36,10 +36,10 @@ export class JobRegistry {
       now: () => host.clock.now(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, expires) =>
+      upload: (inputs, { expires, memoryMiB }) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host);
-          const context = { bus: bus(), put: uploads.put, codec: host.codec, expires };
+          const context = { bus: bus(), put: uploads.put, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
             return { ...uploaded, copies: (await uploads.finish()) ?? uploaded.copies };

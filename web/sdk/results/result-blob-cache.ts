@@ -1,11 +1,13 @@
 // Fetches a job's result blobs ahead of its readers, within a bounded amount of memory.
 import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
+import { resultBlobBytesMaxOf } from '../../kernel/lib/jobs/item-size.ts';
 import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import type { IdentityId, ObjectId } from '../../kernel/lib/ids.ts';
+import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
-import { bufferBytesMax, slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
+import { slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
@@ -14,11 +16,6 @@ import { fetchObjectManifest } from '../storage/put-get-objects.ts';
 const bytesAhead = 24 * 1024 * 1024;
 const cachedBytesMax = 2 * bytesAhead;
 const cachedBlobsMax = 32;
-/**
- * Real result blobs are far smaller. The limit stops a malicious donor from exhausting this page's
- * memory.
- */
-const resultBlobBytesMax = bufferBytesMax;
 
 interface Entry {
   readonly id: ObjectId;
@@ -33,7 +30,7 @@ export class ResultBlobCache {
 
   constructor(
     private readonly bus: () => Bus,
-    private readonly submitter: IdentityId,
+    private readonly job: JobManifest,
   ) {}
 
   /** Undefined if the object is not a result blob. @throws LullError */
@@ -75,13 +72,13 @@ export class ResultBlobCache {
 
   async #fetch(entry: Entry): Promise<ResultBlob | undefined> {
     const { size, segments } = await entry.manifest;
-    if (size > resultBlobBytesMax) return undefined;
+    if (size > resultBlobBytesMaxOf(this.job)) return undefined;
     this.#makeRoomFor(size);
     entry.bytes = size;
     const bus = this.bus();
     // Pin results in the submitter's browser, quota permitting, because all donors may leave
     // afterwards.
-    const pin = bus.self.identity === this.submitter;
+    const pin = bus.self.identity === this.job.submitter;
     const chunks: Uint8Array[] = [];
     for (const segment of segments.keys()) {
       const reply = await bus.ask(

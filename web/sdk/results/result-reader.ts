@@ -65,7 +65,7 @@ export class ResultReader {
     /** Resolves to true if these final results, which cannot be decoded, will be replaced. */
     private readonly onInvalid?: (invalid: readonly DecidedSpan[]) => Promise<boolean>,
   ) {
-    this.#blobs = new ResultBlobCache(bus, manifest.submitter);
+    this.#blobs = new ResultBlobCache(bus, manifest);
   }
 
   /**

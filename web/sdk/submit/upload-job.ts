@@ -48,6 +48,7 @@ export async function uploadJob(
   const expires = checkedExpiry(spec, now);
   const name = spec.name.trim();
   const open = spec.open === true;
+  const memoryMiB = spec.limits?.memoryMiB;
   // The uploads run concurrently. If one fails, the others are aborted.
   const storing = new AbortController();
   const signal =
@@ -59,7 +60,7 @@ export async function uploadJob(
       ? null
       : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
     uploadInputs(
-      { bus: bus(), put, codec: host.codec, expires, signal, mayBeEmpty: open },
+      { bus: bus(), put, codec: host.codec, expires, memoryMiB, signal, mayBeEmpty: open },
       spec.inputs,
     ),
     storeSharedFiles(

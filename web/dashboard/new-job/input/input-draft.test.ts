@@ -97,7 +97,11 @@ describe('files dropped on the input', () => {
   });
 
   it('become one item each, unless one is too large', () => {
-    const itemFiles = [new File(['A'], 'a.fa'), new File([new Uint8Array(2 ** 24)], 'b.fa')];
+    const mebibyte = new Blob([new Uint8Array(2 ** 20)]);
+    const itemFiles = [
+      new File(['A'], 'a.fa'),
+      new File(Array.from<Blob>({ length: 513 }).fill(mebibyte), 'b.fa'),
+    ];
     expect(validateInput({ ...emptyInput, kind: 'files', itemFiles })).toMatchObject({
       message: expect.stringContaining('b.fa is too large'),
     });

@@ -1,7 +1,7 @@
 // The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
 import type { Inputs } from '../../../sdk/types.ts';
-import { segmentBytesMax } from '../../../kernel/limits.ts';
+import { itemMiBRange } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../values/table-row-codec.ts';
 import { linesOf } from '../../../text/split-lines.ts';
 import { jsonMembers } from '../../../text/json/json-members.ts';
@@ -85,9 +85,11 @@ export interface InvalidInput {
   readonly message: string;
 }
 
-/** A file item is loaded into a donor's memory in full. */
+export const itemFileBytesMax = itemMiBRange[1] * 2 ** 20;
+
+/** The files that are too large whatever the job's memory. */
 export const oversizedFiles = (files: readonly File[]): File[] =>
-  files.filter(({ size }) => size >= segmentBytesMax);
+  files.filter(({ size }) => size > itemFileBytesMax);
 
 export function validateInput(
   draft: InputDraft,

@@ -1,9 +1,8 @@
 import { useRef } from 'react';
-import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../../text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
-import { oversizedFiles } from './input-draft.ts';
+import { itemFileBytesMax, oversizedFiles } from './input-draft.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 /** Attributes that tie a control to its label and hint. */
@@ -76,8 +75,8 @@ export function InputFilesField({
           {large.length === 1
             ? `${large[0]!.name} has ${bytes(large[0]!.size)}`
             : `${plural(large.length, 'file')} have`}
-          {large.length === 1 ? '' : ` ${bytes(segmentBytesMax)} or more`}: too large for one item.
-          Split {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read{' '}
+          {large.length === 1 ? '' : ` more than ${bytes(itemFileBytesMax)}`}: too large for one
+          item. Split {large.length === 1 ? 'it' : 'them'}, or use the input type “File” to read{' '}
           {large.length === 1 ? 'it' : 'each'} line by line.{' '}
           <button
             type="button"

@@ -1,10 +1,10 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { itemBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
 import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../../values/table-row-codec.ts';
 import { encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../values/decode-value.ts';
-import { segmentBytesMax } from '../../../kernel/limits.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
@@ -72,7 +72,7 @@ const trialSemantics = ({ runtime, seed, redundancy = 1 }: TrialProgram) =>
 
 async function encodeItem(item: unknown): Promise<Uint8Array> {
   const cells = cellsOf(item);
-  return cells === undefined ? encodeWithFiles(item, segmentBytesMax) : encodeRow(cells);
+  return cells === undefined ? encodeWithFiles(item, itemBytesMaxOf({})) : encodeRow(cells);
 }
 
 export const trialSource = (bus: () => Bus): TrialSource => ({

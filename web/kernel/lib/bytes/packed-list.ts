@@ -1,28 +1,24 @@
 // Several byte strings packed into one: u32 count, count x u32 end offsets (relative to the
 // payload), payload. All little-endian. Pages of item inputs have this form, so that a part can
 // take its items out of a segment without decoding the rest.
+import { concatBytes } from './bytes.ts';
 
 export interface Packed {
   readonly ends: Uint32Array;
   readonly bytes: Uint8Array;
 }
 
-export function pack(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  let size = 4 + 4 * parts.length;
-  for (const part of parts) size += part.length;
-  const buffer = new Uint8Array(size);
-  const view = new DataView(buffer.buffer);
-  view.setUint32(0, parts.length, true);
-  let at = 4 + 4 * parts.length;
+/** What precedes the payload, for parts of these sizes. */
+export function packedHeader(sizes: readonly number[]): Uint8Array {
+  const header = new DataView(new ArrayBuffer(4 + 4 * sizes.length));
+  header.setUint32(0, sizes.length, true);
   let end = 0;
-  parts.forEach((part, i) => {
-    buffer.set(part, at);
-    at += part.length;
-    end += part.length;
-    view.setUint32(4 + 4 * i, end, true);
-  });
-  return buffer;
+  sizes.forEach((size, i) => header.setUint32(4 + 4 * i, (end += size), true));
+  return new Uint8Array(header.buffer);
 }
+
+export const pack = (parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> =>
+  concatBytes([packedHeader(parts.map(({ length }) => length)), ...parts]);
 
 /** undefined if the bytes do not have this form. The payload is a view, not a copy. */
 export function unpack(buffer: Uint8Array): Packed | undefined {

@@ -16,7 +16,6 @@ import {
   isFile,
   isPicture,
   makeFile,
-  readFiles,
   type FileLike,
   type Picture,
 } from './file-values.ts';
@@ -170,8 +169,10 @@ declare const ImageData: new (
 
 /** Files in the value encoded last whose bytes had not been read. */
 let unread: FileLike[] = [];
+/** Files read for the value being encoded. Caching them would hold a job's whole input in memory. */
+let contents: ReadonlyMap<FileLike, Uint8Array> | undefined;
 function contentOf(file: FileLike): Uint8Array {
-  const bytes = fileBytes(file);
+  const bytes = contents?.get(file) ?? fileBytes(file);
   if (bytes === undefined) unread.push(file);
   return bytes ?? new Uint8Array(0);
 }
@@ -180,6 +181,7 @@ function contentOf(file: FileLike): Uint8Array {
 // long texts. These classes fix both; the methods they override are private in its types.
 interface EncoderInternals {
   encode(value: unknown): Uint8Array<ArrayBuffer>;
+  encodeSharedRef(value: unknown): Uint8Array<ArrayBuffer>;
   encodeNumber(value: number): void;
   encodeNumberAsFloat(value: number): void;
 }
@@ -217,18 +219,14 @@ class ExactDecoder extends (Decoder as unknown as new (options: object) => Decod
 // MessagePack has only null. An undefined property is left out, so that defaults apply to it on
 // arrival as they do here; in a list, undefined becomes null.
 const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } as const;
-const encoder = new ExactEncoder(options);
-const limits = {
-  maxStrLength: 64 * 1024 * 1024,
-  // The saved state of an app is the largest.
-  maxBinLength: 128 * 1024 * 1024,
-  maxArrayLength: 16_777_216,
-  maxMapLength: 1_048_576,
-  maxExtLength: 64 * 1024 * 1024,
-};
+let encoder = new ExactEncoder(options);
+/** An encoder's buffer never shrinks, so the shared one is replaced after a larger value. */
+const retainedBytesMax = 16 * 1024 * 1024;
+/** Only these are allocated before their contents are read. */
+const limits = { maxArrayLength: 16_777_216, maxMapLength: 1_048_576 };
 
 // The shared encoder is in use during a nested encode, so that needs its own.
-const encodeNested = (value: unknown) => new ExactEncoder(options).encode(value);
+const encodeNested = (value: unknown) => new ExactEncoder(options).encodeSharedRef(value);
 const list = (value: unknown): unknown[] => {
   if (!Array.isArray(value)) throw new TypeError('not a list');
   return value;
@@ -258,8 +256,14 @@ export async function encodeWithFiles(
   const size = files.reduce((sum, file) => sum + file.size, 0);
   if (size > filesBytesMax)
     throw new RangeError(`files totalling ${size} bytes, but the limit is ${filesBytesMax}`);
-  await readFiles(files);
-  return encodeValue(value);
+  const read = new Map<FileLike, Uint8Array>();
+  for (const file of new Set(files)) read.set(file, new Uint8Array(await file.arrayBuffer()));
+  contents = read;
+  try {
+    return encodeValue(value);
+  } finally {
+    contents = undefined;
+  }
 }
 
 function encoded(value: unknown): Uint8Array<ArrayBuffer> {
@@ -267,7 +271,9 @@ function encoded(value: unknown): Uint8Array<ArrayBuffer> {
   // As MessagePack's nil, a bare undefined would arrive as null.
   if (value === undefined) return undefinedBytes.slice();
   try {
-    return encoder.encode(value);
+    const bytes = encoder.encode(value);
+    if (bytes.length > retainedBytesMax) encoder = new ExactEncoder(options);
+    return bytes;
   } catch (error) {
     throw new TypeError(
       unsendable(value) ?? (error instanceof Error ? error.message : String(error)),

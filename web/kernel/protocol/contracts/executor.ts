@@ -94,6 +94,8 @@ const runOutcomeSchema = v.strictObject({
   message: text(2_000),
   /** With 'unloadable': loading took too long, which may be this machine's fault. */
   timedOut: v.optional(v.literal(true)),
+  /** With 'stopped': it had as many results, or crashes, as one run may have. */
+  reachedLimit: v.optional(v.literal(true)),
   /** How long it occupied a worker, regardless of the outcome. */
   workerMs: amount,
   /** If it was stopped in the middle of an item: which item, and how long that had run. */

@@ -1,6 +1,7 @@
 // A job as its submitter has signed it. The job's id is the SHA-256 of the encoded manifest (rule
 // 1).
 import * as v from 'valibot';
+import { largestSplitPageBytes } from '../../lib/jobs/input-pages.ts';
 import { purposeLinkCharsMax, purposeLinkForm } from '../../lib/jobs/validate-purpose.ts';
 import {
   comparatorCharsMax,
@@ -252,3 +253,7 @@ export const signedJobSchema = v.strictObject({
   signature: bytes(64),
 });
 export type SignedJob = v.InferOutput<typeof signedJobSchema>;
+
+/** About the size of the largest item, if that is too large for a segment; otherwise 0. */
+export const largeItemBytesOf = (input: JobInput): number =>
+  input.kind === 'items' ? largestSplitPageBytes(input.perSegment) : 0;

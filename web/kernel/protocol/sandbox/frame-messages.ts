@@ -4,7 +4,7 @@
 // value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../../lib/encoding/file-values.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
-import { stateBytesMax } from '../../limits.ts';
+import { checkpointValueBytesMax, stateBytesMax } from '../../limits.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type {
   EngineKind,
@@ -220,7 +220,7 @@ export function parseWorkerRequest(
 ): WorkerRequest | 'wrong' | undefined {
   const message = record(data);
   if (message?.['t'] === 'keep')
-    return (job?.checkpoints === true && parseKeep(message, job.resultItemBytesMax)) || 'wrong';
+    return (job?.checkpoints === true && parseKeep(message, checkpointBytesMaxOf(job))) || 'wrong';
   if (message?.['t'] !== 'ask') return undefined;
   const shared: readonly ListedFile[] = job?.shared ?? [];
   const { id } = message;
@@ -235,6 +235,9 @@ export function parseWorkerRequest(
     return 'wrong';
   return { t: 'ask', id, range: { file: position!, from: first!, end: last! } };
 }
+
+export const checkpointBytesMaxOf = ({ resultItemBytesMax }: RequestPermissions): number =>
+  Math.min(resultItemBytesMax, checkpointValueBytesMax);
 
 function parseKeep(
   { id, index, state }: Record<string, unknown>,

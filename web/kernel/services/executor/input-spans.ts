@@ -1,8 +1,9 @@
 // Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments
 // that hold the range, and retains only one span and a few segments.
 import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { readPage } from '../../lib/jobs/input-pages.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { unpack } from '../../lib/bytes/packed-list.ts';
+import type { Packed } from '../../lib/bytes/packed-list.ts';
 import { segmentBytes, segmentBytesMax } from '../../limits.ts';
 import type { EventId } from '../../lib/ids.ts';
 import type { InputBatch, JobInput } from '../../protocol/jobs/job-manifest.ts';
@@ -110,11 +111,13 @@ async function* groupIntoSpans(
     const ends = new Uint32Array(parts.length);
     let at = 0;
     parts.forEach((part, i) => (ends[i] = at += part.length));
+    // An item of this size has a buffer of its own.
+    const bytes = size > segmentBytesMax ? parts[0]! : concatBytes(parts);
     const span = {
       first,
       end: first + parts.length,
       offset: 0,
-      inputs: { kind: 'packed' as const, encoding, bytes: concatBytes(parts), ends },
+      inputs: { kind: 'packed' as const, encoding, bytes, ends },
     };
     first = span.end;
     parts = [];
@@ -126,6 +129,8 @@ async function* groupIntoSpans(
       yield take();
     parts.push(item);
     size += item.length;
+    // A full span does not wait for the next item's download.
+    if (size > spanBytesMax) yield take();
   }
   if (parts.length > 0) yield take();
 }
@@ -150,19 +155,19 @@ async function* pageItems(
 ): AsyncGenerator<Uint8Array, void, void> {
   let { segment, within } = locateItem(perSegment, first);
   const sizes = within + end - first > perSegment[segment]! ? await reader.sizes() : [];
-  const requests = new Map<number, Promise<Uint8Array>>();
+  const requests = new Map<number, Promise<Packed | undefined>>();
   for (let item = first; item < end; segment++, within = 0) {
     const count = perSegment[segment];
     if (count === undefined) throw inputMismatch();
     if (count === 0) continue;
     for (const ahead of pagesAhead(perSegment, sizes, segment, within + end - item)) {
       if (requests.has(ahead)) continue;
-      const request = reader.segment(ahead);
+      const request = readPage(perSegment, ahead, (index) => reader.segment(index));
       // A failure is thrown when its page is due.
       request.catch(() => undefined);
       requests.set(ahead, request);
     }
-    const page = unpack(await requests.get(segment)!);
+    const page = await requests.get(segment);
     requests.delete(segment);
     if (page === undefined || page.ends.length !== count) throw inputMismatch();
     for (; item < end && within < count; item++, within++)

@@ -11,10 +11,7 @@ import type { Range } from '../../protocol/schemas.ts';
 import { FileUses } from '../../lib/usage/sandbox-metering.ts';
 import { addUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
 
-/**
- * A blob of this size still fits a segment with one more item (`resultItemBytesMax`) and the
- * header.
- */
+/** A larger result gets a blob of its own. */
 export const blobBytesMax = 4 * 1024 * 1024;
 const blobErrorsMax = 2_048;
 const logsMax = 1_000;
@@ -172,7 +169,8 @@ export class ResultCollector {
       for (const end of partEnds) ends[item++] = base + end;
       base += bytes.length;
     }
-    const values = { ends, bytes: concatBytes(this.#results.map((results) => results.bytes)) };
+    const parts = this.#results.map(({ bytes }) => bytes);
+    const values = { ends, bytes: parts.length === 1 ? parts[0]! : concatBytes(parts) };
     const logs = this.#logs.filter(({ index }) => index >= this.#first && index < this.#next);
     this.#logs = this.#logs.filter(({ index }) => index < this.#first || index >= this.#next);
     const receipts = [...this.receipts().values()]

@@ -3,10 +3,12 @@
 // closer supervision. After `shorten`, later items are not started, and any that the sandbox has
 // started die with it.
 import { FaultError } from '../../lib/outcome.ts';
+import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
-import { resultItemBytesMax, segmentBytesMax, sandboxCrashesMax } from '../../limits.ts';
+import { sandboxCrashesMax } from '../../limits.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import {
+  largeItemBytesOf,
   hasCheckpoints,
   isStoppable,
   sharedFilesOf,
@@ -26,14 +28,19 @@ import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
 import { RunEndError, WorkerSlot, type WorkerSlotDeps } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
 
-/** One result and its blob's header must fit one segment. */
-export const itemResultBytesMax = Math.min(resultItemBytesMax, segmentBytesMax - 128 * 1024);
 /** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
 export const runResultBytesMax = 48 * 1024 * 1024;
 /** Below the limit of one reply, because the last results may open two more blobs. */
 const runBlobsMax = 1_000;
 export const crashesPerRunMax = 8;
 const fullMessage = 'The part reached its result size limit. The remaining items were released.';
+
+/** Ends a run where it would end on any donor, so running it again would get no further. */
+class RunLimitError extends RunEndError {
+  constructor(message: string) {
+    super('stopped', message);
+  }
+}
 
 export interface RunDeps extends Pick<WorkerSlotDeps, 'clock' | 'pool'> {
   manifest(job: JobId): Promise<JobManifest>;
@@ -78,6 +85,7 @@ export interface RunResult {
   readonly ended: RunOutcome['ended'];
   readonly message: string;
   readonly timedOut?: true;
+  readonly reachedLimit?: true;
   readonly workerMs: number;
   readonly interrupted: RunOutcome['interrupted'];
   readonly blobs: readonly CollectedBlob[];
@@ -146,9 +154,11 @@ export class Run {
     let ended: RunOutcome['ended'] = 'finished';
     let message = '';
     let timedOut = false;
+    let reachedLimit = false;
     try {
       await this.#runAll();
     } catch (error) {
+      reachedLimit = error instanceof RunLimitError;
       if (error instanceof RunEndError) ({ ended, message, timedOut } = error);
       else if (error instanceof FaultError) [ended, message] = ['no-data', error.message];
       else throw error;
@@ -161,6 +171,7 @@ export class Run {
       ended,
       message: message.slice(0, 2_000),
       ...(timedOut && { timedOut }),
+      ...(reachedLimit && { reachedLimit }),
       workerMs: this.#slot.workerMs,
       interrupted,
       blobs: this.#collector.finish(),
@@ -291,6 +302,8 @@ export class Run {
   ): AsyncGenerator<BatchSpan, void, void> {
     for (const range of ranges) {
       const batches = await this.deps.batches(this.request.job, manifest, range);
+      if (batches.some(({ input }) => largeItemBytesOf(input) > itemBytesMaxOf(manifest)))
+        throw new FaultError('too-large', "An item is larger than the job's memory allows.");
       yield* batchSpans(batches, range, (input) => this.deps.reader(input));
     }
   }
@@ -304,7 +317,7 @@ export class Run {
       if (stoppable && this.#stopReason !== '') throw new RunEndError('stopped', this.#stopReason);
       if (this.#isFull) {
         this.#slot.releaseSandbox();
-        throw new RunEndError('stopped', fullMessage);
+        throw new RunLimitError(fullMessage);
       }
       const loadingSince = this.deps.clock.now();
       const sandbox = await this.#slot.sandbox(code);
@@ -343,7 +356,7 @@ export class Run {
           this.request.job,
           this.#collector.bytes / this.#collector.items,
         );
-      if (end.type === 'full') throw new RunEndError('stopped', fullMessage);
+      if (end.type === 'full') throw new RunLimitError(fullMessage);
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
@@ -363,8 +376,7 @@ export class Run {
           );
       }
       if (this.#slot.recordCrash() >= crashesPerRunMax && verdict.blamed)
-        throw new RunEndError(
-          'stopped',
+        throw new RunLimitError(
           'Too many items crashed their sandbox. The remaining items were released.',
         );
       await this.#slot.setSupervision(verdict.watch);
@@ -452,7 +464,7 @@ export function loadableOf(
       shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
     }),
     ...(modules.length > 0 && { modules }),
-    resultItemBytesMax: itemResultBytesMax,
+    resultItemBytesMax: itemBytesMaxOf(manifest),
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
   };
   return { job, read: deps.shared(manifest) };

@@ -1,12 +1,12 @@
 // Runs a few items of the user's own code before it is submitted, and reports their results,
 // timings and logs.
 import { FaultError } from '../../lib/outcome.ts';
+import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { Packed } from '../../lib/bytes/packed-list.ts';
 import type { Platform } from '../../platform.ts';
 import { trialLogsMax } from '../../protocol/contracts/executor.ts';
 import type { SandboxEvent } from '../../protocol/sandbox/sandbox-types.ts';
 import { openLocalSandbox, type LocalCode } from './local-sandbox.ts';
-import { itemResultBytesMax } from './run.ts';
 import type { SandboxHandle } from './sandbox-pool.ts';
 
 export interface TrialRequest {
@@ -113,7 +113,7 @@ export function runTrial(
           return undefined;
       }
     };
-    const bounds = { args: request.args, itemMs, resultItemBytesMax: itemResultBytesMax };
+    const bounds = { args: request.args, itemMs, resultItemBytesMax: itemBytesMaxOf({}) };
     void openLocalSandbox(platform, request.own, bounds, onEvent).then((opened) => {
       if (!opened.ok) return reject(new FaultError(opened.fault.code, opened.fault.message));
       handle.attach(opened.value);

@@ -31,9 +31,6 @@ export function createObjectHandlers(
     seeder,
     currentHealth,
   } = components;
-  // The page may reuse or transfer its bytes later.
-  const copyOf = (bytes: Uint8Array) => bytes.slice();
-
   const isSteward = (id: ObjectId, isAuthor: boolean) => {
     const alive = holdings.of(id).filter(({ status }) => status === 'alive');
     const { online, k } = objectHealthOf(alive, 1);
@@ -47,11 +44,15 @@ export function createObjectHandlers(
       insert: async ({ segments, coded = false, ...settings }, call) => {
         await state.loaded;
         admission.checkExpiry(settings.expires);
-        const buffers = segments.map((index) => copyOf(bufferOf(call, index, segmentBytesMax)));
+        const buffers = segments.map((index) => bufferOf(call, index, segmentBytesMax));
         if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax)
           return uploads.onPlaced(
             unwrap(
-              await placer.placeSmall(buffers[0]!, settings, coded ? platform.coder : undefined),
+              await placer.placeSmall(
+                buffers[0]!.slice(),
+                settings,
+                coded ? platform.coder : undefined,
+              ),
             ),
           );
         const put = uploads.create(settings);
@@ -130,7 +131,7 @@ export function createObjectHandlers(
         return { put: uploads.open(settings) };
       },
       insert: async ({ put, data }, call) => {
-        unwrap(await uploads.get(put).add(copyOf(bufferOf(call, data, segmentBytesMax))));
+        unwrap(await uploads.get(put).add(bufferOf(call, data, segmentBytesMax)));
         return {};
       },
       submit: async ({ put }) => {

@@ -56,9 +56,9 @@ export class ObjectUpload {
   }
 
   /**
-   * Adds the next segment, in call order, and takes ownership of `bytes`. Resolves once each slot's
-   * holder has its slice. Faults: 'too-large'; 'storage' if too few stores took it, including the
-   * local one.
+   * Adds the next segment, in call order, and copies it when its turn comes. Resolves once each
+   * slot's holder has its slice. Faults: 'too-large'; 'storage' if too few stores took it, including
+   * the local one.
    */
   add(bytes: Uint8Array): Promise<Outcome<void>> {
     const previous = this.#previousAdd;
@@ -78,10 +78,11 @@ export class ObjectUpload {
           : failure('too-large', `An object may have at most ${objectSegmentsMax} segments.`);
       }
       const at = this.#segments.push(undefined) - 1;
-      const hashing = this.placer.hash(bytes);
+      const copy = new Uint8Array(bytes);
+      const hashing = this.placer.hash(copy);
       // The first segment's hash decides who the holders are.
       if (this.#plan === undefined) this.#begin(await hashing);
-      const work = hashing.then((hash) => this.#add(at, hash, bytes));
+      const work = hashing.then((hash) => this.#add(at, hash, copy));
       const settled = work.catch(() => undefined);
       this.#running.add(settled);
       admitNext();

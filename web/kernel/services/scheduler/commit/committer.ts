@@ -9,9 +9,9 @@ import { closeDefault, roundValues } from '../../../lib/verification/rounded-val
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import { isOutOfSpace, success, type Outcome } from '../../../lib/outcome.ts';
 import {
+  buffersPerMessageMax,
   expiryGraceMs,
   segmentBytes,
-  segmentBytesMax,
   slowTransferMsMax,
 } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
@@ -41,7 +41,6 @@ const storeBytesPerMs = 10;
  * longer, since each attempt uploads it.
  */
 const fullRetryMsMax = 15_000;
-const segmentsPerPut = 64;
 
 export interface FinishedRun {
   readonly range: Range;
@@ -186,7 +185,7 @@ export class Committer {
     manifest: JobManifest,
     run: FinishedRun,
   ): Promise<ObjectId | 'full' | undefined> {
-    const step = run.bytes.length > segmentsPerPut * segmentBytes ? segmentBytesMax : segmentBytes;
+    const step = segmentBytes * Math.ceil(run.bytes.length / buffersPerMessageMax / segmentBytes);
     const buffers: Uint8Array[] = [];
     for (let at = 0; at < run.bytes.length; at += step)
       buffers.push(run.bytes.subarray(at, at + step));

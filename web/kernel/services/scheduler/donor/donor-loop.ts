@@ -37,6 +37,7 @@ import { PartCommit } from '../commit/part-commit.ts';
 import { ItemMigrator } from '../balancing/item-migrator.ts';
 import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
 import { ItemDeferral } from './item-deferral.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { ReceiptStore } from './receipt-store.ts';
 import { JobBackoff } from './job-backoff.ts';
 import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
@@ -55,8 +56,6 @@ const claimsInFlightMax = 4;
  * claimed.
  */
 const commitsMax = (workers: number) => 2 * workers + 4;
-/** Results wait in memory until they are stored. Beyond this, no more of their job is claimed. */
-const commitBytesMax = (workers: number) => (96 + 16 * workers) * 1024 * 1024;
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
 
@@ -89,6 +88,7 @@ export class DonorLoop {
   readonly #committer: Committer;
   readonly #verifier: Verifier;
   readonly #claimed = new Map<RecordId, ClaimedPart>();
+  readonly #memory = new MemoryBudget(() => [...this.#claimed.values()]);
   readonly #fairShare: FairShare;
   readonly #shedder: WorkShedder<ClaimedPart>;
   readonly #preemptor: LongRunPreemptor;
@@ -425,6 +425,7 @@ export class DonorLoop {
       this.#excluded(job) !== '' ||
       this.#allowed() === 0 ||
       this.#finishing() ||
+      !this.#hasRoomFor(job) ||
       this.#claimed.has(claim.record)
     )
       return this.#endClaim(claim, { kind: 'declined' });
@@ -468,7 +469,8 @@ export class DonorLoop {
           mayHaveWork(job, this.#pacer.mayHaveParts) &&
           this.#excluded(job) === '' &&
           this.#backoff.get(job.id) === undefined &&
-          !this.#hasCommitBacklog(job.id) &&
+          !this.#memory.hasCommitBacklog(job.id, this.#allowed()) &&
+          this.#hasRoomFor(job) &&
           !this.#preemptor.isSaturated(job.manifest.submitter),
       )
       // A job that this tab was not allocated to is not claimed ahead of need.
@@ -483,10 +485,8 @@ export class DonorLoop {
     return this.#fairShare.order(backlogged);
   }
 
-  #hasCommitBacklog(job: JobId): boolean {
-    const parts = [...this.#claimed.values()].filter(({ claim }) => claim.job === job);
-    const bytes = parts.reduce((sum, { resultBytes }) => sum + resultBytes, 0);
-    return bytes > commitBytesMax(this.#allowed());
+  #hasRoomFor(job: JobSummary): boolean {
+    return this.#memory.hasRoomFor(job, this.#resources?.limits.memoryMiB ?? 0);
   }
 
   /** Runs and commits one claimed part. */
@@ -534,6 +534,7 @@ export class DonorLoop {
     );
     claimedPart.phase = 'committing';
     claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
+    if (reply.ok) this.#memory.measure(job.id, reply.value.body.blobs);
     this.#pump();
     await endEarly();
     if (!reply.ok) {
@@ -544,11 +545,12 @@ export class DonorLoop {
       );
       return { kind: 'error' };
     }
-    const { ended, workerMs, blobs, saved } = reply.value.body;
+    const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
     claimedPart.workerMs = workerMs;
     if (ended === 'finished') this.#preemptor.onPartFinished(job.manifest.submitter, workerMs);
     const handover = checkpointed.end(saved, reply.value.buffers);
-    if (!checked || ended === 'finished') await partCommit.commitBlobs(blobs, reply.value.buffers);
+    if (!checked || ended === 'finished' || reachedLimit)
+      await partCommit.commitBlobs(blobs, reply.value.buffers);
     await handover;
     const committed = partCommit.blobs > 0;
     const hasFailures = partCommit.failed > 0;

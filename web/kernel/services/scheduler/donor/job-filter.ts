@@ -1,5 +1,7 @@
 // Applies the donor's choice of which jobs to run. The donor's own jobs bypass the lists. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
+import { memoryPerItemSize } from '../../../limits.ts';
+import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import { mathFingerprint } from '../../../lib/verification/math-fingerprint.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Limits } from '../../../protocol/contracts/resources.ts';
@@ -16,7 +18,8 @@ export function filterReasonOf(
   self: IdentityId,
 ): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (filter === undefined) return '';
-  if ((manifest.memoryMiB ?? 0) > filter.memoryMiB) return 'job-memory';
+  const itemsMiB = (largeItemBytesOf(manifest.input) / 2 ** 20) * memoryPerItemSize;
+  if ((manifest.memoryMiB ?? itemsMiB) > filter.memoryMiB) return 'job-memory';
   const { math } = manifest;
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';

@@ -1,6 +1,7 @@
 // Audits this identity's own jobs (rule 17): recomputes a sample of the donors' results, then
 // accepts them all or voids some.
 import { concatBytes, hexOf } from '../../../lib/bytes/bytes.ts';
+import { resultBlobBytesMaxOf } from '../../../lib/jobs/item-size.ts';
 import type { IdentityId, JobId, ObjectId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { slicePacked } from '../../../lib/bytes/packed-list.ts';
@@ -9,7 +10,7 @@ import { intersect, union } from '../../../lib/collections/range-list.ts';
 import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
 import { roundValues } from '../../../lib/verification/rounded-values.ts';
-import { bufferBytesMax, slowTransferMsMax } from '../../../limits.ts';
+import { slowTransferMsMax } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import {
   ledgerContract,
@@ -187,7 +188,7 @@ export class Auditor {
     for (const { item, span } of batch) {
       const [part] = (await this.#partsOf(job.id, span, [item, item + 1])) ?? [];
       if (part !== undefined && part.result !== last?.result)
-        last = { result: part.result, bytes: await this.#fetch(part.result) };
+        last = { result: part.result, bytes: await this.#fetch(job, part.result) };
       if (part === undefined || last?.bytes === undefined) {
         const now = this.context.platform.clock.now();
         if (!unreadableSince.has(item)) unreadableSince.set(item, now);
@@ -274,10 +275,11 @@ export class Auditor {
     return reply.ok ? reply.value.body.spans : undefined;
   }
 
-  async #fetch(object: ObjectId): Promise<Uint8Array | undefined> {
+  async #fetch({ manifest }: JobSummary, object: ObjectId): Promise<Uint8Array | undefined> {
     const options = { timeoutMs: slowTransferMsMax };
     const found = await this.context.ask(blocksContract, 'objects', 'get', { id: object }, options);
-    if (!found.ok || found.value.body.manifest.size > bufferBytesMax) return undefined;
+    if (!found.ok || found.value.body.manifest.size > resultBlobBytesMaxOf(manifest))
+      return undefined;
     const parts: Uint8Array[] = [];
     for (const segment of found.value.body.manifest.segments.keys()) {
       const reply = await this.context.ask(

@@ -2,8 +2,9 @@
 // salted hash, the seal, and reveals the result once enough others have sealed theirs. If the tab
 // closes before that, its seal is void and another donor computes the part.
 import type { EventId, JobId, RecordId } from '../../../lib/ids.ts';
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { wasStopped } from '../../../lib/jobs/terminal-states.ts';
-import { sealedAheadMax } from '../../../limits.ts';
+import { sealedAheadBytesMax, sealedAheadMax } from '../../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import { sealSaltBytes, sealsNamedMax } from '../../../protocol/jobs/ledger-event.ts';
@@ -43,8 +44,13 @@ export class CommitReveal {
    */
   filterRunnable(job: JobId, spans: readonly UndecidedRange[]): UndecidedRange[] {
     if (this.#sealed.size >= sealedAheadMax) return [];
+    const ofJob = [...this.#sealed.values()].filter((sealed) => sealed.job === job);
+    const blobs = new Set(ofJob.map(({ run }) => run.bytes));
+    // Votes that others wait for go on, or donors whose memory is full would wait for each other.
+    const mayBeginVotes = totalLength([...blobs]) < sealedAheadBytesMax;
     return spans.filter(
       ({ range, round, votes }) =>
+        (mayBeginVotes || votes !== undefined) &&
         votes?.answered.includes(this.context.self.identity) !== true &&
         !this.#sealed.has(keyOf(job, range, round)),
     );
