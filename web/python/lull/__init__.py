@@ -33,6 +33,7 @@ from lull._inputs import Inputs
 from lull._job import Job
 from lull._results import Results
 from lull._submit import submit_command, submit_function
+from lull._upload_display import showing_uploads
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
 __all__ += ["App", "Executor", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]
@@ -66,12 +67,15 @@ def map(
     inputs = Inputs(rows, options)
     if inputs.items == []:
         return Results()
-    return _wait(submit_function(fn, inputs, options), return_exceptions, progress)
+    with showing_uploads(current_gateway(), progress):
+        submitted = submit_function(fn, inputs, options)
+    return _wait(submitted, return_exceptions, progress)
 
 
 def submit(fn: Callable[..., Any] | str, rows: Iterable[Any] | None = None, **options: Any) -> Job:
     """Like `map`, but returns the job without waiting for it."""
-    return submit_function(fn, Inputs(rows, options), options)
+    with showing_uploads(current_gateway()):
+        return submit_function(fn, Inputs(rows, options), options)
 
 
 def run(
@@ -88,7 +92,8 @@ def run(
     For example: run("fasttree -nt {}", Path().glob("*.fa"), programs=["fasttree.wasm"])
     """
     inputs = Inputs(rows, options)
-    submitted = submit_command(command, inputs, {**options, "programs": programs})
+    with showing_uploads(current_gateway(), progress):
+        submitted = submit_command(command, inputs, {**options, "programs": programs})
     return _wait(submitted, return_exceptions, progress)
 
 
@@ -113,7 +118,8 @@ def put(data: bytes | str | os.PathLike[str], name: str = "") -> Any:
     """Stores bytes, text or the file at a path in the network, and returns a reference."""
     if isinstance(data, os.PathLike):
         name, data = name or os.path.basename(data), pathlib.Path(data).read_bytes()
-    return current_gateway().put(data.encode() if isinstance(data, str) else data, name)
+    with showing_uploads(current_gateway()):
+        return current_gateway().put(data.encode() if isinstance(data, str) else data, name)
 
 
 def get(reference: dict[str, Any] | str) -> bytes:

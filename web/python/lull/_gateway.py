@@ -70,6 +70,10 @@ class Gateway:
         path = f"/objects?name={urllib.parse.quote(name)}"
         return self.request("POST", path, data, "application/octet-stream")
 
+    def uploads(self) -> list[str]:
+        """Describes the running uploads. It does not start a gateway for that."""
+        return [] if self._address is None else list(self.request("GET", "/uploads"))
+
     def _connect(self, instead_of: str | None = None) -> str:
         with self._lock:
             if self._address is None or self._address == instead_of:

@@ -10,7 +10,9 @@ from typing import Any
 _BAR_CHARACTERS = 24
 
 
-def _text_bar(fraction: float, text: str) -> str:
+def _text_bar(fraction: float | None, text: str) -> str:
+    if fraction is None:
+        return text
     return f"{'#' * int(_BAR_CHARACTERS * fraction):.<{_BAR_CHARACTERS}} {text}"
 
 
@@ -18,7 +20,7 @@ class TerminalBar:
     def __init__(self) -> None:
         self._width = 0
 
-    def draw(self, fraction: float, text: str) -> None:
+    def draw(self, fraction: float | None, text: str) -> None:
         # A line that wraps cannot be overwritten.
         line = _text_bar(fraction, text)[: shutil.get_terminal_size().columns - 1]
         print(f"\r{line.ljust(self._width)}", end="", file=sys.stderr, flush=True)
@@ -36,8 +38,9 @@ class NotebookBar:
     def __init__(self) -> None:
         self._handle: Any = None
 
-    def draw(self, fraction: float, text: str) -> None:
-        markup = f'<progress value="{fraction:.4f}" max="1"></progress> {html.escape(text)}'
+    def draw(self, fraction: float | None, text: str) -> None:
+        value = "" if fraction is None else f' value="{fraction:.4f}"'
+        markup = f'<progress{value} max="1"></progress> {html.escape(text)}'
         self._show({"text/html": markup, "text/plain": _text_bar(fraction, text)})
 
     def clear(self) -> None:

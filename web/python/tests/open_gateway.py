@@ -64,6 +64,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path == "/":
             self.respond({"site": "http://localhost", "network": None, "encodedValues": True})
+        elif self.path == "/uploads":
+            self.respond([])
         elif self.path.startswith("/python-packages/"):
             self.respond(False)
         elif self.path.endswith("/results?form=encoded&order=completed"):

@@ -4,9 +4,12 @@ import os
 import pty
 import subprocess
 import sys
+import threading
+import types
 
 from jupyter_client.manager import run_kernel
 
+from lull import _upload_display
 from lull._display import _progress_line
 from lull._download_meter import DownloadMeter
 
@@ -64,3 +67,18 @@ def test_a_download_that_outlasts_the_job_sets_the_time_left():
     assert _progress_line(status, meter.read(61)) == "100 of 100"
     meter.add(2**21, 61)
     assert _progress_line(status, meter.read(61)) == "100 of 100  4 MB at 2.00 MB/s  1:38 left"
+
+
+def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
+    monkeypatch.setattr(_upload_display, "PRINT_EVERY_SECONDS", 0)
+    answers, shown = [["Uploading 1 MB of 4 MB."], []], threading.Event()
+
+    def uploads():
+        if answers:
+            return answers.pop()
+        shown.set()
+        return []
+
+    with _upload_display.showing_uploads(types.SimpleNamespace(uploads=uploads)):
+        assert shown.wait(60)
+    assert capsys.readouterr().err == "lull: Uploading 1 MB of 4 MB.\n"

@@ -4,7 +4,7 @@ import { pageItemsMax } from '../../api/method.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job, JobSpec } from '../../sdk/types.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import {
@@ -119,6 +119,21 @@ async function streamAttached(job: Job, exchange: RequestContext): Promise<void>
   }
 }
 
+/** A job runs during its upload, and a script that is interrupted then has no id to cancel it by. */
+async function submit(
+  { net, about, signal, delayExit }: RequestContext,
+  spec: JobSpec,
+): Promise<Job> {
+  if (!about.attached) return net.submit(spec);
+  const abandoned = new AbortController();
+  const abandon = () => abandoned.abort();
+  signal.throwIfAborted();
+  signal.addEventListener('abort', abandon);
+  const submitting = net.submit({ ...spec, signal: abandoned.signal });
+  delayExit(submitting);
+  return submitting.finally(() => signal.removeEventListener('abort', abandon));
+}
+
 async function* inputLines(job: Job, isEncoded: boolean): AsyncGenerator<ResultChunk> {
   for (let from = 0; from < job.progress.items; from += pageItemsMax) {
     const items = await job[isEncoded ? 'encodedInputs' : 'inputs'](from, pageItemsMax);
@@ -137,7 +152,8 @@ export const jobRoutes: readonly GatewayRoute[] = [
     responses: { ...json('Status'), ...results },
     async handle(exchange) {
       const { net, query } = exchange;
-      const job = await net.submit(
+      const job = await submit(
+        exchange,
         await parseJobRequest(exchange.body(), net.encodedValues === true),
       );
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));

@@ -5,11 +5,13 @@ import type { Job } from '../../sdk/types.ts';
 import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { parseBody } from './parse-job-request.ts';
+import type { RunningUploads } from './running-uploads.ts';
 import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
 
 export interface RequestContext {
   readonly net: NodeNet;
   readonly about: GatewayInfo;
+  readonly uploads: RunningUploads;
   /** The `{id}` path parameter. */
   readonly id: string;
   readonly job: () => Promise<Job>;

@@ -3,7 +3,7 @@ import { countOtherPeers } from '../output/job-status.ts';
 import { appRoutes } from './app-routes.ts';
 import { jobRoutes, setJobHeaders } from './job-routes.ts';
 import { json, type GatewayRoute } from './route.ts';
-import { text, type GatewayNetworkInfo } from './schemas.ts';
+import { list, text, type GatewayNetworkInfo } from './schemas.ts';
 import { handleSoapRequest, soapType } from './soap.ts';
 import { wsdl } from './wsdl.ts';
 
@@ -39,11 +39,18 @@ export const routes: readonly GatewayRoute[] = [
     body: { '*/*': binary },
     status: 201,
     responses: json('ObjectRef'),
-    handle: async ({ net, query: { name }, upload, type }) =>
-      net.put(await upload(), {
+    handle: async ({ net, query: { name }, upload, uploads, type }) =>
+      uploads.put(net, await upload(), {
         ...(name !== undefined && { name }),
         ...(type !== undefined && { type }),
       }),
+  },
+  {
+    method: 'get',
+    path: '/uploads',
+    summary: 'Describes each running upload: its size, rate and time left',
+    responses: json(list(text())),
+    handle: async ({ net, uploads }) => uploads.describe(net),
   },
   {
     method: 'get',

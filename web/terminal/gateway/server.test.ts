@@ -3,10 +3,10 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, onTestFinished, vi } from 'vitest';
 import { envelope, readEnvelope } from '../../kernel/lib/encoding/soap.ts';
 import type { App, AppInfo } from '../../sdk/app-types.ts';
-import type { Result } from '../../sdk/types.ts';
+import type { Job, Result } from '../../sdk/types.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import { fakeNet, jobId as id, valueAt } from '../testing/fake-net.ts';
 import type { openApi } from './openapi.ts';
@@ -25,6 +25,7 @@ const complete: readonly Result[] = [
   },
 ];
 
+const about = { network: null, attached: false };
 let results = complete;
 let server: Server;
 let url: string;
@@ -108,6 +109,7 @@ const { net, calls } = fakeNet(
     host: async () => hosted,
     findApps: async () => [app],
     get: async () => new Blob(['data']),
+    jobs: () => [{ state: 'uploading', reason: 'Uploading a job.' } as Job],
     hasPythonPackage: async () => true,
     async put(data, options) {
       stored = [await (data as Blob).text(), options];
@@ -119,7 +121,7 @@ const { net, calls } = fakeNet(
 beforeAll(async () => {
   server = createServer(
     gatewayServer({
-      about: { network: null, attached: false },
+      about,
       net: async () => net,
       delayExit: () => undefined,
       token,
@@ -254,9 +256,35 @@ describe('authentication', () => {
 });
 
 describe('requests', () => {
+  test('an upload is listed while it runs', async () => {
+    const listed = async () => (await ask('/uploads')).json();
+    let meanwhile: unknown;
+    vi.spyOn(net, 'put').mockImplementationOnce(async (_, options) => {
+      options!.onProgress!(2 ** 20, 2 ** 22);
+      meanwhile = await listed();
+      throw new Error('interrupted');
+    });
+    await post('/objects', 'abc');
+    expect(meanwhile).toEqual([expect.stringMatching(/^Uploading 1.* of 4/), 'Uploading a job.']);
+    expect(await listed()).toEqual(['Uploading a job.']);
+  });
+
+  test("a script's own gateway abandons a submission when the script disconnects", async () => {
+    about.attached = true;
+    onTestFinished(() => void (about.attached = false));
+    const script = new AbortController();
+    const submit = vi.spyOn(net, 'submit').mockImplementationOnce(() => {
+      script.abort();
+      return new Promise(() => undefined);
+    });
+    const body = JSON.stringify({ code: 'c', inputs: [1] });
+    await ask('/jobs', { method: 'POST', body, signal: script.signal }).catch(() => undefined);
+    await vi.waitFor(() => expect(submit.mock.lastCall![0].signal!.aborted).toBe(true));
+  });
+
   test('an upload arrives complete, with its media type', async () => {
     await post('/objects?name=a.txt', 'abc', { 'Content-Type': 'text/plain' });
-    expect(stored).toEqual(['abc', { name: 'a.txt', type: 'text/plain' }]);
+    expect(stored).toMatchObject(['abc', { name: 'a.txt', type: 'text/plain' }]);
     await post(`/jobs/${id}/retry`);
     await post(`/jobs/${id}/priority`, '5');
     expect(calls.slice(-2)).toEqual([['retry'], ['setPriority', 5]]);

@@ -13,6 +13,7 @@ import type { GatewayInfo } from './gateway-info.ts';
 import { openApi } from './openapi.ts';
 import type { RequestContext, GatewayRoute } from './route.ts';
 import { routes } from './routes.ts';
+import { RunningUploads } from './running-uploads.ts';
 
 interface Fault {
   readonly code: string;
@@ -49,7 +50,8 @@ interface GatewayServerDeps {
   readonly url: () => string;
 }
 
-export function gatewayServer({ token, url, ...context }: GatewayServerDeps): Express {
+export function gatewayServer({ token, url, ...deps }: GatewayServerDeps): Express {
+  const context = { ...deps, uploads: new RunningUploads() };
   const app = express().disable('x-powered-by').disable('etag');
   app.get('/openapi.json', (_, response) => void response.json(openApi(url())));
   app.use((request, response, next) => {
@@ -111,7 +113,7 @@ async function handleRequest(
   route: GatewayRoute,
   request: Request,
   response: Response,
-  deps: Omit<GatewayServerDeps, 'token' | 'url'>,
+  deps: Omit<GatewayServerDeps, 'token' | 'url'> & Pick<RequestContext, 'uploads'>,
   address: string,
 ): Promise<void> {
   const query = checkedQuery(route, request.query);
@@ -125,6 +127,7 @@ async function handleRequest(
     const value = await route.handle({
       net,
       about: deps.about,
+      uploads: deps.uploads,
       delayExit: deps.delayExit,
       id,
       job: async () => net.job(id) ?? net.find(id),

@@ -467,7 +467,7 @@ class JobRunner {
 
   /** Shows the job's progress, and why it waits, while `work` runs. */
   async #withProgress<T>(job: Job, work: () => Promise<T>): Promise<T> {
-    const stalls = new StallDetector();
+    const stalls = new StallDetector(this.context.stderr.isTTY);
     const draw = () => {
       this.#wasClosable ||= job.closable;
       this.#bar.show(jobStatusReportOf(job, this.net), this.#download.read(performance.now()));

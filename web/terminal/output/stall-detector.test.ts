@@ -45,3 +45,17 @@ test('a finished job whose results cannot be fetched is a stall', () => {
     [0, 30_000].map((at) => watch.check({ state: 'done', reason: 'Offline.', progress }, at)),
   ).toEqual([undefined, 'Offline.']);
 });
+
+test.each([
+  [false, ['15 s', '30 s']],
+  [true, []],
+])('an upload is reported at intervals, unless a bar shows it (%s)', (hasBar, reported) => {
+  const watch = new StallDetector(hasBar);
+  const rest = { items: 99, failed: 0, running: 0, ratePerSecond: 0, etaSeconds: null };
+  const check = (at: number) =>
+    watch.check(
+      { state: 'uploading', reason: `${at} s`, progress: { ...rest, committed: at } },
+      at * 1_000,
+    );
+  expect([0, 5, 15, 20, 30].flatMap((at) => check(at) ?? [])).toEqual(reported);
+});

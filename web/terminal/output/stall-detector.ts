@@ -3,11 +3,14 @@
 import type { JobStatusReport } from './job-status.ts';
 
 const stallMs = 10_000;
+const uploadEveryMs = 15_000;
 
 export class StallDetector {
   #decided = -1;
   #since = 0;
   #reported = '';
+
+  constructor(private readonly hasBar = false) {}
 
   /**
    * The job's reason, if the stall has lasted long enough and the reason differs from the last one
@@ -18,6 +21,12 @@ export class StallDetector {
     nowMs: number,
   ): string | undefined {
     const decided = progress.committed + progress.failed;
+    // An upload's reason changes all the time, so it is reported at intervals.
+    if (state === 'uploading' && this.#decided >= 0) {
+      if (nowMs - this.#since < uploadEveryMs || reason === '' || this.hasBar) return undefined;
+      this.#since = nowMs;
+      return reason;
+    }
     // A finished job has a reason while its results cannot be fetched.
     const isWaiting =
       state === 'done' || ((state === 'queued' || state === 'running') && decided < progress.items);
