@@ -1,5 +1,6 @@
 // Decodes an item's input and encodes its result.
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import { segmentBytesMax } from '../../web/kernel/limits.ts';
 import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import type { SandboxSpan } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
@@ -19,8 +20,11 @@ export function inputOf(
   const from = position === 0 ? 0 : inputs.ends[position - 1]!;
   const to = inputs.ends[position]!;
   if (inputs.encoding === 'text') return decodeText(inputs.bytes.subarray(from, to));
-  // Copied, so that the code cannot reach the next item through this one.
-  const bytes = inputs.bytes.slice(from, to);
+  // Copied, so that the code cannot reach the next item through this one. A large item is alone.
+  const bytes =
+    to - from > segmentBytesMax && inputs.ends.length === 1
+      ? inputs.bytes
+      : inputs.bytes.slice(from, to);
   return inputs.encoding === 'bytes' ? bytes : decode(bytes);
 }
 

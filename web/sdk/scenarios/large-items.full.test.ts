@@ -64,3 +64,12 @@ test.each([
   await net.settle(lull.map(code, fileItems(2, 37 * MiB)).values());
   expect(startedAt.filter((at) => at < startedAt[0]! + 30_000)).toHaveLength(atOnce);
 });
+
+test('a job says that its items need more memory than its donors allow', async () => {
+  const { net, donors, lull } = await open('small donor', checksumIn(1), 1);
+  await net.settle(donors[0]!.lull.donate(true, { memoryMiB: 128 }));
+  const job = lull.map(code, fileItems(1, 25 * MiB));
+  job.subscribe(() => undefined);
+  await net.eventually(() => job.reason.includes('memory'));
+  expect(job.progress.committed).toBe(0);
+});

@@ -169,9 +169,9 @@ const converters: Converters = {
     ((days * 86_400 + seconds) * 1e6 + micros) / 1e6,
   Fraction: ([numerator, denominator]: [number, number]) => `${numerator}/${denominator}`,
   File: ([name, data, type]: [string, unknown, string]) =>
-    makeFile(bytesIn(data)!.slice(), String(name), { type: String(type) }),
+    makeFile(bytesIn(data)!, String(name), { type: String(type) }),
   'file-path': ([path, data]: [string, unknown]) =>
-    makeFile(bytesIn(data)!.slice(), path.split('/').at(-1)!, { type: '' }),
+    makeFile(bytesIn(data)!, path.split('/').at(-1)!, { type: '' }),
   class: ([, , name, kind, fields]: unknown[]) => ({ name, kind, fields }),
   instance: instanceOf,
   reference: second,

@@ -47,14 +47,14 @@ export const fileBytes = (file: FileLike): Uint8Array | undefined => bytesOf.get
 export const cacheFileBytes = (file: object, bytes: Uint8Array): void =>
   void bytesOf.set(file, bytes);
 
-/** Makes a File, or a Blob if `name` is undefined. */
+/** Makes a File, or a Blob if `name` is undefined. It holds a copy of `bytes`. */
 export function makeFile(
   bytes: Uint8Array,
   name: string | undefined,
   options: FileOptions,
 ): FileLike {
   const made = name === undefined ? new Blob([bytes], options) : new File([bytes], name, options);
-  cacheFileBytes(made, bytes);
+  if (!bytesOf.has(made)) cacheFileBytes(made, new Uint8Array(bytes));
   return made;
 }
 

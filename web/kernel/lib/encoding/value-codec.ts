@@ -131,9 +131,9 @@ codec.register({
     const [kind, data, ...more] = list(decodeNested(bytes));
     if (kind === 'float16')
       return float16ArrayOf((data as Uint8Array).slice().buffer as ArrayBuffer);
-    if (kind === 'file') {
+    if (kind === 'file' && data instanceof Uint8Array) {
       const [type, name, lastModified] = more as [string, string | null, number | null];
-      return makeFile((data as Uint8Array).slice(), name ?? undefined, {
+      return makeFile(data, name ?? undefined, {
         type,
         ...(lastModified !== null && { lastModified }),
       });

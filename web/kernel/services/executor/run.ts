@@ -32,6 +32,7 @@ import { ItemStates, type RemoteItemState, type LocalItemState } from './item-re
 export const runResultBytesMax = 48 * 1024 * 1024;
 /** Below the limit of one reply, because the last results may open two more blobs. */
 const runBlobsMax = 1_000;
+const reusedAfterBytesMax = 64 * 1024 * 1024;
 export const crashesPerRunMax = 8;
 const fullMessage = 'The part reached its result size limit. The remaining items were released.';
 
@@ -329,6 +330,7 @@ export class Run {
         ...spanOf(input, this.#next, until, this.#slot.supervision.careful),
         ...(saved !== undefined && { restored: saved.chunks }),
       };
+      const resultBytesBefore = this.#collector.bytes;
       this.#states.begin(span);
       this.#itemSince = this.deps.clock.now();
       if (stoppable) this.#stoppable = sandbox;
@@ -351,6 +353,10 @@ export class Run {
         this.#slot.killSandbox();
         return;
       }
+      // An idle Worker collects no garbage, so it would hold on to its copies of large values.
+      const inputBytes = span.inputs.kind === 'range' ? 0 : span.inputs.bytes.length;
+      if (inputBytes + this.#collector.bytes - resultBytesBefore > reusedAfterBytesMax)
+        this.#slot.killSandbox();
       if (this.#collector.items > 0)
         this.deps.pool.noteItemBytes(
           this.request.job,

@@ -11,7 +11,11 @@ const [me, friend, stranger] = ['a', 'b', 'c'].map((digit) => identityId(digit.r
 const job = jobId('d'.repeat(64));
 const [here, there] = [groupId('1'.repeat(32)), groupId('2'.repeat(32))];
 const of = (submitter: string, memoryMiB?: number, home = here) =>
-  ({ id: job, home, manifest: { submitter, memoryMiB, home: here } }) as JobSummary;
+  ({
+    id: job,
+    home,
+    manifest: { input: { kind: 'range' }, submitter, memoryMiB, home: here },
+  }) as JobSummary;
 const choice = (change: Partial<JobFilter> = {}): JobFilter => ({
   jobs: 'all',
   follow: [],

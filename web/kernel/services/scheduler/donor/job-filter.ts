@@ -1,6 +1,6 @@
 // Applies the donor's choice of which jobs to run. The donor's own jobs bypass the lists. Pure.
 import type { IdentityId } from '../../../lib/ids.ts';
-import { memoryPerItemSize } from '../../../limits.ts';
+import { itemCopies } from '../../../limits.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import { mathFingerprint } from '../../../lib/verification/math-fingerprint.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
@@ -18,8 +18,8 @@ export function filterReasonOf(
   self: IdentityId,
 ): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (filter === undefined) return '';
-  const itemsMiB = (largeItemBytesOf(manifest.input) / 2 ** 20) * memoryPerItemSize;
-  if ((manifest.memoryMiB ?? itemsMiB) > filter.memoryMiB) return 'job-memory';
+  const itemsMiB = (largeItemBytesOf(manifest.input) / 2 ** 20) * itemCopies;
+  if (Math.max(manifest.memoryMiB ?? 0, itemsMiB) > filter.memoryMiB) return 'job-memory';
   const { math } = manifest;
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';

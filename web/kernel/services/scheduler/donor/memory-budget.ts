@@ -2,7 +2,7 @@
 // parts hold: large items, and results that are waiting to be stored.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../lib/ids.ts';
-import { memoryPerItemSize, segmentBytesMax } from '../../../limits.ts';
+import { itemCopies, segmentBytesMax } from '../../../limits.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
@@ -38,7 +38,7 @@ export class MemoryBudget {
     return parts.reduce((sum, { resultBytes }) => sum + resultBytes, 0) > (96 + 16 * workers) * MiB;
   }
 
-  /** One large item always fits, because `JobFilter` excludes the jobs that need more memory. */
+  /** One part at a time always runs. `JobFilter` excludes the jobs that are known to need more. */
   hasRoomFor(job: BudgetedJob, memoryMiB: number): boolean {
     const needed = this.#memoryOf(job);
     if (needed === 0) return true;
@@ -49,6 +49,6 @@ export class MemoryBudget {
   /** Small items fit in what each worker is assumed to take. */
   #memoryOf({ id, manifest }: BudgetedJob): number {
     const bytes = Math.max(largeItemBytesOf(manifest.input), this.#measuredBytes.get(id) ?? 0);
-    return bytes < segmentBytesMax ? 0 : bytes * memoryPerItemSize;
+    return bytes < segmentBytesMax ? 0 : bytes * itemCopies;
   }
 }
