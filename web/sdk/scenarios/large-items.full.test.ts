@@ -1,5 +1,6 @@
 // Items and results that are larger than a segment, or than one run may collect.
 import { expect, test, vi } from 'vitest';
+import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { checksumIn, checksumsOf, fileItems } from '../testing/file-items.ts';
 import { TestNetwork } from '../testing/test-network.ts';
@@ -72,4 +73,19 @@ test('a job says that its items need more memory than its donors allow', async (
   job.subscribe(() => undefined);
   await net.eventually(() => job.reason.includes('memory'));
   expect(job.progress.committed).toBe(0);
+});
+
+test('donors do not compute an item again and again while its result crosses a slow line', async () => {
+  const files = fileItems(2, 4 * MiB);
+  const script = vi.fn((index: number) => ({ ms: 5_000, value: files[index] }));
+  const { net, lull } = await open('slow line', script, 0);
+  for (const name of ['a', 'b']) {
+    const uplink = new SharedUplink(net.clock, 20);
+    const sandbox = scriptedSandbox(net.clock, script);
+    await net.join(name, true, { sandbox, transport: (plain) => uplink.wrap(plain) });
+  }
+  await net.clock.advance(10_000);
+  const job = lull.map(code, [0, 1]);
+  await net.clock.until(() => job.state === 'done', 1_500_000, 'the end');
+  expect(script.mock.calls.length).toBeLessThanOrEqual(4);
 });

@@ -79,6 +79,7 @@ interface ClaimedPart extends SheddablePart {
   workerMs: number;
   /** The size of the results that it is committing. */
   resultBytes: number;
+  ranUntil?: number;
 }
 
 export class DonorLoop {
@@ -469,7 +470,7 @@ export class DonorLoop {
           mayHaveWork(job, this.#pacer.mayHaveParts) &&
           this.#excluded(job) === '' &&
           this.#backoff.get(job.id) === undefined &&
-          !this.#memory.hasCommitBacklog(job.id, this.#allowed()) &&
+          !this.#memory.hasCommitBacklog(job.id, this.#allowed(), this.context.scope.now()) &&
           this.#hasRoomFor(job) &&
           !this.#preemptor.isSaturated(job.manifest.submitter),
       )
@@ -533,6 +534,7 @@ export class DonorLoop {
       { timeoutMs: runTimeoutMs },
     );
     claimedPart.phase = 'committing';
+    claimedPart.ranUntil = this.context.scope.now();
     claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
     if (reply.ok) this.#memory.measure(job.id, reply.value.body.blobs);
     this.#pump();

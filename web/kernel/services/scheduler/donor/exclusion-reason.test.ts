@@ -8,7 +8,11 @@ import { fakeResourceState } from '../../../testing/fake-resources.ts';
 import { exclusionOf, type ExclusionFacts } from './exclusion-reason.ts';
 
 const [me, stranger] = ['a', 'b'].map((digit) => identityId(digit.repeat(64))) as [never, never];
-const manifest = { submitter: stranger, memoryMiB: 256 } as unknown as JobManifest;
+const manifest = {
+  submitter: stranger,
+  memoryMiB: 256,
+  input: { kind: 'range' },
+} as unknown as JobManifest;
 const idle = fakeResourceState();
 const held = (code: ReasonCode): ResourceState => ({
   ...idle,

@@ -12,10 +12,14 @@ type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;
 export interface BudgetedPart {
   readonly job: BudgetedJob;
   readonly resultBytes: number;
+  readonly workerMs: number;
+  /** When its run ended. */
+  readonly ranUntil?: number;
 }
 
 const MiB = 1024 * 1024;
 const measuredJobsMax = 256;
+const slowCommitMsMin = 10_000;
 
 export class MemoryBudget {
   /** The largest item of each job's latest part, with its result. */
@@ -33,8 +37,12 @@ export class MemoryBudget {
   }
 
   /** Whether results are computed faster than they can be stored. */
-  hasCommitBacklog(id: JobId, workers: number): boolean {
+  hasCommitBacklog(id: JobId, workers: number, now: number): boolean {
     const parts = this.claimed().filter(({ job }) => job.id === id);
+    // Such a part soon looks overdue, and computing it again would only slow the same uplink.
+    const isSlow = ({ resultBytes, workerMs, ranUntil = now }: BudgetedPart) =>
+      resultBytes > MiB && now - ranUntil > Math.max(slowCommitMsMin, workerMs);
+    if (parts.some(isSlow)) return true;
     return parts.reduce((sum, { resultBytes }) => sum + resultBytes, 0) > (96 + 16 * workers) * MiB;
   }
 
