@@ -41,6 +41,8 @@ export const neighboursMin = 2;
 export const neighbourEvictAfterMs = 60_000;
 /** When to close an unused link to another group. */
 export const foreignLinkIdleMs = 30_000;
+/** When to close a link that has bytes queued and sends none, so that a new one is dialled. */
+export const linkStalledMsMax = 30_000;
 
 // Boot
 /**

@@ -24,6 +24,7 @@ export interface ControlListener {
 export class ControlPlane {
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
+  #writtenBytes = 0;
   #pausing = false;
   #fragments: Uint8Array[] = [];
   #fragmentsBytes = 0;
@@ -32,6 +33,11 @@ export class ControlPlane {
     private readonly channel: Channel,
     private readonly listener: ControlListener,
   ) {}
+
+  /** The bytes passed to the channel so far. */
+  get writtenBytes(): number {
+    return this.#writtenBytes;
+  }
 
   /** Faults: 'too-large', 'overloaded'. */
   send(payload: Uint8Array): Outcome<void> {
@@ -52,7 +58,7 @@ export class ControlPlane {
       const fragment = new Uint8Array(1 + part.length);
       fragment[0] = at + fragmentBytes < payload.length ? fragmentMore : fragmentLast;
       fragment.set(part, 1);
-      if (this.#waiting.length === 0 && this.#hasCapacity()) this.channel.send(fragment);
+      if (this.#waiting.length === 0 && this.#hasCapacity()) this.#write(fragment);
       else {
         this.#waiting.push(fragment);
         this.#waitingBytes += fragment.length;
@@ -85,6 +91,11 @@ export class ControlPlane {
     this.listener.message(payload);
   }
 
+  #write(fragment: Uint8Array): void {
+    this.#writtenBytes += fragment.length;
+    this.channel.send(fragment);
+  }
+
   #hasCapacity(): boolean {
     return !this.#pausing && this.channel.bufferedBytes() < controlBufferedBytesMax;
   }
@@ -101,7 +112,7 @@ export class ControlPlane {
       }
       const fragment = this.#waiting.shift()!;
       this.#waitingBytes -= fragment.length;
-      this.channel.send(fragment);
+      this.#write(fragment);
     }
   }
 }

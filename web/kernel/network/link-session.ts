@@ -89,6 +89,8 @@ export class LinkSession implements FrameCarrier {
   #dataOut = 0;
   /** When the last control message and the last data arrived, on this tab's clock. */
   #heardAt: number;
+  /** How much had left the channels at the last sample, and since when more has been waiting. */
+  #drained: { readonly bytes: number; readonly at: number } | undefined;
   #dataAt = -Infinity;
   #usedAt: number;
   readonly counters: TransferCounters = {
@@ -188,6 +190,19 @@ export class LinkSession implements FrameCarrier {
       this.#incoming.size > 0 ||
       this.link.data.bufferedBytes() > 0
     );
+  }
+
+  /**
+   * How long queued bytes have not moved, judged by the calls so far. An SCTP stack can stop sending
+   * for good while its connection stays up and still receives.
+   */
+  sampleStalledMs(): number {
+    const now = this.host.platform.clock.now();
+    const buffered = this.link.control.bufferedBytes() + this.link.data.bufferedBytes();
+    const bytes = this.#control.writtenBytes + this.#dataOut - buffered;
+    if (buffered === 0) this.#drained = undefined;
+    else if (bytes !== this.#drained?.bytes) this.#drained = { bytes, at: now };
+    return now - (this.#drained?.at ?? now);
   }
 
   get open(): boolean {

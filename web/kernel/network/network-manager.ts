@@ -5,6 +5,7 @@ import type { Caller, SecurityManager } from '../security-manager.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
+  linkStalledMsMax,
   byeGraceMs,
   callTimeoutMs,
   callTimeoutMsMax,
@@ -204,6 +205,8 @@ export class NetworkManager implements RemoteSender {
   closeIdle(): void {
     for (const session of this.#unusedFor(foreignLinkIdleMs))
       if (!session.busy) this.closeLink(session.peer);
+    for (const session of this.#sessions.values())
+      if (session.sampleStalledMs() >= linkStalledMsMax) this.closeLink(session.peer);
   }
 
   #isTransient(peer: PeerId): boolean {

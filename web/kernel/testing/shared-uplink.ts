@@ -5,11 +5,17 @@ import type { Channel, Clock, Link, Transport } from '../platform.ts';
 export class SharedUplink {
   sentBytes = 0;
   #freeAt = 0;
+  #stalls = 0;
 
   constructor(
     private readonly clock: Clock,
     private readonly bytesPerMs: number,
   ) {}
+
+  /** The links that exist now stay open and receive, but never send again. */
+  stall(): void {
+    this.#stalls++;
+  }
 
   wrap(transport: Transport): Transport {
     const dialled = (outcome: Outcome<Link>) =>
@@ -30,10 +36,27 @@ export class SharedUplink {
       remote,
       dialled,
       binding,
-      control,
-      data: this.#channel(link.data),
+      control: this.#stallable(control),
+      data: this.#stallable(this.#channel(link.data)),
       close: () => link.close(),
       onClose: (run) => link.onClose(run),
+    };
+  }
+
+  #stallable(channel: Channel): Channel {
+    const stalls = this.#stalls;
+    let stuckBytes = 0;
+    return {
+      messageBytesMax: channel.messageBytesMax,
+      send: (message) => {
+        if (stalls === this.#stalls) channel.send(message);
+        else stuckBytes += message.length;
+      },
+      bufferedBytes: () => stuckBytes + channel.bufferedBytes(),
+      whenBelow: (low, run) => {
+        if (stuckBytes === 0) channel.whenBelow(low, run);
+      },
+      onMessage: (listen) => channel.onMessage(listen),
     };
   }
 

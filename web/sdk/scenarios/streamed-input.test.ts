@@ -44,7 +44,7 @@ async function open(
     expect(checksumsOf((await net.settle(job.inputs(0, 40))) as Uint8Array[])).toEqual(checksums);
   };
   const copiesSent = () => uplink.sentBytes / inputBytes;
-  return { net, submitter, openSubmitter, start, expectComplete, copiesSent };
+  return { net, uplink, submitter, openSubmitter, start, expectComplete, copiesSent };
 }
 
 const inMemory: StartOptions = { storage: (disk) => ({ ...disk, durable: false }) };
@@ -68,6 +68,15 @@ test.each([
   await net.settle(job.ready);
   expect(job).toMatchObject({ closable: true, reason: '' });
   expect(copiesSent()).toBeLessThan(1.1);
+  await expectComplete(job);
+});
+
+test.each([1, 3])('a job goes on after its links to %i donors stop sending', async (donors) => {
+  const { net, uplink, start, expectComplete } = await open('stall', { donors, own: inMemory });
+  const job = await start({ open: true });
+  uplink.stall();
+  await net.clock.until(() => job.closable, 180_000, 'the upload');
+  await net.settle(job.close());
   await expectComplete(job);
 });
 

@@ -55,7 +55,7 @@ export const networkContract = contract({
         v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
         empty,
       ),
-      /** Closes the transient links that have been idle for `foreignLinkIdleMs`. */
+      /** Closes stalled links, and transient ones that have been idle for `foreignLinkIdleMs`. */
       drop: operation('local', empty, empty),
       query: operation(
         'local',
