@@ -1,4 +1,5 @@
 // Polls the members of this group for their workers and running parts of a job.
+import { intersect, union } from '../../lib/collections/range-list.ts';
 import type { JobId } from '../../lib/ids.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -63,19 +64,23 @@ export async function takeCensus(
         : [];
     });
   const willing = (await Promise.all(requests)).flat();
+  const runs = willing.flatMap((status) => status.runs);
   const waiting = new Set(
-    willing.flatMap(({ runs }) =>
-      runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
-    ),
+    runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
   );
+  const running = runs.filter(({ phase }) => phase !== 'waiting').map(({ range }) => range);
   const queue = await bus.ask(queueContract, 'records', 'query', { job });
   const claimed = queue.ok
     ? queue.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range)
     : [];
   return {
     ...assumeWilling(willing.map(({ member }) => member)),
-    started: claimed.filter(([first]) => !waiting.has(first)),
-    claims: willing.reduce((sum, { runs }) => sum + runs.length, 0),
+    started: union([
+      ...claimed.filter(([first]) => !waiting.has(first)),
+      // Items that wait in one lineage may be running in another (rule 7).
+      ...intersect(union(claimed), running),
+    ]),
+    claims: runs.length,
     isOccupied:
       willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),
   };
