@@ -15,7 +15,7 @@ import type { Clock } from '../../kernel/platform.ts';
 import type { CheckpointChecker } from './checkpoint-checker.ts';
 import type { ForgeryChecker } from './forgery-checker.ts';
 import type { LedgerDurabilityChecker } from './ledger-durability-checker.ts';
-import type { QueueChecker, ObservedQueue } from './queue-checker.ts';
+import type { QueueChecker, ObservedQueue, PeerStatus } from './queue-checker.ts';
 
 export interface Instrumentation {
   readonly queue: QueueChecker;
@@ -82,6 +82,7 @@ function instrumentQueue(
       peer: context.self.peer,
       store,
       clock,
+      startedAt: clock.now(),
       alive,
       claims: () => (handlers.claims.query({}, localCall(context.self)) as { claims: [] }).claims,
     };
@@ -131,10 +132,11 @@ function instrumentQueue(
             const sinceMs = clock.now();
             // The holder decides now, or after reading its store on a restart, and responds after
             // its write. Membership updates in between count too.
-            const trusted = new Map(statuses);
-            const trusts = (views: ReadonlyMap<PeerId, string>, peer: PeerId) =>
-              views.get(peer) === 'alive' || !seen.has(peer);
-            const believed = (peer: PeerId) => trusts(trusted, peer) && trusts(statuses, peer);
+            const views = [new Map(statuses), statuses];
+            const statusOf = (peer: PeerId): PeerStatus => {
+              if (!seen.has(peer)) return 'unknown';
+              return views.every((view) => view.get(peer) === 'alive') ? 'alive' : 'suspected';
+            };
             let response;
             try {
               response = await handlers.locks.create(request, call);
@@ -143,7 +145,7 @@ function instrumentQueue(
               throw error;
             }
             if ('granted' in response && response.granted)
-              checker.granted(self, request.record, call.from, response.fence, sinceMs, believed);
+              checker.granted(self, request.record, call.from, response.fence, sinceMs, statusOf);
             return response;
           },
           update: async (request, call) => {

@@ -3,7 +3,7 @@
 // the lock model.
 import type { PeerId, RecordId, StoreId } from '../../kernel/lib/ids.ts';
 import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
-import { leaseMs } from '../../kernel/limits.ts';
+import { leaseMs, suspectAfterMs } from '../../kernel/limits.ts';
 import type { Clock, Storage, WriteOp } from '../../kernel/platform.ts';
 import type { Claim } from '../../kernel/protocol/contracts/queue.ts';
 import type { RecordLabel } from '../../kernel/protocol/jobs/queue-record.ts';
@@ -16,18 +16,23 @@ export interface ObservedQueue {
   readonly peer: PeerId;
   readonly store: StoreId;
   readonly clock: Clock;
+  /** On its own clock. */
+  readonly startedAt: number;
   readonly alive: () => boolean;
   /** Its current claims. */
   readonly claims: () => readonly Claim[];
 }
+
+/** What a holder makes of a peer. It has not seen an 'unknown' one since it started. */
+export type PeerStatus = 'alive' | 'suspected' | 'unknown';
 
 interface LastGrant {
   readonly by: PeerId;
   readonly fence: number;
   atMs: number;
   released: boolean;
-  /** The granting process. After a restart, leases are timed afresh. */
-  readonly process: ObservedQueue;
+  /** The process that last granted or renewed it. `atMs` is on its clock. */
+  process: ObservedQueue;
 }
 
 /** One request in a history, completed by its response. */
@@ -86,26 +91,27 @@ export class QueueChecker {
     history.splice(history.indexOf(operation), 1);
   }
 
-  /**
-   * A holder responds with a grant that it decided at `since`. `believed` tells whether it then
-   * considered a peer alive, or did not know it.
-   */
+  /** A holder responds with a grant that it decided at `since`, with the view `statusOf`. */
   granted(
     holder: ObservedQueue,
     record: RecordId,
     by: PeerId,
     fence: number,
     since: number,
-    believed: (peer: PeerId) => boolean,
+    statusOf: (peer: PeerId) => PeerStatus,
   ): void {
     this.grants++;
     const key = `${holder.store} ${record}`;
     const last = this.#lastGrants.get(key);
-    if (last !== undefined && last.process === holder && last.by !== by && !last.released) {
+    if (last !== undefined && last.by !== by && !last.released) {
+      const status = statusOf(last.by);
       const leftMs = leaseMs - (since - last.atMs);
-      if (leftMs > 0.001) {
+      if (last.process !== holder) {
+        if (suspectsRestoredOwner(status, since - holder.startedAt))
+          this.#reassignedEarly.add(record);
+      } else if (leftMs > 0.001) {
         this.#reassignedEarly.add(record);
-        if (believed(last.by))
+        if (status !== 'suspected')
           this.violations.add(
             'S4',
             `${abbreviateId(record)}: granted to ${abbreviateId(by)} with ${leftMs.toFixed(0)} ms left of the lease of ${abbreviateId(last.by)}, who is not suspected`,
@@ -135,7 +141,9 @@ export class QueueChecker {
 
   renewed(holder: ObservedQueue, record: RecordId, fence: number, sinceMs: number): void {
     const last = this.#lastGrants.get(`${holder.store} ${record}`);
-    if (last?.fence === fence) last.atMs = Math.max(last.atMs, sinceMs);
+    if (last?.fence !== fence) return;
+    last.atMs = last.process === holder ? Math.max(last.atMs, sinceMs) : sinceMs;
+    last.process = holder;
   }
 
   released(holder: ObservedQueue, record: RecordId, by: PeerId, fence: number): void {
@@ -228,8 +236,8 @@ export class QueueChecker {
   }
 
   /**
-   * The current owner according to this holder's grants since its last restart. Undefined if the
-   * record is free or gone.
+   * The current owner according to this holder's grants and renewals since its last restart.
+   * Undefined if the record is free or gone.
    */
   ownerAt(
     holder: ObservedQueue,
@@ -332,6 +340,14 @@ export class QueueChecker {
     }
   }
 }
+
+/**
+ * Whether a restarted holder suspects the owner of a lease that still runs. Both the lease and the
+ * owner's silence count from the restart (rules 4 and 15).
+ */
+const suspectsRestoredOwner = (status: PeerStatus, uptimeMs: number) =>
+  uptimeMs < leaseMs &&
+  (status === 'suspected' || (status === 'unknown' && uptimeMs >= suspectAfterMs));
 
 const deletedRecords = (ops: readonly WriteOp[]) =>
   new Set(
