@@ -10,6 +10,7 @@ const usage = `Runs one job on uneven donors who come and go, in virtual time, b
   --group N    tabs per group (default ${groupPeersMax})
   --item S     mean seconds per item (default 20)
   --ideal S    seconds that the job would take without any waste (default 600)
+  --steady     only speeds differ: one core each, no pauses or departures, and equal items
   --odd KIND   adds a faulty donor, and can be repeated: ${Object.keys(oddDonors).join(', ')}
   --seeds N    number of runs (default 3)
   --first N    the first seed (default 1)`;
@@ -21,6 +22,7 @@ function parseOptions() {
   try {
     const {
       odd = [],
+      steady = false,
       help,
       ...texts
     } = parseArgs({
@@ -32,6 +34,7 @@ function parseOptions() {
         seeds: option(3),
         first: option(1),
         odd: { type: 'string', multiple: true },
+        steady: { type: 'boolean' },
         help: { type: 'boolean' },
       },
     }).values;
@@ -45,6 +48,7 @@ function parseOptions() {
       groupSize: number('group'),
       itemSeconds: number('item'),
       idealSeconds: number('ideal'),
+      steady,
       odd,
     };
     return { scenario, first: number('first'), seeds: help ? 0 : number('seeds') };

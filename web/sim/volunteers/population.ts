@@ -57,12 +57,14 @@ function pausesOf(draw: SeededRng, { isLaptop }: Volunteer, [from, end]: Interva
   }
 }
 
+const openingMs = (slot: number, donors: number) => -leadMs + (5_000 * slot) / donors;
+
 /** The visits up to `horizonMs`, with `donors` tabs open at any time. */
 export function drawVisits(seed: string, donors: number, horizonMs: number): Visit[] {
   const intervals: Interval[] = [];
   for (let slot = 0; slot < donors; slot++) {
     const draw = new SeededRng(`${seed} slot ${slot}`);
-    const opensAt = -leadMs + (5_000 * slot) / donors;
+    const opensAt = openingMs(slot, donors);
     for (let at = -warmUpMs; at < horizonMs;) {
       const end = at + Math.max(visitMsMin, draw.weibull(visitMsMedian, 0.5));
       if (end > opensAt + visitMsMin)
@@ -83,6 +85,15 @@ export function drawVisits(seed: string, donors: number, horizonMs: number): Vis
       return { ...volunteer, during, pauses: pausesOf(draw, volunteer, during) };
     });
 }
+
+/** Donors that differ only in speed: each has one core, which is free until `horizonMs`. */
+export const drawSteadyVisits = (seed: string, donors: number, horizonMs: number): Visit[] =>
+  Array.from({ length: donors }, (_, slot) => ({
+    ...volunteerOf(`${seed} person ${slot}`),
+    cores: 1,
+    during: [openingMs(slot, donors), horizonMs],
+    pauses: [],
+  }));
 
 /** Whether strict routers keep these two from connecting. */
 export const isBlocked = (a: string, b: string): boolean =>

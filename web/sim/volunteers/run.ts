@@ -8,6 +8,7 @@ import { oddDonors, type Computed, type Oddity } from './odd-donors.ts';
 import {
   donatedMs,
   drawItemTimes,
+  drawSteadyVisits,
   drawVisits,
   freeIntervalsOf,
   isBlocked,
@@ -28,6 +29,8 @@ export interface VolunteerScenario {
   readonly itemSeconds: number;
   /** How long the job would take if nothing that the honest tabs offer were wasted. */
   readonly idealSeconds: number;
+  /** Only speeds differ: donors have one core, stay free and all connect, and items are equal. */
+  readonly steady?: boolean;
   /** One donor for each. They stay throughout. */
   readonly odd: readonly Oddity[];
 }
@@ -47,16 +50,18 @@ export interface VolunteerRun {
  * result is wrong although no donor lies (S1).
  */
 export async function simulateVolunteers(scenario: VolunteerScenario): Promise<VolunteerRun> {
-  const { seed, donors, groupSize, itemSeconds, idealSeconds, odd } = scenario;
+  const { seed, donors, groupSize, itemSeconds, idealSeconds, steady, odd } = scenario;
   const deadlineMs = 5_000 * idealSeconds + 100_000 * itemSeconds;
-  const visits = drawVisits(seed, donors, deadlineMs);
+  const visits = (steady ? drawSteadyVisits : drawVisits)(seed, donors, deadlineMs);
   const items = Math.ceil(donatedMs(visits, 1_000 * idealSeconds) / (1_000 * itemSeconds));
-  const itemTimes = drawItemTimes(seed, items, 1_000 * itemSeconds);
+  const itemTimes = steady
+    ? Array.from({ length: items }, () => 1_000 * itemSeconds)
+    : drawItemTimes(seed, items, 1_000 * itemSeconds);
   const computing =
     (speed: number) =>
     (index: number): Computed => ({ ms: Math.ceil(itemTimes[index]! / speed), value: 3 * index });
 
-  const cluster = new Cluster({ seed, groupSize, isBlocked });
+  const cluster = new Cluster({ seed, groupSize, ...(!steady && { isBlocked }) });
   const { clock } = cluster;
   const limits = { cores: 1 };
   const submitter = await clock.finish(
