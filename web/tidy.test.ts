@@ -503,7 +503,7 @@ const recorded = {
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
     signed: '12874f2586d55f9a',
-    usage: '2528f37761e10ee7',
+    usage: '10470af9394ff89e',
   },
 };
 

@@ -69,7 +69,6 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
     'membership',
     'queue',
     'resources',
-    'usage',
   ],
   shards: [
     'blocks',

@@ -286,20 +286,15 @@ test("after a cancel all peers have the submitter's statement, and only the subm
 });
 
 test('a slow donor is named, and the job does not wait for its last part', async () => {
-  const runWith = async (without: string[]) => {
-    let begun = 0;
-    const { group, submitter, bob, run } = await groupOf(
-      'slow',
-      { script: () => ({ ms: ++begun <= 4 ? 9_000 : 25_000, value: 'result' }) },
-      { without },
-    );
-    const began = group.clock.now();
-    const job = await run(44);
-    return { group, submitter, bob, job, tookMs: group.clock.now() - began };
-  };
-  const { group, submitter, bob, job, tookMs } = await runWith([]);
-  expect(tookMs).toBeLessThan(36_000 + leaseMs);
-  expect((await runWith(['usage'])).tookMs).toBeGreaterThan(60_000);
+  let begun = 0;
+  const { group, submitter, bob, run } = await groupOf('slow', {
+    script: () => ({ ms: ++begun <= 4 ? 9_000 : 25_000, value: 'result' }),
+  });
+  const began = group.clock.now();
+  const job = await run(44);
+  expect(group.clock.now() - began).toBeLessThan(36_000 + leaseMs);
+  // Its fifth item would have ended after 61 s.
+  expect(begun).toBeGreaterThan(4);
   const findings = await group.clock.finish(jobFindings(submitter.kernel.bus, job, true));
   expect(findings.map(({ sentence }) => sentence.replace(/^[34] /, ''))).toEqual([
     `items with ${nameOf(bob.kernel.self.identity)} took nine times as long as elsewhere.`,

@@ -477,12 +477,7 @@ export const ledgerContract = contract({
       /** The computed events in order of arrival. Repeat from `next`; an empty reply is the end. */
       query: operation(
         'local',
-        v.strictObject({
-          job: jobIdSchema,
-          from: natural,
-          /** Reads one of this group's open shards instead of the root ledger. */
-          lease: v.optional(eventIdSchema),
-        }),
+        v.strictObject({ job: jobIdSchema, from: natural }),
         v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
       ),
       /**

@@ -219,11 +219,15 @@ export const queueContract = contract({
     claims: {
       /**
        * Claims the next part of `jobs`, which are in order of preference; null if none was
-       * available. `tried`: there was one, but another peer had it or was faster.
+       * available. `tried`: there was one, but another peer had it or was faster. `delaysMs`: for
+       * each job, how long a newly free part is left to others.
        */
       create: operation(
         'local',
-        v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
+        v.strictObject({
+          jobs: listOf(jobIdSchema, jobsMax),
+          delaysMs: v.optional(listOf(amount, jobsMax)),
+        }),
         v.strictObject({ claim: v.nullable(claimSchema), tried: v.boolean(), waiting: natural }),
       ),
       query: operation('local', empty, v.strictObject({ claims: listOf(claimSchema, 1_024) })),

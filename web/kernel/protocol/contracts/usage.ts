@@ -158,10 +158,6 @@ export const usageContract = contract({
         v.strictObject({ findings: v.array(findingSchema) }),
       ),
     },
-    /** Donors that are currently much slower than the others at this job. Sends no requests. */
-    suspects: {
-      query: operation('local', ofJob, v.strictObject({ slow: v.array(identityIdSchema) })),
-    },
   },
   publishes: {},
 });

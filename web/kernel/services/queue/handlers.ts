@@ -1,5 +1,5 @@
 // Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
-import type { PeerId, RecordId } from '../../lib/ids.ts';
+import type { JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
 import type { Handlers } from '../../service.ts';
@@ -150,13 +150,14 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       lookup: async (head) => ({ checkpoints: await checkpoints.queryGroupTrail(head) }),
     },
     claims: {
-      create: async ({ jobs: requested }) => {
+      create: async ({ jobs: requested, delaysMs = [] }) => {
         await whenLoaded();
         const open = requested.filter((job) => {
           const summary = jobs.get(job);
           return summary === undefined || !hasEnded(summary);
         });
-        return { ...(await claimant.claim(open)), waiting: claimant.waiting(open) };
+        const delayMsOf = (job: JobId) => delaysMs[requested.indexOf(job)] ?? 0;
+        return { ...(await claimant.claim(open, delayMsOf)), waiting: claimant.waiting(open) };
       },
       query: () => ({ claims: claimant.list() }),
       delete: ({ record, how, avoidMs, successor }) => {

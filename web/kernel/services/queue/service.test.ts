@@ -57,6 +57,20 @@ describe('the queue of a lone tab', () => {
     expect((await cluster.claim(a!))!.fence).toBe(first.fence + 1);
   });
 
+  it('leaves a part to others for the claim delay, counted from when it became free', async () => {
+    const cluster = await QueueCluster.of('a');
+    const [a] = cluster.tabs;
+    unwrap(await cluster.append(a!, singles(0, 2)));
+    const claim = async () => {
+      const request = { jobs: [theJob], delaysMs: [1_000] };
+      const reply = a!.bus.ask(queueContract, 'claims', 'create', request);
+      return unwrap(await cluster.clock.finish(reply)).body.claim;
+    };
+    expect(await claim()).toBeNull();
+    await cluster.clock.advance(1_000);
+    expect([await claim(), await claim()]).toMatchObject([{ range: [0, 1] }, { range: [1, 2] }]);
+  });
+
   it('accepts the valid parts of a message, and reports how many it refused and why', async () => {
     const cluster = await QueueCluster.of('a');
     const [a] = cluster.tabs;

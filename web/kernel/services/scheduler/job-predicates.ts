@@ -1,5 +1,6 @@
-// Predicates for whether a job is active and has work to claim. Pure.
+// Predicates on jobs, for claiming and planning. Pure.
 import { isDormant, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { hasCheckpoints, isVoted } from '../../protocol/jobs/job-manifest.ts';
 
 export const isJobActive = ({ state }: JobSummary) => state === 'queued' || state === 'running';
 
@@ -16,3 +17,10 @@ export const hasUndecidedItems = (job: JobSummary) =>
  */
 export const mayHaveWork = (job: JobSummary, queued: boolean) =>
   hasUndecidedItems(job) || (queued && job.open && isJobActive(job));
+
+/**
+ * Whether the job's last items go to the fastest donors. Items with a state are migrated instead,
+ * and in a checked job the fastest donor may have voted already.
+ */
+export const favoursFastDonors = ({ manifest }: JobSummary) =>
+  !hasCheckpoints(manifest) && !isVoted(manifest);

@@ -52,7 +52,10 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   });
   const changed = () => publishTimer.start(250);
   const allocations = new Allocations();
-  const donor = new DonorLoop(context, changed, allocations);
+  const donor: DonorLoop = new DonorLoop(context, changed, {
+    allocated: (job) => allocations.allocated(job),
+    claimDelayMs: (job, isBusy) => stewardship.claimDelayMs(job, isBusy),
+  });
   const stewardship = new Stewardship(context, allocations, donor.declines);
   let members: readonly Member[] = [];
   /** The job that the donor runs even while using the machine. */

@@ -35,7 +35,7 @@ const lookBackParts = 4_096;
 /** How many parts are analysed before yielding to the event loop. */
 const partsPerYield = 64;
 
-/** Detectors for some measures, and how many of the job's parts they have seen. */
+/** The job's detectors, and how many of its parts they have seen. */
 interface Monitor {
   readonly detector: AnomalyDetector;
   readonly overdue: OverdueRunDetector;
@@ -54,9 +54,6 @@ export class JobUsage {
   #next = 0;
   readonly #meters: MeasurementReader;
   readonly shards: ShardUsage;
-  // A steward analyses only the times in this group's events, so that it need not wait for
-  // measurements or bundles.
-  readonly #local = monitorOf(new AnomalyDetector(['time']));
   #all: Promise<Monitor> | undefined;
 
   constructor(
@@ -142,15 +139,11 @@ export class JobUsage {
     return monitor;
   }
 
-  async slowDonors(): Promise<IdentityId[]> {
-    return (await this.#feed(this.#local, await this.shards.takeLocalParts())).slowDonors();
-  }
-
-  /** Feeds new parts to the detector. With `fetchUntil`, fetches their measurements first. */
+  /** Fetches the measurements of new parts, and feeds them to the detector. */
   async #feed(
     monitor: Monitor,
     ofShards: readonly ComputedPart[],
-    fetchUntil?: number,
+    fetchUntil: number,
   ): Promise<AnomalyDetector> {
     const { measurements: readings } = this.#meters;
     await this.#readParts();
@@ -159,11 +152,10 @@ export class JobUsage {
       .slice(-lookBackParts);
     monitor.seen = this.#parts.length;
     await (monitor.done = monitor.done.then(async () => {
-      if (fetchUntil !== undefined)
-        await readings.fetch(
-          fresh.map(({ result }) => result),
-          fetchUntil,
-        );
+      await readings.fetch(
+        fresh.map(({ result }) => result),
+        fetchUntil,
+      );
       for (const [i, part] of fresh.entries()) {
         monitor.detector.add(part, readings.values.get(part.result)?.used);
         monitor.overdue.add(part);

@@ -93,7 +93,6 @@ export const usageService: ServiceFactory<typeof usageContract> = (
           return { findings: (await appStatements.samplesOf(app)).detector.findings() };
         },
       },
-      suspects: { query: async ({ job }) => ({ slow: await usageOf(job).slowDonors() }) },
     },
     start: () => {
       context.watch(appsContract, 'apps', (publication) => {

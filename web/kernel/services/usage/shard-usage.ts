@@ -1,5 +1,4 @@
-// Gathers the parts of a job that were computed in shards: from the bundles of deliveries, and from
-// this group's open shards.
+// Gathers the parts of a job that were computed in shards, from the bundles of deliveries.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { EventId, IdentityId, JobId } from '../../lib/ids.ts';
@@ -41,8 +40,6 @@ export class ShardUsage {
   readonly #requested = new Set<EventId>();
   readonly #arrived: ComputedPart[][] = [];
   readonly #sampling = new Semaphore(4);
-  readonly #localLock = new Semaphore(1);
-  #cursors = new Map<EventId, number>();
 
   constructor(
     private readonly bus: Bus,
@@ -101,26 +98,6 @@ export class ShardUsage {
       Promise.all(reads).then(() => undefined),
     );
     return this.#arrived.splice(0).flat();
-  }
-
-  /** The next parts of this group's open shards. Fetches nothing. */
-  takeLocalParts(): Promise<ComputedPart[]> {
-    const { bus, job } = this;
-    return this.#localLock.run(async () => {
-      const { shards } = unwrap(await bus.ask(ledgerContract, 'shards', 'query', { job })).body;
-      this.#cursors = new Map(
-        shards.map(({ shard: { lease } }) => [lease, this.#cursors.get(lease) ?? 0]),
-      );
-      const fresh: ComputedPart[] = [];
-      for (const [lease, from] of this.#cursors) {
-        const { parts, next } = unwrap(
-          await bus.ask(ledgerContract, 'events', 'query', { job, lease, from }),
-        ).body;
-        fresh.push(...parts);
-        this.#cursors.set(lease, next);
-      }
-      return fresh;
-    });
   }
 
   #fold<T>(

@@ -102,7 +102,7 @@ test('a liar in another group is named, and earns nothing', async () => {
   expect(rows.map(({ id }) => id)).not.toContain(liar);
 });
 
-test('a slow donor is noticed by its own group, and by the submitter in another', async () => {
+test('a slow donor is noticed by the submitter in another group', async () => {
   const script = (index: number, tab: string) => ({
     ms: tab === 'tab 5' ? 16_000 : 3_000,
     value: index,
@@ -110,11 +110,6 @@ test('a slow donor is noticed by its own group, and by the submitter in another'
   const net = await TestNetwork.open('slow', { groups: 2, size: 4, viewers: 4, script });
   const job = await net.map(160);
   const donor = net.tabs[5]!.kernel.self.identity;
-  const suspects = () =>
-    net.tabs[4]!.kernel.bus.ask(usageContract, 'suspects', 'query', { job: jobId(job.id) });
-  await net.eventually(() =>
-    net.settle(suspects()).then((reply) => reply.ok && reply.value.body.slow.includes(donor)),
-  );
   await net.settle(job.done);
   expect(await net.settle(jobFindings(net.tabs[0]!.kernel.bus, jobId(job.id), true))).toMatchObject(
     [{ donor, measure: 'time' }],

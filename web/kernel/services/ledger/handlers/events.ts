@@ -13,7 +13,6 @@ export function eventHandlers(
     store,
     members,
     roles,
-    shards,
     router,
     writer,
     tree,
@@ -27,14 +26,7 @@ export function eventHandlers(
   const { platform } = deps.context;
   return {
     events: {
-      query: async ({ job, from, lease }) => {
-        const root = await logOf(job);
-        const log =
-          lease === undefined
-            ? root
-            : shards.of(root).find(({ shard }) => shard.lease === lease)?.log;
-        return log?.parts(from) ?? { parts: [], next: from };
-      },
+      query: async ({ job, from }) => (await logOf(job)).parts(from),
       create: async ({ job, body, acknowledged }) => {
         const log = router.logFor(await logOf(job), body);
         if (log === undefined)

@@ -121,8 +121,10 @@ export class Claimant {
   /** A member announces what it owns and has released. Valid for one lease. */
   onHints(from: PeerId, owned: readonly RecordId[], released: readonly RecordId[]): void {
     const until = this.context.platform.clock.now() + leaseMs;
-    for (const id of owned)
+    for (const id of owned) {
       if (this.records.get(id) !== undefined) this.#hinted.set(id, { owner: from, until });
+      this.#freeSince.delete(id);
+    }
     for (const id of released) {
       if (this.#hinted.get(id)?.owner === from) this.#hinted.delete(id);
       this.#backoff.reset(id);
@@ -145,20 +147,21 @@ export class Claimant {
 
   /**
    * Claims the next part among `jobs`, or null. `tried`: there was a candidate, though another peer
-   * may have won it.
+   * may have won it. `delayMsOf`: how long a newly free part is left to others.
    */
   async claim(
     jobs: readonly JobId[],
+    delayMsOf: (job: JobId) => number,
   ): Promise<{ readonly claim: Claim | null; readonly tried: boolean }> {
     const { scope, platform } = this.context;
     let tried = false;
     for (let tries = 0; tries < attemptsPerCallMax && this.#claims.size < ownClaimsMax; tries++) {
       if (tries > 0 && !(await scope.sleep(platform.random.fraction() * claimRetryMsMax))) break;
-      let entry = this.#next(jobs);
+      let entry = this.#next(jobs, delayMsOf);
       tried ||= entry !== undefined;
       for (let slots = 0; entry === 'soon' && slots <= claimSlotsMax; slots++) {
         if (!(await scope.sleep(claimSlotMs))) break;
-        entry = this.#next(jobs);
+        entry = this.#next(jobs, delayMsOf);
       }
       if (entry === 'soon') continue;
       if (entry === undefined) break;
@@ -172,12 +175,18 @@ export class Claimant {
    * The next free record, with those of deferred senders last. 'soon': one is free, but this tab's
    * slot has not come yet.
    */
-  #next(jobs: readonly JobId[]): QueuedRecord | 'soon' | undefined {
+  #next(
+    jobs: readonly JobId[],
+    delayMsOf: (job: JobId) => number,
+  ): QueuedRecord | 'soon' | undefined {
     const now = this.context.platform.clock.now();
     const claimants = this.group.claimants();
     let soon = false;
-    const maxRankOf = ({ id }: QueuedRecord) => {
-      const maxRank = maxRankAfter(now - (this.#freeSince.get(id) ?? now));
+    // A clock that moves on during the search must not make a record's time negative.
+    const claimableMs = ({ id, record }: QueuedRecord) =>
+      Math.max(0, now - (this.#freeSince.get(id) ?? now)) - delayMsOf(record.job);
+    const maxRankOf = (entry: QueuedRecord) => {
+      const maxRank = maxRankAfter(claimableMs(entry));
       soon ||= maxRank !== Infinity;
       return maxRank;
     };
@@ -185,7 +194,7 @@ export class Claimant {
       for (const job of jobs) {
         const entry = chooseNextRecord(
           this.records.ofJob(job),
-          (one) => includes(one) && this.#isFree(one),
+          (one) => includes(one) && this.#isFree(one) && claimableMs(one) >= 0,
           this.context.self.peer,
           claimants,
           maxRankOf,

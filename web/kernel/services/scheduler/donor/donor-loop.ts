@@ -21,13 +21,18 @@ import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts'
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import type { ServiceContext } from '../../../service.ts';
-import type { Allocations } from '../planning/member-allocation.ts';
+import type { ClaimAdvice } from './claim-advice.ts';
 import { runTimeoutMs } from '../verification/check-runner.ts';
 import { Verifier } from '../verification/verifier.ts';
 import { ClaimPacer } from './claim-pacer.ts';
 import { Committer } from '../commit/committer.ts';
 import { exclusionOf, excludesSameJobs, exclusionCodeOf } from './exclusion-reason.ts';
-import { FairShare, type FairShareDebit, type BackloggedJob } from './fair-share.ts';
+import {
+  backloggedJobOf,
+  FairShare,
+  type FairShareDebit,
+  type BackloggedJob,
+} from './fair-share.ts';
 import { EarlyCommit } from '../commit/early-commit.ts';
 import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
 import { ContributionCounter } from './contribution-counter.ts';
@@ -107,7 +112,7 @@ export class DonorLoop {
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly changed: () => void,
-    private readonly allocations: Pick<Allocations, 'allocated'>,
+    private readonly advice: ClaimAdvice,
   ) {
     this.#backoff = new JobBackoff(context.platform.clock);
     this.#committer = new Committer(
@@ -393,21 +398,22 @@ export class DonorLoop {
         this.#waiting = 0;
         return;
       }
+      const isBusy = running + this.#claimsInFlight >= workers;
       this.#claimsInFlight++;
-      void this.#claim(preference).finally(() => {
+      void this.#claim(preference, isBusy).finally(() => {
         this.#claimsInFlight--;
         this.#pump();
       });
     }
   }
 
-  async #claim(preference: readonly BackloggedJob[]): Promise<void> {
+  async #claim(preference: readonly BackloggedJob[], isBusy: boolean): Promise<void> {
     const jobs = preference.map(({ id }) => id);
     const reply = await this.context.ask(
       queueContract,
       'claims',
       'create',
-      { jobs },
+      { jobs, delaysMs: jobs.map((id) => this.advice.claimDelayMs(id, isBusy)) },
       { timeoutMs: 30_000 },
     );
     const claim = reply.ok ? reply.value.body.claim : null;
@@ -472,14 +478,8 @@ export class DonorLoop {
           !this.#preemptor.isSaturated(job.manifest.submitter),
       )
       // A job that this tab was not allocated to is not claimed ahead of need.
-      .filter(({ id }) => this.#claimed.size === 0 || this.allocations.allocated(id) !== false)
-      .map(({ id, manifest: { submitter, createdAt }, priority, sharding }) => ({
-        id,
-        submitter,
-        priority,
-        createdAt,
-        isSharded: !!sharding,
-      }));
+      .filter(({ id }) => this.#claimed.size === 0 || this.advice.allocated(id) !== false)
+      .map(backloggedJobOf);
     return this.#fairShare.order(backlogged);
   }
 

@@ -3,6 +3,7 @@
 // donor follows, itself included, has its own share; all others split one share equally, however
 // many jobs they have. A submitter's jobs are ordered by priority, then by age.
 import type { IdentityId, JobId } from '../../../lib/ids.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 
 export interface BackloggedJob {
   readonly id: JobId;
@@ -12,6 +13,11 @@ export interface BackloggedJob {
   readonly createdAt: number;
   /** Such a job yields to its submitter's small ones of the same priority. */
   readonly isSharded?: boolean;
+}
+
+export function backloggedJobOf({ id, manifest, priority, sharding }: JobSummary): BackloggedJob {
+  const { submitter, createdAt } = manifest;
+  return { id, submitter, priority, createdAt, isSharded: sharding !== undefined };
 }
 
 /** The weights by which worker time is divided among backlogged submitters. */

@@ -1,35 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { jobId, makePeerId, storeId, type PeerId } from '../../../lib/ids.ts';
+import { jobId, type PeerId } from '../../../lib/ids.ts';
 import { success } from '../../../lib/outcome.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { someIdentity } from '../../../testing/fake-jobs.ts';
+import { member } from '../../../testing/fake-member.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { Allocator, Allocations, allocateMembers, declineCooldownMs } from './member-allocation.ts';
 
-const member = (
-  n: number,
-  workersAllowed: number,
-  changes: { claimed?: number; status?: Member['status'] } = {},
-): Member => ({
-  peer: makePeerId(someIdentity(n), new Uint8Array(8)),
-  identity: someIdentity(n),
-  store: storeId(`${n}`.padStart(32, '0')),
-  status: changes.status ?? 'alive',
-  rttMs: 1,
-  offer: {
-    state: 'idle',
-    reason: '',
-    machine: { cores: 4, memoryMiB: null },
-    sandbox: {
-      workersAllowed,
-      workersRunning: 0,
-      claimed: changes.claimed ?? 0,
-      itemsPerSecond: 0,
-    },
-    storage: { keeps: true, usedMiB: 0, allowedMiB: 1 },
-  },
-});
 const none: ReadonlySet<never> = new Set();
 
 describe('an allocation', () => {

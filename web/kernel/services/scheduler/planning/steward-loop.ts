@@ -1,5 +1,6 @@
 // The steward's loop (rule 8): checks each active job, and appends missing parts once this tab's
 // rank is due.
+import { subtract, union } from '../../../lib/collections/range-list.ts';
 import type { GroupId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
@@ -15,7 +16,7 @@ import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { Allocator, type Allocations } from './member-allocation.ts';
 import { medianRttMs } from '../median-rtt.ts';
-import { isJobActive } from '../job-predicates.ts';
+import { favoursFastDonors, isJobActive } from '../job-predicates.ts';
 import { timingsMax, type PartTiming } from './part-sizing.ts';
 import {
   overdueAfterMs,
@@ -24,7 +25,9 @@ import {
   type PlannedAppend,
   type UndecidedRange,
 } from './append-plan.ts';
-import { withoutStragglers } from '../balancing/speculative-execution.ts';
+import { claimDelayMs } from '../balancing/claim-delay.ts';
+import { DonorSpeeds } from '../balancing/donor-speeds.ts';
+import { copyAfterMs, findStragglers } from '../balancing/speculative-execution.ts';
 
 const checkEveryMs = 1_000;
 /**
@@ -45,8 +48,6 @@ const firstSeenMax = 4_096;
  * twice.
  */
 const submitterFirstMs = stewardDelayMs;
-/** Stewards further down take no measurements, because they will hardly ever act. */
-const measuringRanks = 3;
 const measuredRangesMax = 4;
 const lookBackItems = 4_096;
 
@@ -55,8 +56,7 @@ interface StewardedJob {
   readonly recent: PartTiming[];
   /** Since when each record has existed while there were workers. */
   readonly since: Map<RecordId, number>;
-  /** The members that have let a part become overdue, and have delivered none since. */
-  readonly defaulters: Set<PeerId>;
+  readonly speeds: DonorSpeeds;
   checkedAt: number;
   /** Since when parts have been missing; undefined while none are. */
   missingSince: number | undefined;
@@ -136,10 +136,15 @@ export class Stewardship {
   /** Measures how long the decided items took, and checks whether parts are running out. */
   async onDecided(job: JobId, ranges: readonly Range[]): Promise<void> {
     if (!this.#isOpen(job)) return;
-    const rank = this.#rank(job);
-    if (rank >= measuringRanks) return;
     for (const [first] of ranges.slice(-measuredRangesMax)) await this.#measure(job, first, 8);
-    if (rank === 0) this.#checkSoon(job);
+    if (this.#rank(job) === 0) this.#checkSoon(job);
+  }
+
+  /** How long this tab leaves a newly free part of the job to faster donors. */
+  claimDelayMs(job: JobId, isBusy: boolean): number {
+    if (!this.#isOpen(job) || !favoursFastDonors(this.#jobs.get(job)!)) return 0;
+    const { peer } = this.context.self;
+    return claimDelayMs({ peer, isBusy }, this.#members, this.#stewardedFor(job).speeds);
   }
 
   /**
@@ -189,7 +194,7 @@ export class Stewardship {
           knownAt: this.context.platform.clock.now(),
           recent: [],
           since: new Map(),
-          defaulters: new Set(),
+          speeds: new DonorSpeeds(),
           checkedAt: -Infinity,
           missingSince: undefined,
           busy: false,
@@ -257,7 +262,7 @@ export class Stewardship {
       await this.#rehome(job);
       const planned = await this.#plan(job, stewarded);
       if (!planned.ok) return;
-      const { plan, queued } = planned.value;
+      const { plan, queued, waitMs } = planned.value;
       if (this.#rank(job) === 0) this.#allocator.update(job, queued + countOf(plan));
       else this.#allocator.release(job);
       if (plan.length === 0) {
@@ -268,7 +273,7 @@ export class Stewardship {
       stewarded.missingSince ??= clock.now();
       // Each steward gives the higher-ranked ones time to act. If one of them did, no parts are
       // missing.
-      if (clock.now() - stewarded.missingSince < this.#rank(job) * stewardDelayMs) return;
+      if (clock.now() - stewarded.missingSince < waitMs + this.#rank(job) * stewardDelayMs) return;
       stewarded.missingSince = undefined;
       await this.#append(job, plan);
     } catch (error) {
@@ -306,20 +311,22 @@ export class Stewardship {
     const batches = await this.#batches(summary, undecided);
     if (!batches.ok) return batches;
     const current = records.value.body.records.filter(({ range }) => !wasSplit(range, undecided));
-    const notOverdue = this.#liveRecords(current, stewarded, summary.manifest.itemMs, partItemsMin);
+    const live = this.#liveRecords(current, stewarded, summary.manifest.itemMs, partItemsMin);
     const now = this.context.platform.clock.now();
-    const live = await withoutStragglers(
-      this.context,
-      summary,
-      this.#members,
-      notOverdue,
-      ({ record }) => now - (stewarded.since.get(record) ?? now),
-      stewarded.defaulters,
-    );
+    const stragglers = favoursFastDonors(summary)
+      ? findStragglers({
+          records: live,
+          ageMsOf: ({ record }) => now - (stewarded.since.get(record) ?? now),
+          undecided: undecided.map(({ range }) => range),
+          members: this.#members,
+          speeds: stewarded.speeds,
+        })
+      : [];
+    const covered = union(live.map(({ range }) => range));
     const plan = planAppends({
       batches: batches.value,
       undecided,
-      queued: live.map(({ range }) => range),
+      queued: subtract(covered, stragglers),
       waiting: live.filter(({ state }) => state === 'waiting').length,
       workers: this.#workers(),
       rttMs: medianRttMs(this.#members),
@@ -327,7 +334,8 @@ export class Stewardship {
       partItemsMin,
       ...(summary.sharding !== undefined && { partMs: shardPartTargetMs }),
     });
-    return { ok: true as const, value: { plan, queued: live.length } };
+    const waitMs = stragglers.length > 0 ? copyAfterMs : 0;
+    return success({ plan, queued: live.length, waitMs });
   }
 
   /**
@@ -387,7 +395,7 @@ export class Stewardship {
       const ageMs = now - (stewarded.since.get(record) ?? now);
       const isOverdue =
         ageMs > overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin);
-      if (isOverdue && owner !== null) stewarded.defaulters.add(owner);
+      if (isOverdue && owner !== null) stewarded.speeds.onOverdue(owner);
       return state !== 'lost' && !isOverdue;
     });
   }
@@ -427,15 +435,16 @@ export class Stewardship {
       view: 'local',
     });
     if (!reply.ok) return;
-    const byEvent = new Map<string, { items: number; tookMs: number }>();
+    const byEvent = new Map<string, PartTiming & { actor: PeerId }>();
     const first = reply.value.body.spans[0]?.event;
-    for (const { event, range, tookMs } of reply.value.body.spans) {
+    for (const { event, range, tookMs, actor } of reply.value.body.spans) {
       // If only a few spans were requested, only the event that begins there is new.
       if (max <= timingsMax && event !== first) continue;
-      byEvent.set(event, { items: (byEvent.get(event)?.items ?? 0) + range[1] - range[0], tookMs });
+      const items = (byEvent.get(event)?.items ?? 0) + range[1] - range[0];
+      byEvent.set(event, { items, tookMs, actor });
     }
-    const { recent, defaulters } = this.#stewardedFor(job);
-    for (const { actor } of reply.value.body.spans) defaulters.delete(actor);
+    const { recent, speeds } = this.#stewardedFor(job);
+    for (const part of byEvent.values()) speeds.onResult(part.actor, part);
     recent.push(...[...byEvent.values()].slice(-timingsMax));
     recent.splice(0, recent.length - timingsMax);
   }

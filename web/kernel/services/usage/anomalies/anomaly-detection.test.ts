@@ -157,15 +157,14 @@ describe('among three donors', () => {
     expect(findings[0]!.factor / factor).toBeCloseTo(1, 0.7);
   });
 
-  test('two slow parts make a donor a suspect, but not a finding', () => {
+  test('two slow parts are not yet a finding', () => {
     const detector = detectorWith((item, isOdd) => isOdd && item >= 294 && { cpuMs: 9_000 });
-    expect([detector.slowDonors(), detector.findings()]).toEqual([[odd], []]);
+    expect(detector.findings()).toEqual([]);
   });
 
-  test('a donor that has recovered is no longer a suspect', () => {
+  test('a finding ends when its donor has recovered', () => {
     const detector = detectorWith((item, isOdd) => isOdd && item < 200 && { cpuMs: 9_000 });
     expect(detector.findings()).toMatchObject([{ donor: odd, ongoing: false }]);
-    expect(detector.slowDonors()).toEqual([]);
   });
 
   test('blames no donor for items that are harder for all', () => {

@@ -87,17 +87,6 @@ export class AnomalyDetector {
     }
   }
 
-  /**
-   * Does not wait for an alarm: a slow donor yields few samples, and a false positive only costs
-   * one part on an idle machine.
-   */
-  slowDonors(): IdentityId[] {
-    const donors = this.#tracks.find(({ measure }) => measure === 'time')?.donors ?? [];
-    return [...donors].flatMap(([donor, { elsewhere }]) =>
-      Math.exp(elsewhere.more.pendingDeviation) >= slowFactor ? [donor] : [],
-    );
-  }
-
   findings(): Finding[] {
     return this.#tracks.flatMap((track) => [
       ...findingsOf(track, 'more'),

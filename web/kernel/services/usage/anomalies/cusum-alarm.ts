@@ -42,11 +42,6 @@ export class CusumAlarm {
     return this.#sum > 0;
   }
 
-  /** By how much those samples deviate; 0 if there are none. */
-  get pendingDeviation(): number {
-    return this.#candidate.deviation;
-  }
-
   /**
    * `excess`: how far the sample is out in this alarm's direction. `deviation`: the figure to
    * report.
