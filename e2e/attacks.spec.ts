@@ -172,6 +172,30 @@ test('no escape works through the stand-ins for packages with WebAssembly', asyn
   await page.context().close();
 });
 
+test('a listing reaches only its pack, and code cannot swallow a failed read', async () => {
+  const page = await openRange(browser);
+  const code = `export default (_, task) => task.read('a', 0, 9).then((bytes) => [...bytes], String)`;
+  const sharedWith = (listing: string) =>
+    [
+      { role: 'listing', path: 'listing', bytes: [...Buffer.from(listing)] },
+      { role: 'pack', path: 'pack', bytes: [1, 2, 3] },
+      { role: 'program', path: 'tool', bytes: [4, 5] },
+    ] as const;
+  for (const listing of ['[[["a", 5]]]', '[[["b", 3]], [["a", 2]]]', '[[["../a", 3]]]'])
+    expect(await runInJob(page, code, { shared: sharedWith(listing) })).toMatchObject({
+      ended: 'failed',
+      message: expect.stringContaining('listing of the shared files is invalid'),
+    });
+  const shared = sharedWith('[[["a", 2], ["b", 1]]]');
+  expect((await runInJob(page, code, { shared })).first).toEqual([1, 2]);
+  for (const unavailable of [0, 1])
+    expect(await runInJob(page, code, { shared, unavailable })).toMatchObject({
+      ended: 'no-data',
+      finished: 0,
+    });
+  await page.context().close();
+});
+
 test('unknown Worker globals are detected', async () => {
   const page = await openRange(browser);
   await expectKnownGlobals(page);

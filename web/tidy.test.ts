@@ -482,18 +482,18 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 2,
+  version: 3,
   hashes: {
-    apps: '09445f33baeefeb0',
+    apps: '42885221fd6396d4',
     abuse: '832e4f19e6a30049',
     blocks: 'a29a1c3f0b4e74b1',
-    directory: 'a0d982e57d667ea7',
+    directory: 'c6e262e7663c12ec',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: '7762281bf6e9a7f3',
+    ledger: '180833f24a487eb8',
     shards: '42ff6079511122ce',
     membership: '75eee461507335fd',
     names: '8d30799f801779e3',
@@ -502,7 +502,7 @@ const recorded = {
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
-    signed: '12874f2586d55f9a',
+    signed: 'f9e50bdd77e73f22',
     usage: '2528f37761e10ee7',
   },
 };

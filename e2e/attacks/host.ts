@@ -3,7 +3,7 @@
 import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
 import { engineFiles } from '../../web/adapters/sandbox/fetch-engine-files.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
-import { success } from '../../web/kernel/lib/outcome.ts';
+import { failure, success } from '../../web/kernel/lib/outcome.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
@@ -17,10 +17,12 @@ export interface RunOptions {
   readonly runtime?: RangeRuntime;
   /** `bytes`: the content, or a number of zero bytes. */
   readonly shared?: readonly {
-    readonly role: 'data' | 'program' | 'stoppable';
+    readonly role: 'data' | 'program' | 'stoppable' | 'listing' | 'pack';
     readonly path: string;
     readonly bytes: readonly number[] | number;
   }[];
+  /** The index of a shared file that no peer has. */
+  readonly unavailable?: number;
   readonly args?: unknown;
   readonly items?: number;
   readonly itemMs?: number;
@@ -146,7 +148,10 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
     },
     {
       event: (event) => void onEvent(event),
-      read: async ({ file, from, end: to }) => success([contents[file]!.subarray(from, to)]),
+      read: async ({ file, from, end: to }) =>
+        file === options.unavailable
+          ? failure('not-found', 'No peer has it.')
+          : success([contents[file]!.subarray(from, to)]),
     },
   );
   const sandbox = await opened;

@@ -28,6 +28,7 @@ export const since = {
   storeNodes: 4,
   pythonCalls: 5,
   forks: 6,
+  packs: 8,
 } as const;
 
 /** Longer than one segment. */

@@ -21,6 +21,7 @@ test("the manual's table of limits agrees with the code", () => {
     code: limits.codeBytesMax,
     '`args`': limits.argsBytesMax,
     'shared files': limits.sharedFilesMax,
+    'objects that hold shared files': limits.sharedObjectsMax,
     'appends to one job': limits.appendsPerJobMax,
     'an object': limits.objectSegmentsMax * limits.segmentBytes,
     'unfinished jobs of one identity': limits.jobsInFlightPerIdentityMax,

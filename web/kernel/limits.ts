@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 2;
-export const wireVersionMin = 2;
+export const wireVersion = 3;
+export const wireVersionMin = 3;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -249,7 +249,12 @@ export const jobsPublishEveryMs = 100;
 export const jobsMax = 10_000;
 export const jobItemsMax = 10_000_000;
 /** Files that all items of a job may read. */
-export const sharedFilesMax = 500;
+export const sharedFilesMax = 100_000;
+export const sharedFoldersMax = 200_000;
+/** The objects that hold them, each of which is an entry in the manifest. */
+export const sharedObjectsMax = 500;
+/** Packs of shared files are read in blocks of this size. */
+export const packBlockBytes = 64 * 1024;
 /** Columns of a table that a manifest lists, and the total length of their names. */
 export const tableColumnsMax = 2_000;
 export const tableColumnCharsMax = 16_000;

@@ -17,6 +17,7 @@ import {
   type MachineOptions,
   type OpenFile,
 } from '../machine/machine-state.ts';
+import { mountLowerLayer, type LowerLayer } from '../machine/overlay-entries.ts';
 import type { CommandInput } from './command-input.ts';
 import { ProgramError, resultFolder } from './command-result.ts';
 
@@ -36,12 +37,13 @@ export function machineFor(
   line: CommandLine,
   { commands, stdin, files, from, to }: CommandInput,
   shared: readonly SharedData[],
-  options: MachineOptions,
+  { lower, ...options }: MachineOptions & { readonly lower?: LowerLayer | undefined },
 ): Machine {
   const machine = makeMachine(options);
   addFolder(machine, resultFolder);
   for (const { path, file, bytes } of shared)
     addEntry(machine, `/${path}`, { kind: 'shared', id: machine.nextId++, file, size: bytes });
+  if (lower !== undefined) mountLowerLayer(machine.root, lower);
   for (const [name, bytes] of files) {
     if (typeof entryAt(machine.root, `/${name}`) !== 'number')
       throw new ProgramError(

@@ -3,6 +3,7 @@
 // job needs them.
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { PackedFiles } from '../sandbox/packed-files.ts';
 import type { Meter } from '../item/usage-meter.ts';
 
 export interface Program {
@@ -63,6 +64,10 @@ export interface EngineContext extends Semantics {
   /** The source code. */
   readonly code: string;
   readonly shared: readonly ListedFile[];
+  /** The files in the packs among `shared`, if there are any. */
+  readonly packed?: PackedFiles | undefined;
+  /** A task for running the current item again, with its clock and random numbers rewound. */
+  restartItem?(): object;
   /** Where the job's layer modules can be imported from, by path. */
   readonly moduleUrls?: ReadonlyMap<string, string>;
   /**

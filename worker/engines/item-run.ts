@@ -7,6 +7,8 @@ import type { Machine, Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import { Scheduler, type MachineProgram, type RunEnd } from '../machine/thread-scheduler.ts';
 import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
+import { Stopped } from '../machine/syscall-types.ts';
+import type { PackedFile } from '../sandbox/packed-files.ts';
 import { ProgramError } from './command-result.ts';
 import type { EngineSnapshot, EngineContext } from './engine.ts';
 import { StderrBuffer } from './stderr-buffer.ts';
@@ -47,6 +49,8 @@ interface ExtraState {
 const encoder = new TextEncoder();
 
 export class ItemRun {
+  /** The file that a program could not wait for. The outcome of the run is then void. */
+  missed: PackedFile | undefined;
   readonly #scheduler: Scheduler;
   readonly #snapshots: Snapshots;
   readonly #stderr = new Map<number, StderrBuffer>();
@@ -58,7 +62,12 @@ export class ItemRun {
 
   static async begin(deps: ItemRunDeps): Promise<ItemRun> {
     if (deps.from === undefined) return new ItemRun(deps, await deps.fresh(), new Map(), undefined);
-    const { machine, memories, beside: extra, base } = restoreSnapshot(deps.from);
+    const {
+      machine,
+      memories,
+      beside: extra,
+      base,
+    } = restoreSnapshot(deps.from, deps.bytes.lowerLayer);
     return new ItemRun(deps, machine, memories, extra as ExtraState, new Snapshots(base));
   }
 
@@ -79,7 +88,8 @@ export class ItemRun {
       now: () => context.epochMs + this.#ticks++,
       random: this.#random,
       told: ({ id }: Process, text: Uint8Array) => this.#textOf(id).add(text),
-      shared: (file: number, from: number, end: number) => bytes.get(file, from, end),
+      shared: (file: number, from: number, end: number) =>
+        bytes.get(file, from, end) ?? this.#onMiss(file),
       meter: deps.meter,
       interceptors: deps.interceptors,
     };
@@ -142,6 +152,12 @@ export class ItemRun {
     for (const text of this.#stderr.values()) text.end(0);
   }
 
+  #onMiss(file: number): undefined {
+    if (this.machine.sideBySide) return undefined;
+    this.missed = this.deps.bytes.packedFile(file);
+    throw new Stopped('A shared file is not fetched yet.');
+  }
+
   #runSlice(polls: number): RunEnd {
     const { context, meter } = this.deps;
     const { processes, room, sideBySide } = this.machine;
@@ -149,8 +165,10 @@ export class ItemRun {
     const began = context.elapsed();
     const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + sliceMs });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
+    // Removing packed files frees names that were never counted.
     meter.recordMemory(
-      room.held + sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0),
+      Math.max(0, room.held) +
+        sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0),
       context.elapsed() - began,
     );
     return end;

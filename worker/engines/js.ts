@@ -23,8 +23,10 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
  * For the `fetch` that the command line bundles with a job (web/terminal/bundler/shims). Unlike
  * `task.read`, it works while the code loads.
  */
-function provideSharedFiles({ shared, read }: EngineContext): void {
+function provideSharedFiles({ shared, packed, read }: EngineContext): void {
   const readSharedFile = (path: unknown) => {
+    const packedFile = packed?.find(path);
+    if (packedFile !== undefined) return packed!.read(packedFile);
     const index = shared.findIndex((file) => file.role === 'data' && file.path === path);
     if (index < 0) return undefined;
     const { bytes } = shared[index]!;

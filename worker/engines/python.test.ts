@@ -6,6 +6,7 @@ import { pythonAssets } from './python-assets.ts';
 import { compiledWheel, fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
 import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
+import { packOf } from './testing/packed-job.ts';
 
 let assets: TestEngineJob['assets'];
 let python: EngineInNode;
@@ -307,4 +308,41 @@ def run(item, task):
   await expect(python.run(0)).rejects.toThrow(
     'The state cannot be saved: is a builtin_function_or_method',
   );
+});
+
+describe('packed files', () => {
+  // Too large to be read ahead.
+  const gap = ' '.repeat(30_000_000);
+
+  test('a swallowed error reaches neither a global, a checkpoint nor the random numbers', async () => {
+    const code = `
+import functools, helper, random
+@functools.cache
+def load(path):
+    try:
+        return open(path).read()
+    except BaseException:
+        return "default"
+def run(path, task):
+    drawn = [random.random(), task.random(), task.now()]
+    if (text := load(path)) == "default":
+        task.checkpoint("wrong")
+    return [helper.name, text, task.restored is None, *drawn]`;
+    await open(code, { shared: packOf({ 'helper.py': 'name = "helper"', gap, 'd/a': 'real' }) });
+    const [cold, warm] = [await python.run('d/a'), await python.run('d/a')];
+    expect((cold as unknown[]).slice(0, 3)).toEqual(['helper', 'real', true]);
+    expect(cold).toEqual(warm);
+  }, 60_000);
+
+  test('they can be listed, mapped, appended to and replaced', async () => {
+    const code = `
+import mmap, os
+def run(item):
+    with open("d/a", "a") as a, open("d/b", "w") as b, open("d/c") as c:
+        a.write("+"), b.write("new")
+        mapped = mmap.mmap(c.fileno(), 0, access=mmap.ACCESS_READ)[:].decode()
+    return [os.listdir("d"), os.path.getsize("d/c"), open("d/a").read(), open("d/b").read(), mapped]`;
+    await open(code, { shared: packOf({ 'd/a': 'one', 'd/b': 'two', 'd/c': 'three' }) });
+    expect(await python.run(0)).toEqual([['a', 'b', 'c'], 5, 'one+', 'new', 'three']);
+  }, 60_000);
 });

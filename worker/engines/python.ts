@@ -8,6 +8,7 @@ import type { Engine, EngineContext } from './engine.ts';
 import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
 import { pythonOptions } from './python/pyodide-options.ts';
 import { openProgram } from './python/program.ts';
+import { noteTrampoline } from './python/stack-switching.ts';
 
 removeShims();
 redirectGlobals();
@@ -24,7 +25,7 @@ async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
       ...pythonOptions,
       indexURL: filesUrl,
       packageBaseUrl: filesUrl,
-      createPyodideModule,
+      createPyodideModule: async (settings) => noteTrampoline(await createPyodideModule(settings)),
       _loadSnapshot: snapshot,
       stdout: log,
       stderr: log,

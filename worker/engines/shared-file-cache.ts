@@ -1,6 +1,8 @@
 // Caches the chunks of the job's shared files that programs have read.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { LowerLayer } from '../machine/overlay-entries.ts';
+import type { PackedFile, PackedFiles } from '../sandbox/packed-files.ts';
 import type { EngineContext } from './engine.ts';
 
 /** Large, as read-ahead for sequential reads. */
@@ -9,15 +11,31 @@ const chunkBytes = 1024 * 1024;
 export class SharedFileCache {
   /** By file index, then by chunk index. */
   readonly #chunks = new Map<number, Map<number, Uint8Array>>();
-  #missing: { readonly file: number; readonly chunk: number } | undefined;
+  #fetchMissing: (() => Promise<void>) | undefined;
 
   constructor(
     private readonly read: EngineContext['read'],
     private readonly files: readonly ListedFile[],
+    private readonly packed?: PackedFiles,
   ) {}
+
+  /** The packed files, which are numbered after the others. */
+  get lowerLayer(): LowerLayer | undefined {
+    const { packed, files } = this;
+    return packed && { folders: packed.folders, files: packed.files, firstFile: files.length };
+  }
+
+  packedFile(file: number): PackedFile | undefined {
+    return this.packed?.files[file - this.files.length];
+  }
 
   /** Undefined if a chunk is missing; `fetchMissing` then fetches it. */
   get(file: number, from: number, end: number): Uint8Array | undefined {
+    const packedFile = this.packedFile(file);
+    if (packedFile !== undefined) {
+      this.#fetchMissing = () => this.packed!.fetch(packedFile, from, end + chunkBytes);
+      return this.packed!.cached(packedFile, from, end);
+    }
     const parts: Uint8Array[] = [];
     for (
       let chunkIndex = Math.floor(from / chunkBytes);
@@ -26,7 +44,7 @@ export class SharedFileCache {
     ) {
       const bytes = this.#chunks.get(file)?.get(chunkIndex);
       if (bytes === undefined) {
-        this.#missing = { file, chunk: chunkIndex };
+        this.#fetchMissing = () => this.#fetch(file, chunkIndex);
         return undefined;
       }
       parts.push(
@@ -41,7 +59,7 @@ export class SharedFileCache {
    * @throws Error with the page's message if it is unavailable
    */
   async fetchMissing(): Promise<void> {
-    if (this.#missing !== undefined) await this.#fetch(this.#missing.file, this.#missing.chunk);
+    await this.#fetchMissing?.();
   }
 
   async prefetch(files: readonly number[]): Promise<void> {

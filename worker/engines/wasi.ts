@@ -16,7 +16,7 @@ import { isThreaded, threadsNeedStoppableMessage } from '../../web/values/wasi/p
 import { LoadError } from '../item/describe-error.ts';
 import { absolutePath } from '../machine/file-system.ts';
 import { formatFileUsage } from '../machine/syscall-layers.ts';
-import { filesBelow } from '../machine/machine-state.ts';
+import { filesBelow, type Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';
@@ -26,6 +26,7 @@ import { errorOf, outputMax, resultOf, type CommandResult } from './command-resu
 import type { Engine, Program, EngineSnapshot, EngineContext } from './engine.ts';
 import { ItemRun, type ItemTask } from './item-run.ts';
 import { loadInterceptors } from './load-layer-modules.ts';
+import { ReplayedLog } from './replayed-log.ts';
 import { SharedFileCache } from './shared-file-cache.ts';
 import { Meter } from '../item/usage-meter.ts';
 
@@ -100,25 +101,27 @@ class CommandProgram implements Program {
     private readonly shared: readonly SharedData[],
     private readonly interceptors: Interceptors,
   ) {
-    this.#bytes = new SharedFileCache(context.read, context.shared);
+    this.#bytes = new SharedFileCache(context.read, context.shared, context.packed);
     this.#concurrent = [...programs.values()].every(({ facts }) => facts !== undefined);
   }
 
   async run(item: unknown, task: object, from?: readonly Uint8Array[]): Promise<CommandResult> {
     const { context } = this;
-    const run = await this.#begin(item, task, from);
-    this.#currentRun = run;
-    // The layers may have changed since the state was saved.
-    run.machine.layers = this.#layers;
+    const log = new ReplayedLog(context.log);
+    let wastedMs = 0;
     try {
-      const failed = await run.runToEnd();
-      const { machine } = run;
-      if (failed !== undefined)
-        throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
-      run.flushStderr();
-      this.#logUnreturnedFiles(machine);
-      if (machine.memory.used.size > 0) context.log(formatFileUsage(machine.memory.used));
-      return resultOf(machine);
+      // A program that is not stoppable starts again when it needs a file that is not fetched yet.
+      for (;;) {
+        const run = await this.#begin(item, task, from, log.nextAttempt());
+        this.#currentRun = run;
+        // The layers may have changed since the state was saved.
+        run.machine.layers = this.#layers;
+        const began = context.elapsed();
+        const failed = await run.runToEnd();
+        if (run.missed === undefined) return this.#resultOf(run, failed);
+        wastedMs += context.elapsed() - began;
+        await context.packed!.fetchForRestart([run.missed], wastedMs);
+      }
     } finally {
       this.#currentRun = undefined;
     }
@@ -148,10 +151,22 @@ class CommandProgram implements Program {
     if (this.#currentRun !== undefined) this.#currentRun.machine.layers = layers;
   }
 
+  #resultOf(run: ItemRun, failed: Process | undefined): CommandResult {
+    const { context } = this;
+    const { machine } = run;
+    if (failed !== undefined)
+      throw errorOf(machine, failed, run.stderrOf(failed), context.memoryMiB);
+    run.flushStderr();
+    this.#logUnreturnedFiles(machine);
+    if (machine.memory.used.size > 0) context.log(formatFileUsage(machine.memory.used));
+    return resultOf(machine);
+  }
+
   async #begin(
     item: unknown,
     task: object,
     from: readonly Uint8Array[] | undefined,
+    log = this.context.log,
   ): Promise<ItemRun> {
     const { context, line } = this;
     // A program that is not stoppable cannot wait for a fetch.
@@ -165,12 +180,13 @@ class CommandProgram implements Program {
           sideBySide: this.#concurrent,
           layers: this.#layers,
         },
+        lower: this.#bytes.lowerLayer,
         posix: context.version !== undefined,
         ...(recording && { recording }),
       });
     };
     return ItemRun.begin({
-      context,
+      context: { ...context, log },
       programs: this.programs,
       bytes: this.#bytes,
       meter: this.meter,
@@ -185,6 +201,9 @@ class CommandProgram implements Program {
   async #recording(): Promise<Uint8Array | undefined> {
     const replay = this.#layers.find((layer) => layer.kind === 'replay');
     if (replay === undefined) return undefined;
+    const { packed } = this.context;
+    const packedFile = packed?.find(absolutePath(replay.recording).slice(1));
+    if (packedFile !== undefined) return packed!.read(packedFile);
     const file = this.shared.find(
       ({ path }) => absolutePath(path) === absolutePath(replay.recording),
     );

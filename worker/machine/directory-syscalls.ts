@@ -134,7 +134,11 @@ export function directoryOperations(
       // A short page would end the listing, so names that have been removed meanwhile do not count.
       for (const name of file.listed.slice(from, posix ? undefined : from + most)) {
         if (entries.length === most) break;
-        const found = dots.get(name) ?? entry.entries.get(name) ?? (posix ? undefined : entry);
+        const found =
+          dots.get(name) ??
+          entry.entries.peek?.(name) ??
+          entry.entries.get(name) ??
+          (posix ? undefined : entry);
         next++;
         if (found !== undefined)
           entries.push({ name, id: found.id, type: typeOf(machine, found), next });

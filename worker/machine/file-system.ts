@@ -36,7 +36,7 @@ export interface Pipe {
 export interface SharedFile extends Metadata {
   readonly kind: 'shared';
   readonly id: number;
-  /** Index in the job's list of shared files. */
+  /** Index in the job's list of shared files, which its packed files continue. */
   readonly file: number;
   readonly size: number;
 }
@@ -67,7 +67,18 @@ export interface Symlink extends Metadata {
 export interface Folder extends Metadata {
   readonly kind: 'folder';
   readonly id: number;
-  readonly entries: Map<string, Entry>;
+  entries: FolderEntries;
+}
+/** A `Map`, or an overlay (overlay-entries.ts), whose iterator skips packed files not yet used. */
+export interface FolderEntries extends Iterable<[string, Entry]> {
+  readonly size: number;
+  has(name: string): boolean;
+  get(name: string): Entry | undefined;
+  /** Like `get`, for a caller that neither changes nor retains the entry. */
+  peek?(name: string): Entry | undefined;
+  set(name: string, entry: Entry): void;
+  delete(name: string): void;
+  keys(): Iterable<string>;
 }
 export type Entry = MemoryFile | Sink | Folder | Pipe | SharedFile | Device | Source | Symlink;
 

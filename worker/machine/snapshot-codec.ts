@@ -8,6 +8,7 @@ import { checkpointChainMax } from '../../web/kernel/limits.ts';
 import type { EngineSnapshot } from '../engines/engine.ts';
 import type { Entry, Folder, MemoryFile, Pipe } from './file-system.ts';
 import type { Machine, OpenFile, Process } from './machine-state.ts';
+import { OverlayEntries, type LowerLayer, type OverlayState } from './overlay-entries.ts';
 
 /** Covers this format, and everything that determines what a machine does next. */
 const version = 1;
@@ -22,7 +23,12 @@ type Spaces = ReadonlyMap<number, Uint8Array>;
 
 /** Entries refer to each other by id. */
 type PackedEntry =
-  | { readonly kind: 'folder'; readonly id: number; readonly entries: ReadonlyMap<string, number> }
+  | {
+      readonly kind: 'folder';
+      readonly id: number;
+      readonly entries: ReadonlyMap<string, number>;
+      readonly overlay?: OverlayState;
+    }
   | (Omit<MemoryFile, 'bytes'> & { readonly length: number })
   | (Pipe & { readonly length: number })
   | Exclude<Entry, Folder | MemoryFile | Pipe>;
@@ -209,7 +215,10 @@ export interface RestoredSnapshot {
  * Restores a full snapshot followed by its increments.
  * @throws Error if they have another format version
  */
-export function restoreSnapshot(chunks: readonly Uint8Array[]): RestoredSnapshot {
+export function restoreSnapshot(
+  chunks: readonly Uint8Array[],
+  lower?: LowerLayer,
+): RestoredSnapshot {
   let spaces = new Map<number, Uint8Array<ArrayBuffer>>();
   let last: Head | undefined;
   for (const chunk of chunks) {
@@ -233,7 +242,7 @@ export function restoreSnapshot(chunks: readonly Uint8Array[]): RestoredSnapshot
     );
     last = head;
   }
-  const machine = unpack(last!, spaces);
+  const machine = unpack(last!, spaces, lower);
   const memories = new Map(
     machine.processes.flatMap(({ id }) => (spaces.has(id) ? [[id, spaces.get(id)!] as const] : [])),
   );
@@ -261,6 +270,7 @@ function pack(machine: Machine): {
         kind: 'folder',
         id,
         entries: new Map([...entry.entries].map(([name, one]) => [name, idOf(one)])),
+        ...(entry.entries instanceof OverlayEntries && { overlay: entry.entries.state }),
       });
     } else if (entry.kind === 'file') {
       const { bytes, ...rest } = entry;
@@ -287,7 +297,11 @@ function pack(machine: Machine): {
   return { packed, entries: [...entries.values()] as PackedEntry[], contents };
 }
 
-function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
+function unpack(
+  { machine, entries: packed }: Head,
+  contents: Spaces,
+  lower: LowerLayer | undefined,
+): Machine {
   const byId = new Map(packed.map((entry) => [entry.id, entry]));
   const entries = new Map<number, Entry>();
   const entryOf = (id: number): Entry => {
@@ -295,7 +309,8 @@ function unpack({ machine, entries: packed }: Head, contents: Spaces): Machine {
     if (existing !== undefined) return existing;
     const entry = byId.get(id)!;
     if (entry.kind === 'folder') {
-      const folder: Folder = { kind: 'folder', id, entries: new Map() };
+      const overlay = entry.overlay && new OverlayEntries(lower!, entry.overlay);
+      const folder: Folder = { kind: 'folder', id, entries: overlay ?? new Map() };
       entries.set(id, folder);
       for (const [name, one] of entry.entries) folder.entries.set(name, entryOf(one));
     } else if (entry.kind === 'file') {

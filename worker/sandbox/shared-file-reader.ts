@@ -2,6 +2,7 @@
 // items.
 import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { FileUses } from '../../web/kernel/lib/usage/sandbox-metering.ts';
+import type { PackedFiles } from './packed-files.ts';
 
 const decoder = new TextDecoder();
 
@@ -17,23 +18,28 @@ export class SharedFiles {
       end: number,
     ) => Promise<Uint8Array<ArrayBuffer>>,
     private readonly uses = new FileUses(),
+    private readonly packed?: PackedFiles,
   ) {}
 
   /** A copy of the bytes, or of [from, end) of them. */
   async read(path: unknown, from = 0, end = Infinity): Promise<Uint8Array<ArrayBuffer>> {
-    const file = this.#indexOf(path);
-    const { bytes } = this.files[file]!;
+    const packedFile = this.packed?.find(path);
+    const listed = packedFile ?? this.files[this.#indexOf(path)]!;
+    const { bytes } = listed;
     const [first, last] = [Math.min(Math.max(0, from), bytes), Math.min(Math.max(0, end), bytes)];
-    this.#count(file, last > first ? last - first : 0);
+    this.#count(listed.path, last > first ? last - first : 0);
     if (last <= first) return new Uint8Array(0);
+    if (packedFile !== undefined) return this.packed!.read(packedFile, first, last);
+    const file = this.#indexOf(path);
     if (last - first === bytes || this.#bytes.has(file))
       return (await this.#readAll(file)).slice(first, last);
     return this.fetchRange(file, first, last);
   }
 
   text(path: unknown): Promise<string> {
+    if (this.packed?.find(path)) return this.read(path).then((bytes) => decoder.decode(bytes));
     const file = this.#indexOf(path);
-    this.#count(file, this.files[file]!.bytes);
+    this.#count(this.files[file]!.path, this.files[file]!.bytes);
     const cached =
       this.#texts.get(file) ?? this.#readAll(file).then((bytes) => decoder.decode(bytes));
     this.#texts.set(file, cached);
@@ -41,8 +47,8 @@ export class SharedFiles {
     return cached;
   }
 
-  #count(file: number, bytes: number): void {
-    const use = this.uses.at(this.files[file]!.path);
+  #count(path: string, bytes: number): void {
+    const use = this.uses.at(path);
     use.opened++;
     use.readBytes += bytes;
   }
@@ -58,7 +64,10 @@ export class SharedFiles {
   #indexOf(path: unknown): number {
     const index = this.files.findIndex((file) => file.role === 'data' && file.path === path);
     if (index >= 0) return index;
-    const paths = this.files.filter(({ role }) => role === 'data').map((file) => `"${file.path}"`);
+    const paths = [
+      ...this.files.filter(({ role }) => role === 'data'),
+      ...(this.packed?.files.slice(0, 11) ?? []),
+    ].map((file) => `"${file.path}"`);
     const there =
       paths.length === 0
         ? 'it has none'

@@ -30,6 +30,7 @@ import { describeThrown, LoadError } from '../item/describe-error.ts';
 import { encodeResult, inputOf } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests } from './page-requests.ts';
+import { PackedFiles } from './packed-files.ts';
 import { runCheck } from './run-check.ts';
 import {
   decodeItemCheckpoint,
@@ -89,6 +90,7 @@ let task:
       readonly program: Program;
       readonly args: unknown;
       readonly files: SharedFiles;
+      readonly packed: PackedFiles | undefined;
       readonly job: SandboxJob;
       readonly meter: Meter;
     }
@@ -99,6 +101,8 @@ let prestarted: Promise<Engine> | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
+/** The `task.checkpoint` state from which the current item resumed. */
+let currentCheckpoint: Uint8Array | undefined;
 /**
  * Behind `Math.random` and `crypto` in a JavaScript job with a seed: one stream while the module
  * loads, then one per item.
@@ -220,11 +224,14 @@ async function open({
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
       }
     }
+    const packed = await PackedFiles.open(shared, read);
     const { epochMs, seed, version, checked, seeded } = job;
     const engineContext = {
       url: codeUrl,
       code,
       shared,
+      packed,
+      restartItem: () => itemContext(currentIndex, job, currentCheckpoint).task,
       moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
       read,
       asset: assetsOf(engine?.assets ?? {}),
@@ -259,7 +266,8 @@ async function open({
     task = {
       program,
       args: (program.decode ?? decodeValue)(job.args),
-      files: new SharedFiles(shared, read, meter.files),
+      files: new SharedFiles(shared, read, meter.files, packed),
+      packed,
       job,
       meter,
     };
@@ -306,7 +314,7 @@ async function save(stay: boolean): Promise<void> {
 }
 
 async function runSpan(span: SentSpan): Promise<void> {
-  const { program, job, meter } = task!;
+  const { program, job, meter, packed } = task!;
   const saved = (await Promise.all(restoring)).map((chunk) => new Uint8Array(chunk));
   restoring = [];
   const finished = new ResultBatch();
@@ -333,6 +341,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   let startedAt = flushedAt;
   for (let index = span.first; index < span.end && !stopping; index++) {
     currentIndex = index;
+    packed?.trim();
     gate.open();
     taskLog.beginItem(span.end - index);
     let value = nothing;
@@ -341,7 +350,8 @@ async function runSpan(span: SentSpan): Promise<void> {
     try {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // A `task.checkpoint` state is one value. An engine with `save` restores its own snapshots.
-      const context = itemContext(index, job, program.save ? undefined : from?.at(-1));
+      currentCheckpoint = program.save ? undefined : from?.at(-1);
+      const context = itemContext(index, job, currentCheckpoint);
       const input = inputOf(span, index, program.decode);
       let result = span.check
         ? runCheck(span.check, program, input, context.task, saved)

@@ -1,4 +1,5 @@
 // How long a job's code may take to load. Time spent waiting for shared files does not count.
+import { isSharedData } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { SandboxJob } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 
 /** An endless loop at the top of a small script is noticed within 5 s. */
@@ -13,7 +14,7 @@ export function loadTimeLimitMs(
   hasEngine: boolean,
 ): number {
   const bytes = shared
-    .filter(({ role }) => role !== 'data')
+    .filter((file) => !isSharedData(file))
     .reduce((sum, file) => sum + file.bytes, code.length);
   const extraSeconds = Math.floor((secondsPerMiB * bytes) / 2 ** 20);
   // A busy machine can need more than that just to start a Worker.

@@ -55,6 +55,8 @@ export function createInstance(
   const pendingSaves: ((saved: SavedStateMessage | undefined) => void)[] = [];
   /** States are read sequentially, because each delta builds on the previous state. */
   let lastRead: Promise<unknown> = Promise.resolve();
+  /** A read that fails between two spans ends the next one. */
+  let missingData: SandboxEvent | undefined;
 
   const send = (message: HostToFrame) => port.postMessage(message);
   const kill = () => {
@@ -81,12 +83,18 @@ export function createInstance(
     host.event({ type: 'checkpoint', index, state: bytes, follows: false });
     if (state !== 'dead') send({ t: 'answer', id, message: '' });
   };
+  /** A job's code must not see the error: it could swallow it, and return a wrong result. */
+  const onFailedRead = (id: number, message: string) => {
+    if (job.app) return send({ t: 'answer', id, message });
+    missingData = { type: 'dead', cause: 'no-data', index: null, message };
+    return state === 'loading' || state === 'running' ? finish(missingData) : undefined;
+  };
   const serveRead = async ({ id, range }: Extract<WorkerRequest, { t: 'ask' }>) => {
     // Code that reads files while it loads may have as much to compile as an engine.
     if (state === 'loading') watchdog.loadMsMax = loadTimeLimitMs(job, true);
     const read = (await host.read?.(range)) ?? failure('not-found', 'The job has no shared files.');
     if (state === 'dead') return;
-    if (!read.ok) return send({ t: 'answer', id, message: read.fault.message });
+    if (!read.ok) return onFailedRead(id, read.fault.message);
     return send({
       t: 'answer',
       id,
@@ -182,6 +190,10 @@ export function createInstance(
     run(span) {
       if (state === 'dead') return;
       if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot run a span`);
+      if (missingData !== undefined) {
+        finish(missingData);
+        return;
+      }
       state = 'running';
       next = span.first;
       end = span.end;

@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { peerId, type PeerId } from '../lib/ids.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { runtimes } from '../lib/jobs/runtimes.ts';
-import { buffersPerMessageMax, memoryMiBMax, sharedFilesMax } from '../limits.ts';
+import { buffersPerMessageMax, memoryMiBMax, sharedObjectsMax } from '../limits.ts';
 import { sharedFileSchema } from './jobs/job-manifest.ts';
 import {
   amount,
@@ -51,7 +51,7 @@ export const appManifestSchema = v.strictObject({
   runtime: v.picklist(runtimes),
   code: objectIdSchema,
   codeHash: hashSchema,
-  shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
+  shared: v.optional(listOf(sharedFileSchema, sharedObjectsMax)),
   /** The target number of keepers. */
   replicas: v.pipe(positive, v.maxValue(appMembersMax)),
   /** How long one call may take. */

@@ -27,6 +27,8 @@ export type Scripted =
   /** Never ends, so the sandbox is killed at the time limit. */
   | 'hang'
   | 'flood'
+  /** Reads a shared file that no peer has. */
+  | 'no-data'
   /** Crashes the process, and with it every other sandbox of the tab. */
   | 'die';
 
@@ -197,6 +199,8 @@ function runSpan(
     }
     const end = script(index, span);
     if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
+    if (end === 'no-data')
+      return hooks.die({ type: 'dead', cause: end, index: null, message: 'No peer has the file.' });
     if (end === 'flood')
       return hooks.die({
         type: 'dead',

@@ -56,7 +56,7 @@ def map(
     rows       any iterable or a DataFrame; a path is sent with its file
     table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
     args       becomes task.args
-    shared     files that the function opens by name: paths, or {name: path}
+    shared     files or folders that the function opens by name: paths, or {name: path}
     packages   paths of wheels that the site does not have
     seed       makes the job's random numbers repeatable
 

@@ -12,6 +12,7 @@ import re
 import sys
 import threading
 import urllib.parse
+from collections.abc import Iterable
 from typing import Any
 
 from lull._errors import PACKAGE, LullError
@@ -49,12 +50,19 @@ class Gateway:
         self._connect()
         return bool(self._info.get("attachedResults"))
 
-    def request(self, method: str, path: str, body: bytes | None = None, type: str = _JSON) -> Any:
+    @property
+    def takes_attached_files(self) -> bool:
+        self._connect()
+        return bool(self._info.get("attachedFiles"))
+
+    def request(
+        self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
+    ) -> Any:
         with self.open(method, path, body, type) as response:
             return json.loads(response.read())
 
     def open(
-        self, method: str, path: str, body: bytes | None = None, type: str = _JSON
+        self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
     ) -> http.client.HTTPResponse:
         address = self._connect()
         try:
@@ -147,7 +155,7 @@ def _send(
     address: str,
     method: str,
     path: str,
-    body: bytes | None = None,
+    body: bytes | Iterable[bytes] | None = None,
     type: str = _JSON,
     timeout: float | None = None,
 ) -> http.client.HTTPResponse:

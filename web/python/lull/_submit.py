@@ -11,6 +11,7 @@ from lull._errors import LullError, warn
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
 from lull._job import ENCODED_VALUE, Job
+from lull._shared_files import JOB_WITH_FILES, expand_folders, job_with_files
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_packages import local_wheels
 from lull._typed_json import dump_fields
@@ -80,7 +81,7 @@ def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
     try:
-        status = gateway.request("POST", "/jobs", dump_fields(with_uploads(gateway, spec)))
+        status = _request_job(gateway, spec)
     except LullError as error:
         if '"encodedResults"' not in str(error):
             raise
@@ -92,6 +93,14 @@ def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
     for note in status.get("notes", ()):
         warn(note)
     return str(status["id"])
+
+
+def _request_job(gateway: Gateway, spec: dict[str, Any]) -> Any:
+    if not (spec.get("shared") and gateway.takes_attached_files):
+        return gateway.request("POST", "/jobs", dump_fields(with_uploads(gateway, spec)))
+    files = expand_folders(files_by_name(spec["shared"]))
+    job = dump_fields(with_uploads(gateway, {**spec, "shared": {}}))
+    return gateway.request("POST", "/jobs", job_with_files(job, files), JOB_WITH_FILES)
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:
@@ -107,7 +116,7 @@ def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:
 
     spec = dict(spec)
     if "shared" in spec:
-        spec["shared"] = upload(files_by_name(spec["shared"]))
+        spec["shared"] = upload(expand_folders(files_by_name(spec["shared"])))
     if "programs" in spec:
         spec["programs"] = upload(files_by_name(spec["programs"], lambda path: path.stem))
     if "packages" in spec:

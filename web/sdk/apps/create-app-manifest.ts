@@ -24,6 +24,7 @@ import {
   putObject,
 } from '../storage/put-get-objects.ts';
 import { checkPrograms } from '../runtimes/program-check.ts';
+import { looseObjects } from '../inputs/pack-shared-files.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import {
@@ -151,6 +152,8 @@ export async function storeAppVersion(
     { rewrite, read, onStatus, signal },
   );
 
+  const sharedObjects = looseObjects(prepared);
+
   const bus = host.bus();
   const expiresAt = new Date(app.expires);
   const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
@@ -161,7 +164,7 @@ export async function storeAppVersion(
       : (await putObject(bus, source, host.clock.wall(), { name, type, expiresAt })).object,
   );
   const { segments } = await fetchObjectManifest(bus, object);
-  const files = await storeSharedFiles(bus, host.clock, prepared, expiresAt, signal);
+  const files = await storeSharedFiles({ bus, expires: app.expires, signal }, sharedObjects);
   return { code: object, codeHash: segments[0]!.hash, shared: [...retained, ...files] };
 }
 

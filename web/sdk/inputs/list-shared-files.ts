@@ -26,10 +26,11 @@ export function listSharedFiles({
       data,
     })),
   ];
-  if (files.length > sharedFilesMax)
+  const count = Object.keys(shared).length;
+  if (count > sharedFilesMax)
     throw new LullError(
       'too-large',
-      `A job may share at most ${sharedFilesMax} files; this one has ${files.length}.`,
+      `A job may share at most ${sharedFilesMax} files; this one has ${count}.`,
     );
   for (const { role, path, data } of files) {
     if (role === 'package' && path === '')

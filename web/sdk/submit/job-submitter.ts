@@ -44,6 +44,7 @@ export class JobSubmitter {
     this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
     this.#uploadDeps = {
       host,
+      ownJobs: () => jobs.ownSummaries().map(({ manifest }) => manifest),
       readObject: (ref) =>
         kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
     };

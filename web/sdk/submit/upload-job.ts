@@ -1,6 +1,7 @@
 // Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { modulePathsOf } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import { argsBytesMax, codeBytesMax } from '../../kernel/limits.ts';
 import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
@@ -18,6 +19,7 @@ import {
   type StoredObject,
 } from '../storage/put-get-objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
+import { packedObjects } from '../inputs/pack-shared-files.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { toManifest } from './to-manifest.ts';
 import type { ObjectRef } from '../types.ts';
@@ -25,6 +27,7 @@ import type { ObjectRef } from '../types.ts';
 export interface JobUploadDeps {
   readonly host: KernelHost;
   readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
+  readonly ownJobs: () => readonly JobManifest[];
 }
 
 interface UploadedJob {
@@ -34,7 +37,7 @@ interface UploadedJob {
 
 /** `preparedFiles` replace the files that the job's options list. @throws LullError */
 export async function uploadJob(
-  { host, readObject }: JobUploadDeps,
+  { host, readObject, ownJobs }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
   put: PutSource,
@@ -52,7 +55,11 @@ export async function uploadJob(
   const storing = new AbortController();
   const signal =
     spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
-  const expiresAt = new Date(expires);
+  const sharedObjects = packedObjects(
+    preparedFiles ?? listSharedFiles(spec),
+    modulePathsOf(spec.layers),
+  );
+  const mayOutlive = spec.expiresAt === undefined;
   const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
     uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
     spec.reduce === undefined || spec.reduce.trim() === ''
@@ -63,12 +70,8 @@ export async function uploadJob(
       spec.inputs,
     ),
     storeSharedFiles(
-      bus(),
-      host.clock,
-      preparedFiles ?? listSharedFiles(spec),
-      expiresAt,
-      signal,
-      put,
+      { bus: bus(), expires, mayOutlive, earlierJobs: ownJobs(), signal, put },
+      sharedObjects,
     ),
   ]).catch((error: unknown) => {
     storing.abort();

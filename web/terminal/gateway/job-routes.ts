@@ -14,6 +14,7 @@ import {
 } from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
+import { jobWithFilesType, parseJobWithFiles } from './parse-job-with-files.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
 import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
 
@@ -137,8 +138,11 @@ export const jobRoutes: readonly GatewayRoute[] = [
     responses: { ...json('Status'), ...results },
     async handle(exchange) {
       const { net, query } = exchange;
+      const encodedValues = net.encodedValues === true;
       const job = await net.submit(
-        await parseJobRequest(exchange.body(), net.encodedValues === true),
+        exchange.type === jobWithFilesType
+          ? await parseJobWithFiles(await exchange.upload(), encodedValues)
+          : await parseJobRequest(exchange.body(), encodedValues),
       );
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
       return query['form'] === undefined && query['order'] === undefined

@@ -24,6 +24,7 @@ export const routes: readonly GatewayRoute[] = [
         others: countOtherPeers(net),
         encodedValues,
         attachedResults: true,
+        attachedFiles: true,
         embedded,
         ...about,
       };

@@ -20,6 +20,7 @@ export interface GatewayNetworkInfo extends GatewayInfo {
   readonly others: number;
   readonly encodedValues: boolean;
   readonly attachedResults: boolean;
+  readonly attachedFiles: boolean;
   readonly embedded: boolean;
 }
 
@@ -245,6 +246,7 @@ const network: PropertiesOf<GatewayNetworkInfo> = {
   attached: { type: 'boolean', description: 'The gateway exits with the program that started it.' },
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
   attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
+  attachedFiles: { type: 'boolean', description: 'Shared files can follow a job in its request.' },
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),

@@ -11,6 +11,8 @@ import {
   type Runtime,
   type SourceRuntime,
 } from '../../api/runtimes.ts';
+import { forEachConcurrently } from '../../kernel/lib/async/for-each-concurrently.ts';
+import { sharedFilesMax } from '../../kernel/limits.ts';
 import { commandError } from '../../values/wasi/command-line-check.ts';
 import {
   CommandLineError,
@@ -28,6 +30,8 @@ import {
   readTextFile,
   type InputFiles,
 } from '../input/input-files.ts';
+
+const concurrentOpensMax = 32;
 
 export interface JobProgram {
   readonly runtime: Runtime;
@@ -158,7 +162,7 @@ async function loadSharedFiles(
   raw: readonly string[],
   files: InputFiles,
 ): Promise<Record<string, File>> {
-  const shared: Record<string, File> = {};
+  const sources = new Map<string, string>();
   for (const text of raw) {
     const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
     const own = relative('', path);
@@ -167,14 +171,26 @@ async function loadSharedFiles(
       (own === '' || own.startsWith('..') || resolve(own) === own ? basename(resolve(path)) : own);
     for (const file of await listFilesUnder(path)) {
       const under = join(name, relative(path, file)).split(sep).join('/');
-      if (Object.hasOwn(shared, under))
+      if (sources.has(under))
         throw new UsageError(
           `Two shared files are named ${under}. Rename one with --shared ${file}=other.`,
         );
-      shared[under] = await files.add(file);
+      sources.set(under, file);
     }
   }
-  return shared;
+  if (sources.size > sharedFilesMax)
+    throw new UsageError(
+      `A job may share at most ${sharedFilesMax} files; this one has ${sources.size}.`,
+    );
+  const shared: [string, File][] = [];
+  await forEachConcurrently(
+    [...[...sources].entries()],
+    concurrentOpensMax,
+    async ([index, [name, file]]) => {
+      shared[index] = [name, await files.add(file)];
+    },
+  );
+  return Object.fromEntries(shared);
 }
 
 /**

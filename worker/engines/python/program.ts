@@ -1,6 +1,6 @@
 // Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
-import type { PyProxy } from 'pyodide/ffi';
+import type { PyCallable, PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
@@ -8,6 +8,7 @@ import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
+import { PackedMount } from './packed-mount.ts';
 import { forPython } from './values.ts';
 import { Meter } from '../../item/usage-meter.ts';
 
@@ -53,6 +54,9 @@ interface Installer {
   ): Promise<void>;
 }
 
+/** About how long an interpreter takes to start. */
+const startMs = 2_000;
+
 /** The task of the running item. */
 let task: Task | undefined;
 
@@ -62,26 +66,53 @@ export async function openProgram(
   start: () => Promise<PyodideAPI>,
 ): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
-  let running: Program | undefined = await opened();
+  let running: Program | undefined;
+  let mount: PackedMount | undefined;
+  let wastedMs = 0;
 
   async function opened(): Promise<Program> {
     const environment = Environment.activate(context);
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
+    mount = context.packed && new PackedMount(python, context.packed);
     await putFiles(python, context);
-    return programIn(python, context, environment, () => (running = undefined));
+    running = await programIn(python, context, environment, mount, () => (running = undefined));
+    return running;
   }
 
+  /**
+   * Repeats `attempt` until it misses no packed file. It needs a new interpreter each time, because
+   * the code may have swallowed the error and left something wrong in a global.
+   */
+  async function untilNothingIsMissed(attempt: () => unknown): Promise<unknown> {
+    for (;;) {
+      const began = context.elapsed();
+      const outcome = Promise.resolve().then(attempt);
+      await outcome.catch(() => undefined);
+      const missed = [...(mount?.missed ?? [])];
+      if (missed.length === 0) return outcome;
+      running = mount = undefined;
+      wastedMs += context.elapsed() - began;
+      await context.packed!.fetchForRestart(missed, wastedMs + startMs);
+    }
+  }
+
+  const run: Program['run'] = (item, itemTask) => {
+    if (running !== undefined) return running.run(item, itemTask);
+    // The interpreter has crashed, or was discarded.
+    return opened().then((program) => program.run(item, itemTask));
+  };
+
+  await untilNothingIsMissed(opened);
   return {
     meter: new Meter({ memory: true }),
     ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
     memoryBytes: () => heap.HEAP8.length,
-    run: (item, itemTask) => {
-      if (running !== undefined) return running.run(item, itemTask);
-      // The previous item crashed the interpreter.
-      return opened().then((program) => (running = program).run(item, itemTask));
-    },
+    run:
+      context.packed === undefined
+        ? run
+        : (item) => untilNothingIsMissed(() => run(item, context.restartItem!())),
   };
 }
 
@@ -91,6 +122,7 @@ async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Pr
   const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
   FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
   for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
+    if (role === 'pack' || role === 'listing') continue;
     const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
     if (role === 'package') {
       // A few packages need a library that is not a wheel.
@@ -102,12 +134,17 @@ async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Pr
   }
 }
 
-function programIn(
+async function programIn(
   python: PyodideAPI,
   context: EngineContext,
   environment: Environment,
+  mount: PackedMount | undefined,
   onCrash: () => void,
-): Program {
+): Promise<Program> {
+  /** After a miss, nothing that the code does may leave the interpreter. */
+  const isValid = () => mount === undefined || mount.missed.size === 0;
+  const suspendable = <Args extends unknown[]>(call: (...args: Args) => unknown) =>
+    mount?.canSuspend ? (...args: Args) => (call as PyCallable).callPromising(...args) : call;
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -121,11 +158,13 @@ function programIn(
     fail: (name: string, message: string, stack: string) =>
       void (failure = { name, message, stack }),
     progress: (fraction: number) => task?.progress(fraction),
-    log: context.log,
-    checkpoint: (state: unknown) =>
+    log: (line: string) => void (isValid() && context.log(line)),
+    checkpoint: (state: unknown) => {
+      if (!isValid()) return;
       void task?.checkpoint(
         isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state,
-      ),
+      );
+    },
     slept: (seconds: number) => environment.slept(seconds),
     encode: encodeValue,
     now: () => task?.now() ?? 0,
@@ -136,7 +175,7 @@ function programIn(
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
       new File([bytes], name, { type }),
   };
-  program.open_job(
+  await suspendable(program.open_job)(
     context.code,
     functions,
     context.version ?? 2,
@@ -145,22 +184,28 @@ function programIn(
   );
   check();
 
-  const { run } = program;
+  const run = suspendable(program.run);
   const resultOf = (value: unknown) =>
     isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
+  // Python exceptions arrive through `fail`, so whatever is thrown is a crash.
+  const crash = (thrown: unknown): never => {
+    onCrash();
+    throw {
+      name: 'PythonCrash',
+      message: `Python itself crashed: ${(thrown as Error).message}`,
+      stack: '',
+    };
+  };
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
       value = run(task!.index, item);
     } catch (thrown) {
-      // Python exceptions arrive through `fail`, so this is a crash.
-      onCrash();
-      throw {
-        name: 'PythonCrash',
-        message: `Python itself crashed: ${(thrown as Error).message}`,
-        stack: '',
-      };
+      crash(thrown);
     }
+    return value instanceof Promise ? value.then(returned, crash) : returned(value);
+  };
+  const returned = (value: unknown): unknown => {
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
   };
@@ -188,7 +233,7 @@ function programIn(
   async function withFiles(item: unknown, itemTask: Task) {
     const { args, restored } = itemTask;
     const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
-    if (!argsAreSet) program.set_args(await forPython(args));
+    if (!argsAreSet) await suspendable(program.set_args)(await forPython(args));
     check();
     argsAreSet = true;
     if (wasRestored || restored !== undefined) program.restore(await forPython(checkpoint?.state));

@@ -3,6 +3,7 @@
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
+import { PackedFiles } from '../../sandbox/packed-files.ts';
 import { itemRandom } from '../../item/random.ts';
 import type { Engine, Program } from '../engine.ts';
 import type { EngineRequest, HostPort, TestEngineJob } from './node-worker.ts';
@@ -14,6 +15,7 @@ Object.assign(globalThis, heldFiles);
 let program: Program;
 let logs: string[] = [];
 let args: unknown;
+let newTask: () => object;
 let seed: string;
 /** The latest checkpoint, from which the next item resumes. */
 let saved: Uint8Array | undefined;
@@ -28,11 +30,16 @@ const jobs = {
     const asset = async (name: string) => assets[name]!.slice().buffer as ArrayBuffer;
     const log = (line: string) => void logs.push(line);
     if (prestart) await loaded.default.prestart!({ asset, log });
+    const listed = shared.map(({ path, role, content }) => ({ path, role, bytes: content.length }));
+    const read = async (file: number, from: number, end: number) =>
+      shared[file]!.content.slice(from, end);
     program = await loaded.default.open({
       url: '',
       code,
-      shared: shared.map(({ path, role, content }) => ({ path, role, bytes: content.length })),
-      read: async (file, from, end) => shared[file]!.content.slice(from, end),
+      shared: listed,
+      packed: await PackedFiles.open(listed, read),
+      restartItem: () => newTask(),
+      read,
       asset,
       log,
       memoryMiB: 1_024,
@@ -47,17 +54,20 @@ const jobs = {
     return undefined;
   },
   async run({ index, item }: { readonly index: number; readonly item: Uint8Array }) {
-    let ticks = 0;
-    const task = {
-      index,
-      args,
-      progress: () => undefined,
-      now: () => 1_000_000 + ticks++,
-      random: itemRandom(seed, index),
-      restored: saved === undefined ? undefined : decodeValue(saved),
-      checkpoint: async (state: unknown) => void (saved = encodeValue(state)),
+    const restored = saved;
+    newTask = () => {
+      let ticks = 0;
+      return {
+        index,
+        args,
+        progress: () => undefined,
+        now: () => 1_000_000 + ticks++,
+        random: itemRandom(seed, index),
+        restored: restored === undefined ? undefined : decodeValue(restored),
+        checkpoint: async (state: unknown) => void (saved = encodeValue(state)),
+      };
     };
-    return encodeValue(await program.run((program.decode ?? decodeValue)(item), task));
+    return encodeValue(await program.run((program.decode ?? decodeValue)(item), newTask()));
   },
 };
 

@@ -17,6 +17,17 @@ const imports = `
     return String.UTF8.decodeUnsafe(buffer, length);
   }`;
 
+/** Each line is a path. Logs it, and prints the first line of that file. Ignores all errors. */
+export const headProgram = (): Promise<Uint8Array<ArrayBuffer>> =>
+  compiled(
+    `for (let path = line(0); path != ''; path = line(0)) {
+       write(2, path);
+       path_open(3, 0, changetype<usize>(String.UTF8.encode(path)), path.trimEnd().length, 0, 2, 0, 0, buffer);
+       write(1, line(load<i32>(buffer)));
+     }`,
+    imports,
+  );
+
 /**
  * Appends each line to the file `notes`, and replies with the file's line count. "session" returns
  * the number added since start-up, "chance" the time and a random number, and "crash" fails. The

@@ -26,6 +26,8 @@ const roles: readonly (readonly [SharedFile['role'], string])[] = [
   ['program', 'Programs'],
   ['package', 'Python packages'],
   ['data', 'Shared files'],
+  ['listing', 'List of packed files'],
+  ['pack', 'Packed files'],
 ];
 
 /**

@@ -14,6 +14,7 @@ export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
 /** Programs and packages only apply to their own runtime. */
 export const isUsedByRuntime = ({ role }: DraftFile, runtime: Runtime): boolean =>
   role === 'data' ||
+  role === 'listing' ||
   (role === 'program' && takesOption(runtime, 'programs')) ||
   (role === 'package' && takesOption(runtime, 'packages'));
 
@@ -70,6 +71,8 @@ export const withFiles = (
 
 /** null if all files can be uploaded. */
 export function filesError(files: readonly DraftFile[]): string | null {
+  if (files.some(({ role }) => role === 'listing'))
+    return 'The shared files of this job were packed, and cannot be copied. Remove their listing and choose them again, or use the command line.';
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
     return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;

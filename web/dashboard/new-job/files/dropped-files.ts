@@ -1,5 +1,5 @@
 // Collects dropped or chosen files with their relative paths.
-import { sharedFilesMax } from '../../../kernel/limits.ts';
+import { sharedObjectsMax } from '../../../kernel/limits.ts';
 import type { PickedFile } from './picked-file.ts';
 
 export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
@@ -11,7 +11,7 @@ export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
  */
 export async function droppedFiles(
   { items, files }: DataTransfer,
-  filesMax = sharedFilesMax,
+  filesMax = sharedObjectsMax,
 ): Promise<PickedFile[]> {
   const plain = chosenFiles(files);
   const entries = [...items]

@@ -351,6 +351,12 @@ export const blocksContract = contract({
         }),
         v.strictObject({ data: bufferIndex }),
       ),
+      /** Whether `data` is the segment, judged by the hash in the manifest. */
+      lookup: operation(
+        'local',
+        v.strictObject({ object: objectIdSchema, segment: natural, data: bufferIndex }),
+        v.strictObject({ matches: v.boolean() }),
+      ),
     },
     /** For members of other groups. Reads in this group only. */
     abroad: {

@@ -1,6 +1,6 @@
 // Contract of the executor service, which runs claimed parts in sandboxes.
 import * as v from 'valibot';
-import { sharedFilesMax, checkpointChainMax } from '../../limits.ts';
+import { sharedObjectsMax, checkpointChainMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { runtimes } from '../../lib/jobs/runtimes.ts';
 import { storedAnswerSchema } from '../jobs/votes.ts';
@@ -146,7 +146,7 @@ const ownProgram = {
         ...v.omit(sharedFileSchema, ['object']).entries,
         from: v.union([objectIdSchema, bufferIndex]),
       }),
-      sharedFilesMax,
+      sharedObjectsMax,
     ),
   ),
 };

@@ -16,7 +16,7 @@ import {
   purposeCharsMax,
   redundancyMax,
   seedCharsMax,
-  sharedFilesMax,
+  sharedObjectsMax,
   tableColumnCharsMax,
   tableColumnsMax,
   wrongMaxDefault,
@@ -100,9 +100,10 @@ export const sharedFileSchema = v.strictObject({
   /**
    * 'program': a command of a compiled job; 'stoppable': the same, in stoppable form
    * (lib/wasi/stoppable-format.ts); 'package': a Python wheel; 'data': any file that the
-   * submitter's code reads by its path.
+   * submitter's code reads by its path; 'pack': many such files, concatenated; 'listing': the paths
+   * and sizes of the files in all packs (values/pack-listing.ts).
    */
-  role: v.picklist(['data', 'program', 'stoppable', 'package']),
+  role: v.picklist(['data', 'program', 'stoppable', 'package', 'pack', 'listing']),
   path: v.pipe(v.string(), v.check(isSharedPath, 'no path of a shared file')),
   object: objectIdSchema,
   bytes: natural,
@@ -164,7 +165,7 @@ export const jobManifestSchema = v.strictObject({
    */
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
   purpose: v.optional(purposeSchema),
-  shared: v.optional(listOf(sharedFileSchema, sharedFilesMax)),
+  shared: v.optional(listOf(sharedFileSchema, sharedObjectsMax)),
   /** The items are rows of a table that had these columns, in this order. */
   columns: v.optional(listOf(text(tableColumnCharsMax), tableColumnsMax)),
   /** Its items save their state periodically, and can resume from it on another donor. */
@@ -207,6 +208,10 @@ export type JobManifest = v.InferOutput<typeof jobManifestSchema>;
 
 export const sharedFilesOf = (manifest: JobManifest): readonly SharedFile[] =>
   manifest.shared ?? [];
+
+/** Whether the code reads it, as opposed to a program or a package. */
+export const isSharedData = ({ role }: Pick<SharedFile, 'role'>): boolean =>
+  role === 'data' || role === 'pack' || role === 'listing';
 
 export const isStoppableWith = (shared: readonly Pick<SharedFile, 'role'>[] = []): boolean =>
   shared.some(({ role }) => role === 'stoppable');

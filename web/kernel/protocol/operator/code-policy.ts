@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { modulePathsOf, type Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import { denyEntriesMax } from '../../limits.ts';
-import type { SharedFile } from '../jobs/job-manifest.ts';
+import { isSharedData, type SharedFile } from '../jobs/job-manifest.ts';
 import { amount, hashSchema, listOf, positive, text } from '../schemas.ts';
 
 export const noteCharsMax = 100;
@@ -35,7 +35,7 @@ export const isApprovable = ({ runtime, shared = [], layers, comparator }: Code)
   runtime === 'js' &&
   comparator === undefined &&
   modulePathsOf(layers).length === 0 &&
-  shared.every(({ role }) => role === 'data');
+  shared.every(isSharedData);
 
 export const withoutApproval = (
   { approved }: CodePolicy,

@@ -187,11 +187,12 @@ export type SandboxEvent =
   /**
    * The sandbox is gone: an item exceeded its time, sent a flood of messages, or broke the
    * protocol, or the frame died. `index` is the first item without a reported result. If the span
-   * was careful, that is the one to blame. Nothing follows.
+   * was careful, that is the one to blame. With 'no-data' none is: a shared file could not be
+   * fetched. Nothing follows.
    */
   | {
       readonly type: 'dead';
-      readonly cause: 'item-time' | 'flood' | 'garbled' | 'unresponsive';
+      readonly cause: 'item-time' | 'flood' | 'garbled' | 'unresponsive' | 'no-data';
       readonly index: number | null;
       readonly message: string;
     };

@@ -7,7 +7,7 @@ import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { itemMsDefault } from '../../limits.ts';
 import type { Check } from '../../protocol/contracts/executor.ts';
-import { sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
+import { isSharedData, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import type { RunDeps } from './run.ts';
 import type { SandboxPool } from './sandbox-pool.ts';
@@ -62,7 +62,7 @@ function runDepsOfComparison(
     ...deps,
     manifest: async (job) => {
       const manifest = await deps.manifest(job);
-      const shared = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
+      const shared = sharedFilesOf(manifest).filter(isSharedData);
       // The seed is for items. With it, a comparator whose library draws an id at load would be
       // refused in the middle of the job.
       const { seed: _, ...unseeded } = manifest;

@@ -10,7 +10,7 @@ export interface Supervision {
   readonly alone: boolean;
 }
 
-export type CrashCause = Extract<SandboxEvent, { type: 'dead' }>['cause'];
+export type CrashCause = Exclude<Extract<SandboxEvent, { type: 'dead' }>['cause'], 'no-data'>;
 
 export type CrashVerdict =
   | { readonly blamed: true; readonly watch: Supervision }

@@ -1,7 +1,12 @@
 // The dependencies through which a run reads its job's manifest, code, input and shared files.
 import { FaultError } from '../../lib/outcome.ts';
 import { hasTrait } from '../../lib/jobs/runtimes.ts';
-import { isStoppable, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
+import {
+  isStoppable,
+  sharedFilesOf,
+  type JobManifest,
+  type SharedFile,
+} from '../../protocol/jobs/job-manifest.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
 import type { RunDeps } from './run.ts';
 import { createSharedFileReader } from './shared-file-reader.ts';
@@ -9,6 +14,13 @@ import type { JobDataSource } from './job-data-source.ts';
 
 const noInput = () =>
   Promise.reject(new FaultError('malformed', 'A job over a range has no input object.'));
+
+/** Packs are read on demand. So is all other data, by JavaScript and stoppable programs. */
+function isNeededAtStart({ role, path }: SharedFile, manifest: JobManifest): boolean {
+  if (role === 'listing') return true;
+  if (role === 'pack' || hasTrait(manifest.runtime, 'readsOnDemand')) return false;
+  return role !== 'data' || !isStoppable(manifest) || preloadedModulesOf(manifest).includes(path);
+}
 
 export function jobDataDepsOf(
   source: JobDataSource,
@@ -19,16 +31,8 @@ export function jobDataDepsOf(
     batches: (job, manifest, range) => source.batches(job, manifest, range),
     reader: (input) =>
       input.kind === 'range' ? { segment: noInput, sizes: noInput } : source.reader(input.object),
-    // JavaScript and stoppable programs read shared files on demand.
     fetchAhead: (manifest) => {
-      const needed = hasTrait(manifest.runtime, 'readsOnDemand')
-        ? []
-        : sharedFilesOf(manifest).filter(
-            ({ role, path }) =>
-              role !== 'data' ||
-              !isStoppable(manifest) ||
-              preloadedModulesOf(manifest).includes(path),
-          );
+      const needed = sharedFilesOf(manifest).filter((file) => isNeededAtStart(file, manifest));
       return source.prefetch(needed.map(({ object }) => object));
     },
     shared: (manifest) =>

@@ -92,7 +92,7 @@ type SpanEnd =
    * running later ones.
    */
   | { readonly type: 'shortened' }
-  | { readonly type: 'dead'; readonly cause: CrashCause; readonly message: string };
+  | { readonly type: 'dead'; readonly cause: CrashCause | 'no-data'; readonly message: string };
 
 export class Run {
   readonly #collector = new ResultCollector(() => this.#states.receipts);
@@ -346,6 +346,7 @@ export class Run {
       if (end.type === 'full') throw new RunEndError('stopped', fullMessage);
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
+      if (end.cause === 'no-data') throw new RunEndError('no-data', end.message);
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
       if (verdict.blamed && !this.#states.discardAfterFailure(this.#next)) {
         this.#collector.fail(

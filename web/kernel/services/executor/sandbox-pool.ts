@@ -33,8 +33,8 @@ export interface LoadedSandbox {
 export type SandboxLoadResult =
   | { readonly state: 'ready'; readonly sandbox: LoadedSandbox }
   | { readonly state: 'unloadable'; readonly error: SandboxError; readonly timedOut: boolean }
-  /** It died while loading. */
-  | { readonly state: 'died'; readonly message: string };
+  /** It died while loading, or needed a shared file that is unavailable. */
+  | { readonly state: 'died' | 'no-data'; readonly message: string };
 
 interface IdleSandbox {
   readonly key: string;
@@ -147,7 +147,10 @@ export class SandboxPool {
           resolve(
             success({ state: 'unloadable', error: event.error, timedOut: event.timedOut === true }),
           );
-        if (event.type === 'dead') resolve(success({ state: 'died', message: event.message }));
+        if (event.type === 'dead') {
+          const state = event.cause === 'no-data' ? 'no-data' : 'died';
+          resolve(success({ state, message: event.message }));
+        }
       };
       let instance: SandboxInstance | undefined;
       const sandbox: LoadedSandbox = {

@@ -676,6 +676,11 @@ test('reports unavailable input, and returns the finished results', async () => 
   expect([...both.values.keys()]).toEqual([0, 1]);
 });
 
+test('an unavailable shared file ends the run, and fails no item', async () => {
+  const { run } = await setUp({ script: () => 'no-data' });
+  expect(await run([[0, 1]])).toMatchObject({ ended: 'no-data', blobs: [] });
+});
+
 test('publishes progress at most five times a second, and immediately when a run starts or ends', async () => {
   const { clock, submit, published } = await setUp({
     script: (index) => ({ ms: 5, value: index }),

@@ -131,6 +131,8 @@ export class WorkerSlot {
             `${loaded.error.name}: ${loaded.error.message}`,
             loaded.timedOut,
           );
+        case 'no-data':
+          throw new RunEndError('no-data', loaded.message);
         case 'died':
           handle.kill();
           if (this.recordCrash() >= 2 && this.#supervision.alone)

@@ -17,6 +17,7 @@ from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registr
 from lull._display import Display
 from lull._errors import LullError
 from lull._gateway import current_gateway
+from lull._shared_files import expand_folders
 from lull._submit import files_by_name, function_spec, wheel_names
 
 CALL_OPTIONS = (
@@ -275,6 +276,6 @@ def _checked_options(options: dict[str, Any]) -> dict[str, Any]:
     for option in options.keys() & {"shared", "packages"}:
         checked[option] = {
             name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
-            for name, file in files_by_name(options[option]).items()
+            for name, file in expand_folders(files_by_name(options[option])).items()
         }
     return checked

@@ -7,6 +7,7 @@ import { segmentBytesMax, smallBytesMax } from '../../../limits.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
+import { leafHash } from '../coding/leaf-hash.ts';
 import { combineGroupHealth, objectHealthOf } from '../holdings/object-health.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
@@ -152,6 +153,13 @@ export function createObjectHandlers(
         // A reader that does not merely borrow the bytes gets a copy, because it may transfer them
         // to a Worker.
         return new WithBuffers({ data: 0 }, borrowed === true ? chunks : [concatBytes(chunks)]);
+      },
+      lookup: async ({ object, segment, data }, call) => {
+        await state.loaded;
+        const bytes = bufferOf(call, data, segmentBytesMax);
+        const listed = (await reader.manifest(object)).segments[segment];
+        const hash = await leafHash(platform.digest, bytes);
+        return { matches: listed?.size === bytes.length && listed.hash === hash };
       },
     },
     locations: {

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { concatenatedSegments } from '../../sdk/storage/concatenated-segments.ts';
+import { InputFiles } from '../input/input-files.ts';
+import { parseJobWithFiles } from './parse-job-with-files.ts';
+
+const job = '{"code":"x","inputs":[1]}';
+function bodyOf(shared: unknown, contents: string): Blob {
+  const head = JSON.stringify({ jobBytes: job.length, shared });
+  return new Blob([Uint8Array.of(0, 0, 0, head.length), head, job, contents]);
+}
+
+test('files of any size are read back from the spooled body', async ({ onTestFinished }) => {
+  const files = new InputFiles();
+  onTestFinished(() => files.close());
+  const texts = { a: 'first', empty: '', large: ''.padEnd(2_500_000, 'abcdefg'), z: 'last' };
+  const sizes = Object.entries(texts).map(([path, text]) => [path, text.length]);
+  const body = bodyOf(sizes, Object.values(texts).join(''));
+  const spec = await parseJobWithFiles(
+    await files.spool(concatenatedSegments([body], 65_536)),
+    true,
+  );
+  expect(spec).toMatchObject({ code: 'x', inputs: { items: [1] } });
+  for (const [path, text] of Object.entries(texts)) {
+    let read = '';
+    for await (const segment of concatenatedSegments([spec.shared![path] as Blob], 65_536))
+      read += new TextDecoder().decode(segment);
+    expect(read === text).toBe(true);
+  }
+});
+
+test.each([
+  [new Blob([]), 'shorter'],
+  [bodyOf([['a', 3]], 'ab'), 'shorter'],
+  [bodyOf([['a', -1]], ''), 'invalid'],
+])('a malformed body is refused (%#)', async (body, message) => {
+  await expect(parseJobWithFiles(body, true)).rejects.toThrow(message);
+});

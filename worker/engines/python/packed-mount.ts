@@ -1,0 +1,113 @@
+// Shows a job's packed files in one interpreter's file system, with names and sizes but no contents.
+// Where the browser can suspend WebAssembly (JSPI), `open` waits for the contents. Any other read of
+// a file that is not there yet fails and is recorded, and program.ts discards the interpreter.
+import type { PyodideAPI } from 'pyodide';
+import type { ListedFolder } from '../../../web/values/pack-listing.ts';
+import type { PackedFile, PackedFiles } from '../../sandbox/packed-files.ts';
+import { enableStackSwitching } from './stack-switching.ts';
+import waitOnOpen from './wait_on_open.py?raw';
+
+/** A node of Emscripten's MEMFS. */
+interface FileNode {
+  readonly node_ops: { mknod(parent: FileNode, name: string, mode: number, dev: 0): FileNode };
+  stream_ops: { read: Read };
+  usedBytes: number;
+  /** A file's bytes, or a folder's nodes by name. */
+  contents: Uint8Array | Readonly<Record<string, FileNode>>;
+}
+type Read = (
+  stream: { readonly node: FileNode },
+  buffer: Int8Array,
+  offset: number,
+  length: number,
+  position: number,
+) => number;
+
+interface Internals {
+  readonly ERRNO_CODES: { readonly EIO: number };
+  readonly FS: {
+    readonly ErrnoError: new (code: number) => Error;
+    analyzePath(path: string): { readonly object: FileNode | null };
+  };
+}
+
+/** Pyodide would turn a bare promise into a future, whose loop reads the virtual clock. */
+interface PendingFetch {
+  readonly done: Promise<void>;
+  resumed(): void;
+}
+
+const [folderMode, fileMode] = [0o40777, 0o100666];
+
+export class PackedMount {
+  /** The files that were read before they were fetched. */
+  readonly missed = new Set<PackedFile>();
+  readonly canSuspend: boolean;
+  readonly #python: Internals;
+  /** The nodes that have no contents of their own. */
+  readonly #files = new Map<FileNode | null, PackedFile>();
+  #streamOps: FileNode['stream_ops'] | undefined;
+
+  constructor(
+    python: PyodideAPI,
+    private readonly packed: PackedFiles,
+  ) {
+    this.#python = python as unknown as Internals;
+    this.canSuspend = enableStackSwitching(python);
+    this.#addFolder(this.#python.FS.analyzePath('.').object!, packed.folders[0]!);
+    if (!this.canSuspend) return;
+    const globals = python.toPy({ start_fetch: (path: string) => this.#startFetch(path) });
+    python.runPython(waitOnOpen, { globals });
+  }
+
+  /** The file counts as missed until Python resumes, because not every stack can be suspended. */
+  #startFetch(path: string): PendingFetch | undefined {
+    const file = this.#files.get(this.#python.FS.analyzePath(path).object);
+    if (file === undefined || this.packed.isCached(file) || this.missed.has(file)) return undefined;
+    this.missed.add(file);
+    return { done: this.packed.fetch(file), resumed: () => void this.missed.delete(file) };
+  }
+
+  #addFolder(parent: FileNode, { entries }: ListedFolder): void {
+    for (const [name, entry] of entries) {
+      const isFile = typeof entry === 'number';
+      const node = parent.node_ops.mknod(parent, name, isFile ? fileMode : folderMode, 0);
+      if (isFile) this.#makeLazy(node, this.packed.files[entry]!);
+      else this.#addFolder(node, entry);
+    }
+  }
+
+  /** Plain reads come from the cache. Any other use, such as a write, gives the node a copy. */
+  #makeLazy(node: FileNode, file: PackedFile): void {
+    this.#files.set(node, file);
+    node.usedBytes = file.bytes;
+    node.stream_ops = this.#streamOps ??= {
+      ...node.stream_ops,
+      read: this.#readThrough(node.stream_ops.read),
+    };
+    Object.defineProperty(node, 'contents', {
+      get: () => (node.contents = this.#bytesOf(file, 0, file.bytes)),
+      set: (value: Uint8Array) => {
+        this.#files.delete(node);
+        Object.defineProperty(node, 'contents', { value, writable: true });
+      },
+    });
+  }
+
+  #readThrough(readOwn: Read): Read {
+    return (stream, buffer, offset, length, position) => {
+      const file = this.#files.get(stream.node);
+      if (file === undefined) return readOwn(stream, buffer, offset, length, position);
+      const bytes = this.#bytesOf(file, position, position + length);
+      buffer.set(bytes, offset);
+      return bytes.length;
+    };
+  }
+
+  #bytesOf(file: PackedFile, from: number, end: number): Uint8Array {
+    const bytes = this.packed.cached(file, from, end);
+    if (bytes !== undefined) return bytes;
+    this.missed.add(file);
+    throw new this.#python.FS.ErrnoError(this.#python.ERRNO_CODES.EIO);
+  }
+}
