@@ -15,6 +15,7 @@ export const formats = new Map([
   [5, 'd810ccb'],
   [6, '871b50c'],
   [7, 'df9431dc'],
+  [8, 'cb7bf849'],
 ]);
 
 /** The first format that has each of these. */

@@ -227,7 +227,9 @@ async function callFromPython(page: Page): Promise<string> {
 }
 
 async function leaveUnfinished(page: Page): Promise<string> {
-  const id = await submitOpenRange(page, 'Unfinished', waitingCode(1), 10);
+  const id = await (has('packs')
+    ? submitWithPack(page)
+    : submitOpenRange(page, 'Unfinished', waitingCode(1), 10));
   await waitForCommitted(page, id, 10);
   await page.evaluate(async (of) => {
     await globalThis.lull.donate(false);
@@ -236,6 +238,21 @@ async function leaveUnfinished(page: Page): Promise<string> {
     await job.close();
   }, id);
   return id;
+}
+
+/** Looks up each item's double in a packed folder. */
+function submitWithPack(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    const files = Array.from({ length: 600 }, (_, n) => [`doubles/${n}`, `${2 * n}`] as const);
+    const job = await globalThis.lull.submit({
+      name: 'Unfinished',
+      code: 'export default async (n, task) => Number(await task.text("doubles/" + n));',
+      inputs: { range: [0, 10] },
+      shared: Object.fromEntries(files),
+      open: true,
+    });
+    return job.id;
+  });
 }
 
 async function filesOf(folder: string): Promise<Record<string, Uint8Array>> {
