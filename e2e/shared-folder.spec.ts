@@ -96,8 +96,7 @@ ${keyword} run(n, task):
 test('Python waits for a packed file, and its virtual clock does not notice', async ({
   cluster,
 }) => {
-  const { page } = await cluster.join();
-  await donate(page);
+  const { page } = (await cluster.donorsAndSubmitter(2)).submitter;
   const run = (code: string, step: number) =>
     page.evaluate(
       async ([source, every]) => {
@@ -107,6 +106,7 @@ test('Python waits for a packed file, and its virtual clock does not notice', as
           runtime: 'python',
           shared,
           seed: 1,
+          redundancy: 2,
         });
         return { values: await job.values(), logs: (await job.results()).map(({ logs }) => logs) };
       },
@@ -115,7 +115,7 @@ test('Python waits for a packed file, and its virtual clock does not notice', as
   for (const code of ['def', 'async def'].map(pythonJob)) {
     const loose = await run(code, 100);
     expect(loose.values[0]).toContain('500 m');
-    expect(loose.logs[0]).toEqual(['opening']);
+    expect(loose.logs[0]).toContain('opening');
     expect(await run(code, 1)).toEqual(loose);
   }
 });

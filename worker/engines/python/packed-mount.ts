@@ -43,6 +43,8 @@ export class PackedMount {
   /** The files that were read before they were fetched. */
   readonly missed = new Set<PackedFile>();
   readonly canSuspend: boolean;
+  /** How long Python has been suspended. */
+  waitedMs = 0;
   readonly #python: Internals;
   /** The nodes that have no contents of their own. */
   readonly #files = new Map<FileNode | null, PackedFile>();
@@ -51,6 +53,7 @@ export class PackedMount {
   constructor(
     python: PyodideAPI,
     private readonly packed: PackedFiles,
+    private readonly elapsed: () => number,
   ) {
     this.#python = python as unknown as Internals;
     this.canSuspend = enableStackSwitching(python);
@@ -65,7 +68,12 @@ export class PackedMount {
     const file = this.#files.get(this.#python.FS.analyzePath(path).object);
     if (file === undefined || this.packed.isCached(file) || this.missed.has(file)) return undefined;
     this.missed.add(file);
-    return { done: this.packed.fetch(file), resumed: () => void this.missed.delete(file) };
+    const began = this.elapsed();
+    const resumed = () => {
+      this.missed.delete(file);
+      this.waitedMs += this.elapsed() - began;
+    };
+    return { done: this.packed.fetch(file), resumed };
   }
 
   #addFolder(parent: FileNode, { entries }: ListedFolder): void {

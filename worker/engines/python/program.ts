@@ -71,10 +71,12 @@ export async function openProgram(
   let wastedMs = 0;
 
   async function opened(): Promise<Program> {
-    const environment = Environment.activate(context);
+    // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
+    const elapsed = () => context.elapsed() - (mount?.waitedMs ?? 0);
+    const environment = Environment.activate({ ...context, elapsed });
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
-    mount = context.packed && new PackedMount(python, context.packed);
+    mount = context.packed && new PackedMount(python, context.packed, context.elapsed);
     await putFiles(python, context);
     running = await programIn(python, context, environment, mount, () => (running = undefined));
     return running;
