@@ -15,6 +15,7 @@ export const formats = new Map([
   [5, 'd810ccb'],
   [6, '871b50c'],
   [7, 'df9431dc'],
+  [8, 'cb7bf849'],
 ]);
 
 /** The first format that has each of these. */
@@ -28,6 +29,7 @@ export const since = {
   storeNodes: 4,
   pythonCalls: 5,
   forks: 6,
+  packs: 8,
 } as const;
 
 /** Longer than one segment. */
