@@ -7,10 +7,12 @@ import { TestNetwork } from '../testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 240_000 });
 
+type Script = Parameters<typeof scriptedSandbox>[1];
+
 const MiB = 2 ** 20;
 const code = 'export default scripted';
 
-async function open(seed: string, script: Parameters<typeof scriptedSandbox>[1], count = 2) {
+async function open(seed: string, script: Script, count = 2) {
   const net = await TestNetwork.open(seed, { groups: 0, size: 24 });
   const submitter = await net.join('submitter', false);
   const donors = [];
@@ -45,7 +47,7 @@ test('a result may be larger than a message', async () => {
 
 test('a checked part keeps its results when they exceed the limit of one run', async () => {
   const files = fileItems(3, 25 * MiB);
-  const script = vi.fn((index: number) => ({ ms: 1, value: files[index - 100] ?? index }));
+  const script = vi.fn<Script>((index) => ({ ms: 1, value: files[index - 100] ?? index }));
   const { net, lull } = await open('checked', script);
   const job = lull.map(code, { range: [0, 200] }, { redundancy: 2 });
   await net.eventually(() => job.state === 'done');
@@ -77,7 +79,7 @@ test('a job says that its items need more memory than its donors allow', async (
 
 test('donors do not compute an item again and again while its result crosses a slow line', async () => {
   const files = fileItems(2, 4 * MiB);
-  const script = vi.fn((index: number) => ({ ms: 5_000, value: files[index] }));
+  const script = vi.fn<Script>((index) => ({ ms: 5_000, value: files[index] }));
   const { net, lull } = await open('slow line', script, 0);
   for (const name of ['a', 'b']) {
     const uplink = new SharedUplink(net.clock, 20);
