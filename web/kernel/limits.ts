@@ -355,7 +355,7 @@ export const interruptionsMax = 3;
 /** A job's memory, divided by this, limits an item and its result, within `itemMiBRange`. */
 export const memoryPerItemSize = 4;
 export const itemMiBRange = [16, 512] as const;
-/** A donor's memory peaks at about this many times the size of a large item and its result. */
+/** A donor budgets this many times the size of a large item and its result, for their copies. */
 export const itemCopies = 6;
 /** A state that a function saves itself. */
 export const checkpointValueBytesMax = 16 * 1024 * 1024;
