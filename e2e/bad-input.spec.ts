@@ -29,7 +29,7 @@ test.describe('a job on two donors', () => {
       if (item === 13) throw new TypeError('thirteen is unlucky');
       if (item === 21) for (;;);
       if (item === 34) return () => item;
-      if (item === 55) return new Uint8Array(20 * 1024 * 1024);
+      if (item === 55) return new Uint8Array(300 * 1024 * 1024);
       if (item === 57) return { secret: Symbol('no') };
       return item;
     }`;
