@@ -1,17 +1,7 @@
-// The donor's loop: claims parts ahead of need, runs them, commits their results, and releases the
-// rest.
-//
-//   claim --> look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit --> done / release
-//
-// Claiming continues while other parts run and commit. A part that ends early first commits its
-// finished items.
-import { totalLength } from '../../../lib/bytes/buffer-list.ts';
+// The donor's loop: claims parts ahead of need, hands them to the part runner, and ends their claims.
+// Claiming continues while other parts run and commit.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
-import {
-  executorContract,
-  type Running,
-  type RunOutcome,
-} from '../../../protocol/contracts/executor.ts';
+import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
@@ -22,36 +12,25 @@ import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { ClaimAdvice } from './claim-advice.ts';
-import { runTimeoutMs } from '../verification/check-runner.ts';
 import { Verifier } from '../verification/verifier.ts';
 import { ClaimPacer } from './claim-pacer.ts';
 import { Committer } from '../commit/committer.ts';
 import { exclusionOf, excludesSameJobs, exclusionCodeOf } from './exclusion-reason.ts';
-import {
-  backloggedJobOf,
-  FairShare,
-  type FairShareDebit,
-  type BackloggedJob,
-} from './fair-share.ts';
-import { EarlyCommit } from '../commit/early-commit.ts';
-import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
+import { backloggedJobOf, FairShare, type BackloggedJob } from './fair-share.ts';
+import { countSpanItems } from '../balancing/shedding-plan.ts';
 import { ContributionCounter } from './contribution-counter.ts';
-import { WorkShedder, type SheddablePart } from '../balancing/work-shedder.ts';
+import { WorkShedder } from '../balancing/work-shedder.ts';
 import { LongRunPreemptor, type LocalPart } from '../balancing/long-run-preemptor.ts';
-import { PartCommit } from '../commit/part-commit.ts';
 import { ItemMigrator } from '../balancing/item-migrator.ts';
 import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
 import { ItemDeferral } from './item-deferral.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import { PartRunner, type ClaimedPart } from './part-runner.ts';
 import { ReceiptStore } from './receipt-store.ts';
 import { JobBackoff } from './job-backoff.ts';
-import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
-import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
-import { UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
+import { UnloadableReporter } from './unloadable-reporter.ts';
 import { lookUpUndecided } from './look-up-undecided.ts';
-import { isUnreliable } from './retry-policy.ts';
-import { findAbleDonors } from './able-donors.ts';
 import { idleReasonOf } from './idle-reason.ts';
 import { claimEndingOf, type PartOutcome } from './claim-ending.ts';
 
@@ -61,32 +40,6 @@ const claimsInFlightMax = 4;
  * claimed.
  */
 const commitsMax = (workers: number) => 2 * workers + 4;
-/** An item that was stopped sooner says nothing about how long items take. */
-const longItemMsMin = 5_000;
-
-interface ClaimedPart extends SheddablePart {
-  readonly claim: Claim;
-  readonly job: JobSummary;
-  readonly debit: FairShareDebit;
-  phase: 'running' | 'committing';
-  /**
-   * The claim was lost or the job stopped. Finished items may still be committed, unless the job
-   * has ended.
-   */
-  stopping: boolean;
-  /** The whole part was shed, and is left to others. */
-  isShed: boolean;
-  /** It was stopped for another submitter. */
-  isPreempted: boolean;
-  /** Its items that have been preempted before. */
-  preemptedBefore: readonly number[];
-  runnable: readonly UndecidedRange[] | undefined;
-  workerMs: number;
-  /** The size of the results that it is committing. */
-  resultBytes: number;
-  ranUntil?: number;
-}
-
 export class DonorLoop {
   readonly contribution = new ContributionCounter();
   readonly receipts: ReceiptStore;
@@ -100,8 +53,7 @@ export class DonorLoop {
   readonly #preemptor: LongRunPreemptor;
   readonly #backoff: JobBackoff;
   readonly #pacer: ClaimPacer;
-  readonly #earlyCommit: EarlyCommit;
-  readonly #checkpoints: CheckpointManager;
+  readonly #runner: PartRunner;
   readonly #deferral: ItemDeferral;
   readonly #unloadable: UnloadableReporter;
   #jobs = new Map<JobId, JobSummary>();
@@ -138,13 +90,12 @@ export class DonorLoop {
     this.#deferral = new ItemDeferral(context, clock, () => this.#members);
     this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
     this.#pacer = new ClaimPacer(clock, () => this.#pump());
-    this.#earlyCommit = new EarlyCommit(clock, context);
-    this.#checkpoints = new CheckpointManager(
+    const checkpoints = new CheckpointManager(
       context,
       () => this.#resources?.limits.uploadMiBPerDay ?? 0,
       () => this.#resources?.today.uploadMiB ?? 0,
     );
-    this.migrator = new ItemMigrator(context, this.#checkpoints, {
+    this.migrator = new ItemMigrator(context, checkpoints, {
       members: () => this.#members,
       isFreeFor: (job) =>
         this.counts().running < this.#allowed() && !this.#finishing() && this.#accepts(job),
@@ -180,6 +131,34 @@ export class DonorLoop {
         this.#stopRuns(({ isPreempted }) => isPreempted);
       },
     });
+    this.#runner = new PartRunner(
+      context,
+      {
+        backoff: this.#backoff,
+        checkpoints,
+        committer: this.#committer,
+        contribution: this.contribution,
+        deferral: this.#deferral,
+        preemptor: this.#preemptor,
+        receipts: this.receipts,
+        shedder: this.#shedder,
+        unloadable: this.#unloadable,
+        verifier: this.#verifier,
+      },
+      {
+        allowed: () => this.#allowed(),
+        members: () => this.#members,
+        job: (id) => this.#jobs.get(id),
+        hasEnded: (id) => this.#hasEnded(id),
+        pendingItems: (id) => this.#pendingItems(id),
+        onRunEnded: (id, blobs) => {
+          this.#memory.measure(id, blobs);
+          this.#pump();
+        },
+        releaseUnstarted: (id) =>
+          this.#stopRuns(({ claim }) => claim.job === id && !this.#shedder.hasBegun(claim.record)),
+      },
+    );
   }
 
   start(): void {
@@ -459,7 +438,8 @@ export class DonorLoop {
     };
     this.#claimed.set(claim.record, claimedPart);
     this.changed();
-    void this.#runPart(claimedPart)
+    void this.#runner
+      .run(claimedPart)
       .then((outcome) => this.#endClaim(claim, outcome))
       .finally(() => {
         this.#claimed.delete(claim.record);
@@ -488,213 +468,6 @@ export class DonorLoop {
 
   #hasRoomFor(job: JobSummary): boolean {
     return this.#memory.hasRoomFor(job, this.#resources?.limits.memoryMiB ?? 0);
-  }
-
-  /** Runs and commits one claimed part. */
-  async #runPart(claimedPart: ClaimedPart): Promise<PartOutcome> {
-    const { claim, job } = claimedPart;
-    const found = await lookUpUndecided(this.context, claim);
-    if (found === undefined) return { kind: 'error' };
-    const { spans } = found;
-    if (spans.length === 0 || wasSplit(claim.range, spans)) return { kind: 'exhausted' };
-    const checked = isVoted(job.manifest);
-    const runnable = checked
-      ? this.#verifier.filterRunnable(job.id, spans)
-      : await this.#deferral.filterRunnable(job, claim.record, found, () =>
-          this.#pendingItems(job.id),
-        );
-    if (runnable.length === 0) return { kind: checked ? 'awaiting-votes' : 'deferred' };
-    const resumePolicy = checked ? this.#verifier.createResumePolicy(job, runnable) : undefined;
-    const checkpointed = await this.#checkpoints.attach(
-      claim,
-      job.manifest,
-      runnable,
-      resumePolicy,
-    );
-    if (claimedPart.stopping || resumePolicy?.interrupted || this.#allowed() === 0)
-      return { kind: claimedPart.isShed ? 'shed' : 'declined' };
-    claimedPart.runnable = runnable;
-    claimedPart.preemptedBefore = found.preempted;
-    const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
-    const retained = () =>
-      claimedPart.shortenedTo === undefined
-        ? runnable
-        : spansBefore(runnable, claimedPart.shortenedTo);
-    const partCommit = this.#createPartCommit(claimedPart, retained, resumePolicy);
-    const endEarly = checked
-      ? async () => undefined
-      : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
-          partCommit.commitBlobs(blobs, buffers),
-        );
-    const reply = await this.context.ask(
-      executorContract,
-      'runs',
-      'submit',
-      { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
-      { timeoutMs: runTimeoutMs },
-    );
-    claimedPart.phase = 'committing';
-    claimedPart.ranUntil = this.context.scope.now();
-    claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
-    if (reply.ok) this.#memory.measure(job.id, reply.value.body.blobs);
-    this.#pump();
-    await endEarly();
-    if (!reply.ok) {
-      this.#backoff.backOff(
-        job.id,
-        'broken',
-        `This tab could not run a part: ${reply.fault.message}`,
-      );
-      return { kind: 'error' };
-    }
-    const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
-    claimedPart.workerMs = workerMs;
-    if (ended === 'finished') this.#preemptor.onPartFinished(job.manifest.submitter, workerMs);
-    const handover = checkpointed.end(saved, reply.value.buffers);
-    if (!checked || ended === 'finished' || reachedLimit)
-      await partCommit.commitBlobs(blobs, reply.value.buffers);
-    await handover;
-    const committed = partCommit.blobs > 0;
-    const hasFailures = partCommit.failed > 0;
-    await this.#recordRun(claimedPart, reply.value.body, partCommit);
-    await this.#updateBackoff(job.id, reply.value.body, partCommit);
-    // Until the shed tail has been appended, this part covers all items.
-    await claimedPart.shedding;
-    const owed =
-      claimedPart.shedFrom === undefined ? spans : spansBefore(spans, claimedPart.shedFrom);
-    // A checked part stays in the queue until enough donors have computed it.
-    if (checked && committed)
-      return {
-        kind: (await this.#verifier.waitUntilSettled(claim)) ? 'exhausted' : 'awaiting-votes',
-      };
-    const isComplete =
-      ended === 'finished' &&
-      partCommit.isComplete &&
-      !hasFailures &&
-      countSpanItems(retained()) === countSpanItems(owed);
-    if (isComplete) return { kind: 'exhausted' };
-    const wasInterrupted =
-      ended === 'stopped' && (committed || claimedPart.stopping || this.#allowed() === 0);
-    return this.#resolveRemainder(claimedPart, { hasFailures, wasInterrupted });
-  }
-
-  /** Records the work done, and announces a long item that was interrupted. */
-  async #recordRun(
-    { job, runnable = [], isPreempted }: ClaimedPart,
-    { ended, workerMs, interrupted }: RunOutcome,
-    partCommit: PartCommit,
-  ): Promise<void> {
-    this.contribution.addWorkerTime(workerMs);
-    if (ended !== 'no-engine')
-      this.receipts.add(job, {
-        ended,
-        cpuMs: workerMs,
-        items: partCommit.items,
-        failed: partCommit.failed,
-        bytes: partCommit.bytes,
-      });
-    if (
-      interrupted !== null &&
-      interrupted.ranMs >= longItemMsMin &&
-      (this.#allowed() === 0 || isPreempted) &&
-      !this.#hasEnded(job.id)
-    ) {
-      const round =
-        runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
-          ?.round ?? 0;
-      await this.#committer.announce(job.id, {
-        kind: 'interrupted',
-        ...interrupted,
-        round,
-        ...(isPreempted && { preempted: true }),
-      });
-    }
-  }
-
-  async #updateBackoff(
-    job: JobId,
-    { ended, message, timedOut, workerMs }: RunOutcome,
-    partCommit: PartCommit,
-  ): Promise<void> {
-    if (timedOut) await this.#onLoadTimeout(job, message, workerMs);
-    else if (ended === 'unloadable')
-      await this.#unloadable.report(job, message, this.#deferral.othersMayTry({ failedBy: [] }));
-    else if (ended === 'no-engine')
-      this.#backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
-    else if (ended === 'no-data')
-      this.#backoff.backOff(
-        job,
-        'no-data',
-        message === '' ? 'Waiting for input data from others.' : message,
-      );
-    else if (ended === 'died')
-      this.#backoff.backOff(
-        job,
-        'broken',
-        message === '' ? 'The last part crashed its sandbox.' : message,
-      );
-    else if (partCommit.items > partCommit.failed) this.#backoff.reset(job);
-  }
-
-  /**
-   * A slow machine is not broken code, and may only be busy for now. So it tries again later, and
-   * reports the time-out only if the code has never run and no other donor could run it.
-   */
-  async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
-    // Comes first, so that of two donors that time out together, one sees that the other has.
-    this.#backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
-    this.#stopRuns(({ claim }) => claim.job === job && !this.#shedder.hasBegun(claim.record));
-    if ((this.#jobs.get(job)?.committed ?? 0) > 0 || this.#shedder.itemMs(job) !== undefined)
-      return;
-    const able = await findAbleDonors(this.context, this.#members, job);
-    if (able.length === 0) await this.#unloadable.report(job, message, false);
-  }
-
-  /** `retained` returns the items that still belong to this tab. */
-  #createPartCommit(
-    { claim, job }: ClaimedPart,
-    retained: () => readonly UndecidedRange[],
-    resumePolicy: CheckedResumePolicy | undefined,
-  ): PartCommit {
-    const partCommit: PartCommit = new PartCommit({
-      isOver: () => this.#hasEnded(job.id),
-      commit: (part) =>
-        resumePolicy
-          ? this.#verifier.commitReveal.submit(job, claim.record, part, retained(), resumePolicy)
-          : this.#committer.commit(job.id, job.manifest, claim.record, part, retained()),
-      committed: ({ range, tookMs }) => {
-        const items = range[1] - range[0];
-        if (partCommit.blobs === 1) this.contribution.addPart();
-        this.#earlyCommit.disable();
-        this.contribution.addItems(this.context.platform.clock.now(), items);
-        this.#shedder.recordItemMs(job.id, tookMs / items);
-      },
-    });
-    return partCommit;
-  }
-
-  /** Looks up what an incomplete run has left undecided, and requeues it if the part was split. */
-  async #resolveRemainder(
-    claimedPart: ClaimedPart,
-    { hasFailures, wasInterrupted }: { hasFailures: boolean; wasInterrupted: boolean },
-  ): Promise<PartOutcome> {
-    const { claim, shedFrom } = claimedPart;
-    const found = await lookUpUndecided(this.context, claim);
-    const undecided = found?.spans;
-    if (hasFailures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
-      this.#backoff.backOff(claim.job, 'broken', 'Items that fail here succeed on other donors.');
-    const left =
-      undecided === undefined || shedFrom === undefined
-        ? undecided
-        : spansBefore(undecided, shedFrom);
-    if (left?.length === 0) return { kind: 'exhausted' };
-    // The tail has its own parts. The rest of the head gets one too, so that claiming this record
-    // does not rerun the tail.
-    const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
-    if (isShared && (await this.#shedder.append(claim.job, left, 1))) return { kind: 'exhausted' };
-    if (claimedPart.isShed) return { kind: 'shed' };
-    const othersMayRetry = left?.some((span) => this.#deferral.othersMayTry(span)) === true;
-    return { kind: 'incomplete', wasInterrupted, hasFailures, othersMayRetry };
   }
 
   #hasEnded(id: JobId): boolean {

@@ -1,0 +1,316 @@
+// Runs one claimed part and commits its results. A part that ends early first commits its finished
+// items.
+//
+//   look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
+import type { JobId } from '../../../lib/ids.ts';
+import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import type { ServiceContext } from '../../../service.ts';
+import { runTimeoutMs } from '../verification/check-runner.ts';
+import type { Verifier } from '../verification/verifier.ts';
+import type { Committer } from '../commit/committer.ts';
+import type { FairShareDebit } from './fair-share.ts';
+import { EarlyCommit } from '../commit/early-commit.ts';
+import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
+import type { ContributionCounter } from './contribution-counter.ts';
+import type { WorkShedder, SheddablePart } from '../balancing/work-shedder.ts';
+import type { LongRunPreemptor } from '../balancing/long-run-preemptor.ts';
+import { PartCommit, type ResultBlobs } from '../commit/part-commit.ts';
+import type { ItemDeferral } from './item-deferral.ts';
+import type { ReceiptStore } from './receipt-store.ts';
+import type { JobBackoff } from './job-backoff.ts';
+import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
+import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
+import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
+import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
+import { lookUpUndecided } from './look-up-undecided.ts';
+import { isUnreliable } from './retry-policy.ts';
+import { findAbleDonors } from './able-donors.ts';
+import type { PartOutcome } from './claim-ending.ts';
+
+/** An item that was stopped sooner says nothing about how long items take. */
+const longItemMsMin = 5_000;
+
+export interface ClaimedPart extends SheddablePart {
+  readonly claim: Claim;
+  readonly job: JobSummary;
+  readonly debit: FairShareDebit;
+  phase: 'running' | 'committing';
+  /**
+   * The claim was lost or the job stopped. Finished items may still be committed, unless the job
+   * has ended.
+   */
+  stopping: boolean;
+  /** The whole part was shed, and is left to others. */
+  isShed: boolean;
+  /** It was stopped for another submitter. */
+  isPreempted: boolean;
+  /** Its items that have been preempted before. */
+  preemptedBefore: readonly number[];
+  runnable: readonly UndecidedRange[] | undefined;
+  workerMs: number;
+  /** The size of the results that it is committing. */
+  resultBytes: number;
+  ranUntil?: number;
+}
+
+interface PartRunnerDeps {
+  readonly backoff: JobBackoff;
+  readonly checkpoints: CheckpointManager;
+  readonly committer: Committer;
+  readonly contribution: ContributionCounter;
+  readonly deferral: ItemDeferral;
+  readonly preemptor: LongRunPreemptor;
+  readonly receipts: ReceiptStore;
+  readonly shedder: WorkShedder<ClaimedPart>;
+  readonly unloadable: UnloadableReporter;
+  readonly verifier: Verifier;
+}
+
+interface Loop {
+  allowed(): number;
+  members(): readonly Member[];
+  job(id: JobId): JobSummary | undefined;
+  hasEnded(id: JobId): boolean;
+  pendingItems(id: JobId): number;
+  /** The part's worker is free, and its results are about to be committed. */
+  onRunEnded(id: JobId, blobs: ResultBlobs): void;
+  releaseUnstarted(id: JobId): void;
+}
+
+export class PartRunner {
+  readonly #earlyCommit: EarlyCommit;
+
+  constructor(
+    private readonly context: ServiceContext<typeof schedulerContract>,
+    private readonly deps: PartRunnerDeps,
+    private readonly loop: Loop,
+  ) {
+    this.#earlyCommit = new EarlyCommit(context.platform.clock, context);
+  }
+
+  async run(claimedPart: ClaimedPart): Promise<PartOutcome> {
+    const { claim, job } = claimedPart;
+    const found = await lookUpUndecided(this.context, claim);
+    if (found === undefined) return { kind: 'error' };
+    const { spans } = found;
+    if (spans.length === 0 || wasSplit(claim.range, spans)) return { kind: 'exhausted' };
+    const checked = isVoted(job.manifest);
+    const runnable = checked
+      ? this.deps.verifier.filterRunnable(job.id, spans)
+      : await this.deps.deferral.filterRunnable(job, claim.record, found, () =>
+          this.loop.pendingItems(job.id),
+        );
+    if (runnable.length === 0) return { kind: checked ? 'awaiting-votes' : 'deferred' };
+    const resumePolicy = checked ? this.deps.verifier.createResumePolicy(job, runnable) : undefined;
+    const checkpointed = await this.deps.checkpoints.attach(
+      claim,
+      job.manifest,
+      runnable,
+      resumePolicy,
+    );
+    if (claimedPart.stopping || resumePolicy?.interrupted || this.loop.allowed() === 0)
+      return { kind: claimedPart.isShed ? 'shed' : 'declined' };
+    claimedPart.runnable = runnable;
+    claimedPart.preemptedBefore = found.preempted;
+    const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
+    const retained = () =>
+      claimedPart.shortenedTo === undefined
+        ? runnable
+        : spansBefore(runnable, claimedPart.shortenedTo);
+    const partCommit = this.#createPartCommit(claimedPart, retained, resumePolicy);
+    const endEarly = checked
+      ? async () => undefined
+      : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
+          partCommit.commitBlobs(blobs, buffers),
+        );
+    const reply = await this.context.ask(
+      executorContract,
+      'runs',
+      'submit',
+      { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
+      { timeoutMs: runTimeoutMs },
+    );
+    claimedPart.phase = 'committing';
+    claimedPart.ranUntil = this.context.scope.now();
+    claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
+    this.loop.onRunEnded(job.id, reply.ok ? reply.value.body.blobs : []);
+    await endEarly();
+    if (!reply.ok) {
+      this.deps.backoff.backOff(
+        job.id,
+        'broken',
+        `This tab could not run a part: ${reply.fault.message}`,
+      );
+      return { kind: 'error' };
+    }
+    const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
+    claimedPart.workerMs = workerMs;
+    if (ended === 'finished') this.deps.preemptor.onPartFinished(job.manifest.submitter, workerMs);
+    const handover = checkpointed.end(saved, reply.value.buffers);
+    if (!checked || ended === 'finished' || reachedLimit)
+      await partCommit.commitBlobs(blobs, reply.value.buffers);
+    await handover;
+    const committed = partCommit.blobs > 0;
+    const hasFailures = partCommit.failed > 0;
+    await this.#recordRun(claimedPart, reply.value.body, partCommit);
+    await this.#updateBackoff(job.id, reply.value.body, partCommit);
+    // Until the shed tail has been appended, this part covers all items.
+    await claimedPart.shedding;
+    const owed =
+      claimedPart.shedFrom === undefined ? spans : spansBefore(spans, claimedPart.shedFrom);
+    // A checked part stays in the queue until enough donors have computed it.
+    if (checked && committed)
+      return {
+        kind: (await this.deps.verifier.waitUntilSettled(claim)) ? 'exhausted' : 'awaiting-votes',
+      };
+    const isComplete =
+      ended === 'finished' &&
+      partCommit.isComplete &&
+      !hasFailures &&
+      countSpanItems(retained()) === countSpanItems(owed);
+    if (isComplete) return { kind: 'exhausted' };
+    const wasInterrupted =
+      ended === 'stopped' && (committed || claimedPart.stopping || this.loop.allowed() === 0);
+    return this.#resolveRemainder(claimedPart, { hasFailures, wasInterrupted });
+  }
+
+  /** Records the work done, and announces a long item that was interrupted. */
+  async #recordRun(
+    { job, runnable = [], isPreempted }: ClaimedPart,
+    { ended, workerMs, interrupted }: RunOutcome,
+    partCommit: PartCommit,
+  ): Promise<void> {
+    this.deps.contribution.addWorkerTime(workerMs);
+    if (ended !== 'no-engine')
+      this.deps.receipts.add(job, {
+        ended,
+        cpuMs: workerMs,
+        items: partCommit.items,
+        failed: partCommit.failed,
+        bytes: partCommit.bytes,
+      });
+    if (
+      interrupted !== null &&
+      interrupted.ranMs >= longItemMsMin &&
+      (this.loop.allowed() === 0 || isPreempted) &&
+      !this.loop.hasEnded(job.id)
+    ) {
+      const round =
+        runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
+          ?.round ?? 0;
+      await this.deps.committer.announce(job.id, {
+        kind: 'interrupted',
+        ...interrupted,
+        round,
+        ...(isPreempted && { preempted: true }),
+      });
+    }
+  }
+
+  async #updateBackoff(
+    job: JobId,
+    { ended, message, timedOut, workerMs }: RunOutcome,
+    partCommit: PartCommit,
+  ): Promise<void> {
+    if (timedOut) await this.#onLoadTimeout(job, message, workerMs);
+    else if (ended === 'unloadable')
+      await this.deps.unloadable.report(
+        job,
+        message,
+        this.deps.deferral.othersMayTry({ failedBy: [] }),
+      );
+    else if (ended === 'no-engine')
+      this.deps.backoff.backOffFor(job, unloadableBackoffMs, 1, ended, message);
+    else if (ended === 'no-data')
+      this.deps.backoff.backOff(
+        job,
+        'no-data',
+        message === '' ? 'Waiting for input data from others.' : message,
+      );
+    else if (ended === 'died')
+      this.deps.backoff.backOff(
+        job,
+        'broken',
+        message === '' ? 'The last part crashed its sandbox.' : message,
+      );
+    else if (partCommit.items > partCommit.failed) this.deps.backoff.reset(job);
+  }
+
+  /**
+   * A slow machine is not broken code, and may only be busy for now. So it tries again later, and
+   * reports the time-out only if the code has never run and no other donor could run it.
+   */
+  async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
+    // Comes first, so that of two donors that time out together, one sees that the other has.
+    this.deps.backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
+    this.loop.releaseUnstarted(job);
+    if ((this.loop.job(job)?.committed ?? 0) > 0 || this.deps.shedder.itemMs(job) !== undefined)
+      return;
+    const able = await findAbleDonors(this.context, this.loop.members(), job);
+    if (able.length === 0) await this.deps.unloadable.report(job, message, false);
+  }
+
+  /** `retained` returns the items that still belong to this tab. */
+  #createPartCommit(
+    { claim, job }: ClaimedPart,
+    retained: () => readonly UndecidedRange[],
+    resumePolicy: CheckedResumePolicy | undefined,
+  ): PartCommit {
+    const partCommit: PartCommit = new PartCommit({
+      isOver: () => this.loop.hasEnded(job.id),
+      commit: (part) =>
+        resumePolicy
+          ? this.deps.verifier.commitReveal.submit(
+              job,
+              claim.record,
+              part,
+              retained(),
+              resumePolicy,
+            )
+          : this.deps.committer.commit(job.id, job.manifest, claim.record, part, retained()),
+      committed: ({ range, tookMs }) => {
+        const items = range[1] - range[0];
+        if (partCommit.blobs === 1) this.deps.contribution.addPart();
+        this.#earlyCommit.disable();
+        this.deps.contribution.addItems(this.context.platform.clock.now(), items);
+        this.deps.shedder.recordItemMs(job.id, tookMs / items);
+      },
+    });
+    return partCommit;
+  }
+
+  /** Looks up what an incomplete run has left undecided, and requeues it if the part was split. */
+  async #resolveRemainder(
+    claimedPart: ClaimedPart,
+    { hasFailures, wasInterrupted }: { hasFailures: boolean; wasInterrupted: boolean },
+  ): Promise<PartOutcome> {
+    const { claim, shedFrom } = claimedPart;
+    const found = await lookUpUndecided(this.context, claim);
+    const undecided = found?.spans;
+    if (hasFailures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
+      this.deps.backoff.backOff(
+        claim.job,
+        'broken',
+        'Items that fail here succeed on other donors.',
+      );
+    const left =
+      undecided === undefined || shedFrom === undefined
+        ? undecided
+        : spansBefore(undecided, shedFrom);
+    if (left?.length === 0) return { kind: 'exhausted' };
+    // The tail has its own parts. The rest of the head gets one too, so that claiming this record
+    // does not rerun the tail.
+    const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
+    if (isShared && (await this.deps.shedder.append(claim.job, left, 1)))
+      return { kind: 'exhausted' };
+    if (claimedPart.isShed) return { kind: 'shed' };
+    const othersMayRetry = left?.some((span) => this.deps.deferral.othersMayTry(span)) === true;
+    return { kind: 'incomplete', wasInterrupted, hasFailures, othersMayRetry };
+  }
+}
