@@ -82,6 +82,29 @@ test('two scripts get exact values through their own gateways, and the CSV shows
   );
 });
 
+const large = `
+import hashlib, lull, os, pathlib, pytest
+
+def digest(path):
+    return hashlib.sha256(path.read_bytes()).hexdigest()
+
+paths = [pathlib.Path(name) for name in ("small", "large", "medium")]
+for path, size in zip(paths, (9, 17 * 2**20, 5000)):
+    path.write_bytes(os.urandom(size))
+with lull.Executor() as pool:
+    assert list(pool.map(digest, paths)) == list(map(digest, paths))
+with lull.Executor(limits={"memoryMiB": 64}) as pool:
+    with pytest.raises(lull.LullError, match="limit for one item is 16 MiB"):
+        pool.submit(digest, paths[1]).result()
+print(lull.map(digest, paths[::2]) == [digest(path) for path in paths[::2]], end="")
+`;
+
+test("a script's files may be as large as the job's memory allows", async ({ cluster }) => {
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'large.py': large });
+  expect((await run('python3', 'large.py')).stdout).toBe('True');
+});
+
 const audited = `
 import lull
 results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)

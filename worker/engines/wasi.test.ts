@@ -140,7 +140,7 @@ test('a failing program fails its item with the tail of its output', async () =>
     /^Stopped: bad\nThe program crashed/,
   );
   expect(await fails('open("out/x", "w").write("x" * 17_000_000)')).toContain(
-    'total 16.3 MiB, but the limit for one item is 16 MiB. Raise limits.memoryMiB to 68',
+    'total 16.3 MiB, but the limit for one item is 16 MiB. Raise limits.memoryMiB (--memory) to 68',
   );
   expect(await fails('a = ["x" * 1000 + str(n) for n in range(100_000)]')).toMatch(
     /MemoryError[^]*of the 64 MiB allowed by limits.memoryMiB/,

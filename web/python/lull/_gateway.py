@@ -55,6 +55,11 @@ class Gateway:
         self._connect()
         return bool(self._info.get("attachedFiles"))
 
+    @property
+    def takes_attached_items(self) -> bool:
+        self._connect()
+        return bool(self._info.get("attachedItems"))
+
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
     ) -> Any:

@@ -11,10 +11,10 @@ from lull._errors import LullError, warn
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
 from lull._job import ENCODED_VALUE, Job
-from lull._shared_files import JOB_WITH_FILES, expand_folders, job_with_files
+from lull._request_body import post_fields
+from lull._shared_files import expand_folders
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_packages import local_wheels
-from lull._typed_json import dump_fields
 
 
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
@@ -96,11 +96,10 @@ def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
 
 
 def _request_job(gateway: Gateway, spec: dict[str, Any]) -> Any:
-    if not (spec.get("shared") and gateway.takes_attached_files):
-        return gateway.request("POST", "/jobs", dump_fields(with_uploads(gateway, spec)))
-    files = expand_folders(files_by_name(spec["shared"]))
-    job = dump_fields(with_uploads(gateway, {**spec, "shared": {}}))
-    return gateway.request("POST", "/jobs", job_with_files(job, files), JOB_WITH_FILES)
+    shared = {}
+    if spec.get("shared") and gateway.takes_attached_files:
+        shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
+    return post_fields(gateway, "/jobs", with_uploads(gateway, spec), shared)
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:

@@ -16,12 +16,23 @@ from lull._file import File
 from lull._values.encoder import SAFE_INTEGER_MAX
 from lull._values.registry import with_article
 
-
-def dump_fields(fields: dict[str, Any]) -> bytes:
-    return json.dumps({name: to_typed(value, name) for name, value in fields.items()}).encode()
+_ATTACHED_BYTES_MIN = 4096
 
 
-def to_typed(value: Any, path: str) -> Any:
+class Attachments:
+    """Collects the larger binary values of a request, which then follow its JSON unencoded."""
+
+    def __init__(self) -> None:
+        self.bytes: list[Any] = []
+        self.files: list[Any] = []
+
+
+def dump_fields(fields: dict[str, Any], attachments: Attachments | None = None) -> bytes:
+    typed = {name: to_typed(value, name, attachments) for name, value in fields.items()}
+    return json.dumps(typed).encode()
+
+
+def to_typed(value: Any, path: str, attachments: Attachments | None = None) -> Any:
     if value is None or isinstance(value, (bool, str)):
         return value
     if isinstance(value, int):
@@ -29,21 +40,26 @@ def to_typed(value: Any, path: str) -> Any:
     if isinstance(value, float):
         return float(value) if math.isfinite(value) else {"$number": json.dumps(value)}
     if isinstance(value, dict):
-        entries = [(key, to_typed(inner, f"{path}[{key!r}]")) for key, inner in value.items()]
+        entries = [
+            (key, to_typed(inner, f"{path}[{key!r}]", attachments)) for key, inner in value.items()
+        ]
         if all(isinstance(key, str) and not key.startswith("$") for key in value):
             return dict(entries)
         return {"$map": [[to_typed(key, path), inner] for key, inner in entries]}
     if isinstance(value, (list, tuple, range)):
-        return [to_typed(inner, f"{path}[{index}]") for index, inner in enumerate(value)]
+        return [
+            to_typed(inner, f"{path}[{index}]", attachments) for index, inner in enumerate(value)
+        ]
     if isinstance(value, (set, frozenset)):
         return {"$set": [to_typed(inner, path) for inner in value]}
     if isinstance(value, (bytes, bytearray, memoryview)):
-        return {"$bytes": base64.b64encode(value).decode()}
-    if isinstance(value, os.PathLike):
-        value = File(os.path.basename(value), pathlib.Path(value).read_bytes())
-    if isinstance(value, File):
-        content = base64.b64encode(value.bytes()).decode()
-        return {"$file": content, "name": value.name, "type": value.type}
+        return {"$bytes": _attach(bytes(value), attachments.bytes if attachments else None)}
+    if isinstance(value, (os.PathLike, File)):
+        files = attachments.files if attachments else None
+        if isinstance(value, os.PathLike):
+            content = _attach(pathlib.Path(value), files)
+            return {"$file": content, "name": os.path.basename(value), "type": ""}
+        return {"$file": _attach(value.bytes(), files), "name": value.name, "type": value.type}
     if type(value).__name__ in ("NAType", "NaTType"):
         return None
     if isinstance(value, datetime.date):
@@ -51,6 +67,16 @@ def to_typed(value: Any, path: str) -> Any:
     if hasattr(value, "tolist"):
         return to_typed(value.tolist(), path)
     raise LullError(f"{path} cannot be sent: it is {with_article(type(value).__name__)}.")
+
+
+def _attach(source: bytes | pathlib.Path, attached: list[Any] | None) -> int | str:
+    """Returns the index in `attached`, or the content in base64."""
+    size = len(source) if isinstance(source, bytes) else source.stat().st_size
+    if attached is None or size < _ATTACHED_BYTES_MIN:
+        content = source if isinstance(source, bytes) else source.read_bytes()
+        return base64.b64encode(content).decode()
+    attached.append(source)
+    return len(attached) - 1
 
 
 def _as_utc(value: datetime.date) -> datetime.datetime:

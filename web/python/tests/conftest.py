@@ -47,7 +47,7 @@ class Network:
     """Stands in for the gateway, and deals the items out to `workers` fresh interpreters."""
 
     reads_encoded_values = True
-    takes_attached_files = False
+    takes_attached_files = takes_attached_items = False
 
     def __init__(self, donor):
         self.donor, self.workers, self.jobs = donor, 1, []

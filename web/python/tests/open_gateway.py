@@ -78,6 +78,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if server.refusal:
             self.respond({"code": "bad-input", "message": server.refusal}, 400)
+        elif len(body) > 20 * 2**20:
+            self.respond({"code": "bad-input", "message": "Item 0 is too large."}, 400)
         elif action.startswith("objects"):
             server.objects.append((self.path.partition("name=")[2], body))
             self.respond(len(server.objects) - 1)

@@ -139,7 +139,7 @@ def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
         before = pool.submit(main.double, 1)
         refused = {
             r"args\[1\] is a lock": pool.submit(max, 1, threading.Lock()),
-            "17.0 MiB, and the limit is 16": pool.submit(len, bytes(17 * 2**20)),
+            "too large": pool.submit(len, bytes(17 * 2**20)),
             "locked -> lock cannot be serialized": pool.submit(main.locked),
             "Local is not one of the classes": pool.submit(main.local_class),
             "result is a .*iterator": pool.submit(iter, []),

@@ -10,6 +10,7 @@ import types
 from jupyter_client.manager import run_kernel
 
 from lull import _upload_display
+from lull._calls.upload_meter import UploadMeter
 from lull._display import _progress_line
 from lull._download_meter import DownloadMeter
 
@@ -82,3 +83,13 @@ def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
     with _upload_display.showing_uploads(types.SimpleNamespace(uploads=uploads)):
         assert shown.wait(60)
     assert capsys.readouterr().err == "lull: Uploading 1 MB of 4 MB.\n"
+
+
+def test_the_upload_of_calls_shows_its_rate_while_sending():
+    meter = UploadMeter()
+    meter.begin(16 * 2**20, now=0)
+    assert meter.describe(144 * 2**20) == "Uploading 0 of 160 MB."
+    meter.end(now=8)
+    assert meter.describe(1000) == ""
+    meter.begin(16 * 2**20, now=100)
+    assert meter.describe(128 * 2**20) == "Uploading 16 of 160 MB at 2.00 MB/s, 1:12 left."

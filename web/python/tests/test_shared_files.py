@@ -1,7 +1,9 @@
 import pytest
 
 from lull import LullError, _shared_files
-from lull._shared_files import expand_folders, job_with_files
+from lull._request_body import job_with_files
+from lull._shared_files import expand_folders
+from lull._typed_json import Attachments
 
 
 @pytest.fixture
@@ -25,7 +27,7 @@ def test_too_many_files_are_refused(folder, monkeypatch):
 
 
 def test_a_file_that_shrinks_meanwhile_is_reported(folder):
-    body = job_with_files(b"{}", {"b": folder / "b"})
+    body = job_with_files(b"{}", {"b": folder / "b"}, Attachments())
     (folder / "b").write_text("")
     with pytest.raises(LullError, match="was changed"):
         list(body)

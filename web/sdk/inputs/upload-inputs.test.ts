@@ -117,7 +117,7 @@ describe('uploadInputs', () => {
           ),
         ],
       },
-      'a.fa has 300 MiB, but the limit for one item is 256 MiB. Raise limits.memoryMiB to 1200',
+      'a.fa has 300 MiB, but the limit for one item is 256 MiB. Raise limits.memoryMiB (--memory) to 1200',
     ],
   ])('rejects %s', async (_, inputs, message) => {
     await expect(new Uploads().upload(inputs)).rejects.toThrow(message);

@@ -14,7 +14,7 @@ import {
 } from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
-import { jobWithFilesType, parseJobWithFiles } from './parse-job-with-files.ts';
+import { jobWithFilesType, parseJobWithFiles, splitBody } from './parse-job-with-files.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
 import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
 
@@ -248,13 +248,16 @@ export const jobRoutes: readonly GatewayRoute[] = [
     body: json('Inputs'),
     responses: json(integer()),
     async handle(exchange) {
-      const body = await exchange.body().text();
-      const inputs = inputsOf(parseBody(body));
+      const { json: body, attachments } =
+        exchange.type === jobWithFilesType
+          ? await splitBody(await exchange.upload())
+          : { json: await exchange.body().text(), attachments: undefined };
+      const inputs = inputsOf(parseBody(body, attachments));
       const job = await exchange.job();
       const isPython =
         exchange.net.encodedValues === true &&
         descriptorOf((await job.source()).runtime).values === 'python';
-      return job.append((isPython ? parsePythonItems(body) : undefined) ?? inputs);
+      return job.append((isPython ? parsePythonItems(body, attachments) : undefined) ?? inputs);
     },
   },
   ...methodRoutes<Job>(jobMethods, {

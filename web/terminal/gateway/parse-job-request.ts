@@ -7,16 +7,20 @@ import type { Inputs, JobSpec } from '../../sdk/types.ts';
 import { jsonField, jsonMembers } from '../../text/json/json-members.ts';
 import { linesIn, textIn } from '../../text/split-lines.ts';
 import { parseJsonForPython } from '../../text/json/python-json.ts';
-import { parseTypedJson } from '../../text/json/typed-json.ts';
+import { parseTypedJson, type Attachments } from '../../text/json/typed-json.ts';
 
 /**
  * `encodedValues`: the site supports exact Python values. The SDK validates the options.
  * @throws LullError 'bad-input' for a malformed body
  */
-export async function parseJobRequest(request: Response, encodedValues = true): Promise<JobSpec> {
+export async function parseJobRequest(
+  request: Response,
+  encodedValues = true,
+  attachments?: Attachments,
+): Promise<JobSpec> {
   const isForm = request.headers.get('content-type')?.startsWith('multipart/form-data') === true;
   const body = isForm ? await request.formData().catch(unreadableForm) : await request.text();
-  const raw = typeof body === 'string' ? parseBody(body) : await specOf(body);
+  const raw = typeof body === 'string' ? parseBody(body, attachments) : await specOf(body);
   if (typeof raw !== 'object' || raw === null || Array.isArray(raw))
     throw badInput('The request body must be a job object: { "code": ..., "inputs": [...] }.');
   const { inputs, expiresAt, ...spec } = raw as Partial<Record<keyof JobSpec, unknown>>;
@@ -34,7 +38,7 @@ export async function parseJobRequest(request: Response, encodedValues = true): 
       typeof code === 'string' && extensions.length === 0 ? code.slice(0, jobNameCharsMax) : 'map',
     ...spec,
     inputs: inputsOf(inputs),
-    ...(values === 'python' && encodedValues && (await pythonValuesIn(body))),
+    ...(values === 'python' && encodedValues && (await pythonValuesIn(body, attachments))),
     ...(expiresAt !== undefined && {
       expiresAt: typeof expiresAt === 'string' ? new Date(expiresAt) : expiresAt,
     }),
@@ -42,23 +46,26 @@ export async function parseJobRequest(request: Response, encodedValues = true): 
 }
 
 /** JSON with type tags, such as the Python client sends, already specifies its types. */
-const forPython = (json: string): unknown =>
-  json.includes('"$') ? parseTypedJson(json) : parseJsonForPython(json);
+const forPython = (json: string, attachments?: Attachments): unknown =>
+  json.includes('"$') ? parseTypedJson(json, attachments) : parseJsonForPython(json);
 
 /**
  * The items in `inputs` as Python's json.loads reads them; undefined if it is not a list of values.
  */
-export function parsePythonItems(inputs: string): Inputs | undefined {
+export function parsePythonItems(inputs: string, attachments?: Attachments): Inputs | undefined {
   const list =
     inputs.trimStart().startsWith('{') && jsonMembers(inputs).length === 2
       ? jsonField(inputs, 'items')
       : inputs;
   return list?.trimStart().startsWith('[')
-    ? { items: jsonMembers(list).map(forPython) }
+    ? { items: jsonMembers(list).map((item) => forPython(item, attachments)) }
     : undefined;
 }
 
-async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>> {
+async function pythonValuesIn(
+  body: string | FormData,
+  attachments?: Attachments,
+): Promise<Partial<JobSpec>> {
   const field = async (name: string) => {
     const value = typeof body === 'string' ? jsonField(body, name) : body.getAll(name).at(-1);
     return typeof value === 'object' ? textIn(new Uint8Array(await value.arrayBuffer())) : value;
@@ -66,23 +73,29 @@ async function pythonValuesIn(body: string | FormData): Promise<Partial<JobSpec>
   const [items, args] = [await field('inputs'), await field('args')];
   const inputs =
     items &&
-    parsePythonItems(typeof body === 'string' ? items : `[${items.replaceAll('\n', ',')}]`);
-  return { ...(inputs && { inputs }), ...(args !== undefined && { args: forPython(args) }) };
+    parsePythonItems(
+      typeof body === 'string' ? items : `[${items.replaceAll('\n', ',')}]`,
+      attachments,
+    );
+  return {
+    ...(inputs && { inputs }),
+    ...(args !== undefined && { args: forPython(args, attachments) }),
+  };
 }
 
 export const inputsOf = (raw: unknown): Inputs =>
   Array.isArray(raw) ? { items: raw as readonly unknown[] } : (raw as Inputs);
 
 /** @throws LullError 'bad-input' */
-export const parseBody = (text: string): unknown =>
-  valueOf(text, 'The request body is not valid JSON');
+export const parseBody = (text: string, attachments?: Attachments): unknown =>
+  valueOf(text, 'The request body is not valid JSON', attachments);
 
 const unreadableForm = () =>
   Promise.reject(badInput('The request body is not a valid multipart form.'));
 
-function valueOf(text: string, errorPrefix: string): unknown {
+function valueOf(text: string, errorPrefix: string, attachments?: Attachments): unknown {
   try {
-    return parseTypedJson(text);
+    return parseTypedJson(text, attachments);
   } catch (error) {
     throw badInput(
       `${errorPrefix}: ${error instanceof Error ? error.message : String(error)}.`.replace(

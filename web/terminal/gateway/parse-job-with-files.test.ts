@@ -28,7 +28,27 @@ test('files of any size are read back from the spooled body', async ({ onTestFin
   }
 });
 
+function bodyWithAttachments(inputs: unknown[]): Blob {
+  const json = JSON.stringify({ code: 'x', runtime: 'python', inputs });
+  const head = JSON.stringify({
+    jobBytes: json.length,
+    shared: [['s', 1]],
+    bytes: [1, 2],
+    files: [4],
+  });
+  return new Blob([Uint8Array.of(0, 0, 0, head.length), head, json, 'sABCfile']);
+}
+
+test('items refer to attached bytes and files by number', async () => {
+  const body = bodyWithAttachments([{ $set: [{ $bytes: 1 }] }, { $file: 0, name: 'a.txt' }]);
+  const { inputs } = await parseJobWithFiles(body, true);
+  const [set, file] = (inputs as { items: [unknown, File] }).items;
+  expect(set).toEqual(new Set([Uint8Array.of(66, 67)]));
+  expect([file.name, await file.text()]).toEqual(['a.txt', 'file']);
+});
+
 test.each([
+  [bodyWithAttachments([{ $bytes: 2 }]), 'no attachment 2'],
   [new Blob([]), 'shorter'],
   [bodyOf([['a', 3]], 'ab'), 'shorter'],
   [bodyOf([['a', -1]], ''), 'invalid'],

@@ -1,25 +1,46 @@
-// Parses a job that is followed by the contents of its shared files, as the Python client sends it.
-// Unlike a form, this is never held in memory.
+// Parses a job, or items to append, followed by binary data, as the Python client sends them.
+// Unlike the files of a form, these files are never held in memory.
 //
-//   body = length of the head (4 bytes, big-endian), head, job, contents of each file
-//   head = { "jobBytes": 120, "shared": [["data/a.csv", 4096]] }
+//   body = length of the head (4 bytes, big-endian), head, JSON, shared files, bytes, files
+//   head = { "jobBytes": 120, "shared": [["data/a.csv", 4096]], "bytes": [2048], "files": [9000] }
+//
+// In the JSON, a number in "$bytes" or "$file" is an index into the last two lists.
 import * as v from 'valibot';
 import { badInput } from '../../sdk/errors.ts';
 import type { JobSpec } from '../../sdk/types.ts';
+import type { Attachments } from '../../text/json/typed-json.ts';
 import { parseJobRequest } from './parse-job-request.ts';
 
 export const jobWithFilesType = 'application/vnd.lull.job-with-files';
 
 const lengthBytes = 4;
 const natural = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const sizes = v.optional(v.array(natural), []);
 const headSchema = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ jobBytes: natural, shared: v.array(v.tuple([v.string(), natural])) }),
+  v.object({
+    jobBytes: natural,
+    shared: v.array(v.tuple([v.string(), natural])),
+    bytes: sizes,
+    files: sizes,
+  }),
 );
+
+interface BodyParts {
+  readonly json: string;
+  readonly shared: Record<string, Blob>;
+  readonly attachments: Attachments;
+}
 
 /** @throws LullError 'bad-input' for a malformed body */
 export async function parseJobWithFiles(body: Blob, encodedValues: boolean): Promise<JobSpec> {
+  const { json, shared, attachments } = await splitBody(body);
+  return { ...(await parseJobRequest(new Response(json), encodedValues, attachments)), shared };
+}
+
+/** @throws LullError 'bad-input' for a malformed body */
+export async function splitBody(body: Blob): Promise<BodyParts> {
   let at = 0;
   const take = (bytes: number): Blob => {
     if (at + bytes > body.size) throw badInput('The request body is shorter than its head says.');
@@ -28,7 +49,9 @@ export async function parseJobWithFiles(body: Blob, encodedValues: boolean): Pro
   const headBytes = new DataView(await take(lengthBytes).arrayBuffer()).getUint32(0);
   const head = v.safeParse(headSchema, await take(headBytes).text());
   if (!head.success) throw badInput('The head of the request body is invalid.');
-  const job = new Response(await take(head.output.jobBytes).arrayBuffer());
+  const json = await take(head.output.jobBytes).text();
   const shared = Object.fromEntries(head.output.shared.map(([path, bytes]) => [path, take(bytes)]));
-  return { ...(await parseJobRequest(job, encodedValues)), shared };
+  const bytes: Uint8Array[] = [];
+  for (const size of head.output.bytes) bytes.push(new Uint8Array(await take(size).arrayBuffer()));
+  return { json, shared, attachments: { bytes, files: head.output.files.map(take) } };
 }

@@ -25,6 +25,7 @@ export const routes: readonly GatewayRoute[] = [
         encodedValues,
         attachedResults: true,
         attachedFiles: true,
+        attachedItems: true,
         embedded,
         ...about,
       };

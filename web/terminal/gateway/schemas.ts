@@ -21,6 +21,7 @@ export interface GatewayNetworkInfo extends GatewayInfo {
   readonly encodedValues: boolean;
   readonly attachedResults: boolean;
   readonly attachedFiles: boolean;
+  readonly attachedItems: boolean;
   readonly embedded: boolean;
 }
 
@@ -247,6 +248,7 @@ const network: PropertiesOf<GatewayNetworkInfo> = {
   encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
   attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
   attachedFiles: { type: 'boolean', description: 'Shared files can follow a job in its request.' },
+  attachedItems: { type: 'boolean', description: 'So can the bytes and files in its items.' },
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),

@@ -36,15 +36,25 @@ function tagged(value: unknown, writeBytes: BytesWriter): object | null | undefi
   return undefined;
 }
 
-/** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
-export function parseTypedJson(text: string): unknown {
-  const value = parseJson(text);
-  return text.includes('"$') ? revived(value) : value;
+/** What a number stands for in `$bytes` and in `$file`. */
+export interface Attachments {
+  readonly bytes: readonly Uint8Array[];
+  readonly files: readonly Blob[];
 }
 
-const readers: Readonly<
-  Record<string, (content: unknown, parent: Readonly<Record<string, unknown>>) => unknown>
-> = {
+/** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
+export function parseTypedJson(text: string, attachments?: Attachments): unknown {
+  const value = parseJson(text);
+  return text.includes('"$') ? revived(value, attachments) : value;
+}
+
+type TagReader = (
+  content: unknown,
+  parent: Readonly<Record<string, unknown>>,
+  attachments?: Attachments,
+) => unknown;
+
+const readers: Readonly<Record<string, TagReader>> = {
   $date: (content) => {
     const date = new Date(String(content));
     if (Number.isNaN(date.getTime()))
@@ -55,23 +65,40 @@ const readers: Readonly<
   },
   $integer: (content) => BigInt(String(content)),
   $number: (content) => Number(content),
-  $set: (content) => new Set((content as unknown[]).map(revived)),
-  $map: (content) =>
+  $set: (content, _, attachments) =>
+    new Set((content as unknown[]).map((element) => revived(element, attachments))),
+  $map: (content, _, attachments) =>
     new Map(
-      (content as [unknown, unknown][]).map(([key, value]) => [revived(key), revived(value)]),
+      (content as [unknown, unknown][]).map(([key, value]) => [
+        revived(key, attachments),
+        revived(value, attachments),
+      ]),
     ),
-  $bytes: (content) => bytesOf(content),
-  $file: (content, { name, type }) =>
-    makeFile(bytesOf(content), String(name ?? ''), { type: String(type ?? '') }),
+  $bytes: (content, _, attachments) => attached(attachments?.bytes, content) ?? bytesOf(content),
+  $file: (content, parent, attachments) => {
+    const name = String(parent['name'] ?? '');
+    // Not the current time, which would make the same input a new object in every run.
+    const options = { type: String(parent['type'] ?? ''), lastModified: 0 };
+    const blob = attached(attachments?.files, content);
+    return blob ? new File([blob], name, options) : makeFile(bytesOf(content), name, options);
+  },
 };
 
-function revived(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(revived);
+function revived(value: unknown, attachments?: Attachments): unknown {
+  if (Array.isArray(value)) return value.map((element) => revived(element, attachments));
   if (!isObject(value)) return value;
   const [first = ''] = Object.keys(value);
   const read = Object.hasOwn(readers, first) ? readers[first] : undefined;
-  if (read !== undefined) return read(value[first], value);
-  return Object.fromEntries(Object.entries(value).map(([name, inside]) => [name, revived(inside)]));
+  if (read !== undefined) return read(value[first], value, attachments);
+  return Object.fromEntries(
+    Object.entries(value).map(([name, inside]) => [name, revived(inside, attachments)]),
+  );
+}
+
+function attached<T>(attachments: readonly T[] | undefined, index: unknown): T | undefined {
+  if (attachments === undefined || typeof index !== 'number') return undefined;
+  if (!(index in attachments)) throw new Error(`There is no attachment ${index}.`);
+  return attachments[index];
 }
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -79,7 +106,9 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 
 function bytesOf(base64: unknown): Uint8Array {
   try {
-    return Uint8Array.from(atob(String(base64)), (letter) => letter.charCodeAt(0));
+    // `Uint8Array.from` would first make a list of all the characters.
+    const text = atob(String(base64));
+    return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
   } catch {
     throw new Error('"$bytes" and "$file" must contain base64.');
   }

@@ -25,5 +25,5 @@ export function describeOversize(bytes: number, bytesMax: number): string {
   const excess = `${Math.ceil((10 * bytes) / MiB) / 10} MiB, but the limit for one item is ${Math.round(bytesMax / MiB)} MiB`;
   return neededMiB > itemMiBRange[1]
     ? `${excess}. Split it: no job allows more than ${itemMiBRange[1]} MiB`
-    : `${excess}. Raise limits.memoryMiB to ${neededMiB * memoryPerItemSize} or more`;
+    : `${excess}. Raise limits.memoryMiB (--memory) to ${neededMiB * memoryPerItemSize} or more`;
 }

@@ -12,8 +12,9 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._calls.call import Call, CallFuture, CallThread
-from lull._calls.encoding import CALL_BYTES_MAX, CallBundle, Invocation, PathOrigins
+from lull._calls.encoding import CallBundle, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
+from lull._calls.upload_meter import UploadMeter
 from lull._display import Display
 from lull._errors import LullError
 from lull._gateway import current_gateway
@@ -27,6 +28,8 @@ CALL_OPTIONS = (
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
 _LINGER_SECONDS = 0.002
 _LINGER_SECONDS_MAX = 0.5
+# Every job accepts an item of this size. A larger call travels alone, so only it can be refused.
+_BATCH_BYTES_MAX = 16 * 2**20 - 1024
 _INTERRUPT_POLL_SECONDS = 0.5
 # What an open job says between two batches.
 _AWAITS_INPUT = "Waits for more input."
@@ -47,6 +50,7 @@ class Dispatcher:
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
         self._paths = PathOrigins()
+        self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()
         self._bundle: CallBundle | None = None
@@ -147,7 +151,7 @@ class Dispatcher:
                 self._changed.notify_all()
 
     def _start(self) -> _Activity:
-        activity = _Activity(self._unsettled, self._has_bar)
+        activity = _Activity(self._unsettled, self._has_bar, self._describe_upload)
         arguments = activity, self._finished
         CallThread(target=self._run, args=arguments, name="lull-calls", daemon=False).start()
         self._activity, self._finished = activity, activity.finished
@@ -198,7 +202,8 @@ class Dispatcher:
         batch: list[Call] = []
         bundle, size = self._queue[0].bundle, 0
         while self._queue and self._queue[0].bundle is bundle:
-            if size >= CALL_BYTES_MAX or len(batch) == CALLS_PER_JOB_MAX:
+            fits = size + len(self._queue[0].item) <= _BATCH_BYTES_MAX
+            if (batch and not fits) or len(batch) == CALLS_PER_JOB_MAX:
                 break
             call = self._queue.popleft()
             if not call.future.cancelled():
@@ -209,6 +214,7 @@ class Dispatcher:
     def _send(self, activity: _Activity, batch: list[Call]) -> None:
         if not batch:
             return
+        self._upload.begin(sum(len(call.item) for call in batch), time.monotonic())
         try:
             key = self._key(batch[0].bundle)
             job, activity.current = activity.current or job_registry.take(key), None
@@ -221,6 +227,19 @@ class Dispatcher:
         except Exception as error:
             for call in batch:
                 call.settle(error=error)
+        finally:
+            self._upload.end(time.monotonic())
+
+    def _describe_upload(self) -> str:
+        if not self._upload.is_sending:
+            return ""
+        with self._changed:
+            queued = sum(len(call.item) for call in self._queue)
+        # The gateway describes the upload of a new job, but not appends. An older one does neither.
+        with contextlib.suppress(LullError):
+            if uploads := self._gateway.uploads():
+                return " ".join(uploads)
+        return self._upload.describe(queued)
 
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:
@@ -232,13 +251,16 @@ class Dispatcher:
 class _Activity:
     """The time from a call until none is unsettled."""
 
-    def __init__(self, unsettled: set[CallFuture], has_bar: bool) -> None:
+    def __init__(
+        self, unsettled: set[CallFuture], has_bar: bool, describe_upload: Callable[[], str]
+    ) -> None:
         self.submitted = 0
         self.finished = threading.Event()
         self.current: OpenJob | None = None
         self.jobs: list[OpenJob] = []
         """Those with pending calls."""
         self._unsettled = unsettled
+        self._describe_upload = describe_upload
         self._began_at = time.monotonic()
         self.display = Display("", self._status, has_bar)
 
@@ -253,6 +275,7 @@ class _Activity:
         status = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
         if status["reason"] == _AWAITS_INPUT:
             status["reason"] = ""
+        status["reason"] = status["reason"] or self._describe_upload()
         left = len(self._unsettled)
         done = self.submitted - left
         rate = done / (time.monotonic() - self._began_at)

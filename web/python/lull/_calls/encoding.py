@@ -20,7 +20,6 @@ from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.standard import reduce_standard
 
-CALL_BYTES_MAX = 16 * 2**20 - 1024
 _CALLS_REVISION = 3
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
 
@@ -132,17 +131,10 @@ class CallBundle(Bundle):
 
     def _encode(self, call: Invocation) -> bytes:
         try:
-            item = self._encoder.encode(tuple(call))
+            return self._encoder.encode(tuple(call))
         except UnsupportedValue as error:
             part = _CALL_PARTS.get(error.path.pop(), "") if error.path else "it"
             raise LullError(f"The call cannot be sent: {error.describe(part)}.") from None
-        if len(item) > CALL_BYTES_MAX:
-            raise LullError(
-                f"The call cannot be sent: its arguments take {len(item) / 2**20:.1f} MiB, and the "
-                "limit is 16. Put large data into a global variable, initargs or shared=.",
-                "too-large",
-            )
-        return item
 
     def _define(self, call: Invocation) -> None:
         job, function = self._job, call.function

@@ -15,8 +15,8 @@ from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._job import ENCODED_VALUE, RECONNECTS_MAX
 from lull._lines import read_lines
+from lull._request_body import post_fields
 from lull._submit import post_job, with_local_packages
-from lull._typed_json import dump_fields
 
 CALLS_PER_JOB_MAX = 100_000
 # A job accepts 2 000, but each append searches the earlier ones.
@@ -70,9 +70,9 @@ class OpenJob:
             is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
             if not self._is_open or is_full or time.time() > self._closes_at:
                 return False
-            body = dump_fields({"items": _as_items(calls)})
+            inputs = {"items": _as_items(calls)}
             try:
-                first = self._gateway.request("POST", f"/jobs/{self.id}/inputs", body)
+                first = post_fields(self._gateway, f"/jobs/{self.id}/inputs", inputs, {})
             except LullError:
                 return False
             self._appends += 1
