@@ -1,8 +1,12 @@
 import type { Job, Result } from '../sdk/types.ts';
+import { estimateBytes } from '../kernel/lib/encoding/estimate-bytes.ts';
 import { decidedRanges, itemsInRanges } from './decided-ranges.ts';
 
 /** The maximum number of results that the SDK returns per call. */
-const pageItems = 2_000;
+const pageItemsMax = 2_000;
+const firstPageItems = 4;
+/** A page arrives whole, so this bounds both its memory and the wait for it. */
+const pageBytes = 16 * 1024 * 1024;
 
 /**
  * The results that exist now, from item `from` on, in input order. Does not wait for unfinished
@@ -17,8 +21,16 @@ export async function* finishedResults(
   // An overview is truncated when a job has very many spans.
   if (itemsInRanges(ranges) < committed + failed) ranges.push([ranges.at(-1)?.[1] ?? 0, items]);
   let next = from;
+  let pageItems = firstPageItems;
   for (const [first, end] of ranges) {
-    for (next = Math.max(next, first); next < end; next += pageItems)
-      yield* await job.peek(next, pageItems);
+    next = Math.max(next, first);
+    while (next < end) {
+      const page = await job.peek(next, pageItems);
+      next += pageItems;
+      const fitting =
+        page.length === 0 ? Infinity : (page.length * pageBytes) / estimateBytes(page);
+      pageItems = Math.min(Math.ceil(fitting), pageItemsMax);
+      yield* page;
+    }
   }
 }

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
+import { estimateBytes } from '../kernel/lib/encoding/estimate-bytes.ts';
 import { VirtualClock } from '../kernel/testing/virtual-clock.ts';
 import type { Result } from '../sdk/types.ts';
 import { waitForEmbedder } from './handshake.ts';
 import { parseArgs, parseFrame } from './request-schemas.ts';
-import { ResultStream, estimateBytes } from './result-stream.ts';
+import { ResultStream } from './result-stream.ts';
 import { storagePartitionOf } from './storage-partition.ts';
 
 it('each embedding origin and each imported identity has its own storage partition', () => {

@@ -117,6 +117,14 @@ export function bytes(n: number): string {
   return `${unit > 0 && value < 9.95 ? decimal(value, 1).replace(/[.,]0$/, '') : Math.round(value)} ${units[unit]}`;
 }
 
+/** '12 MB of 200 MB at 1.2 MB/s, about 3 min left'. */
+export function formatTransfer(doneBytes: number, totalBytes: number, elapsedMs: number): string {
+  const amount = `${bytes(doneBytes)} of ${bytes(totalBytes)}`;
+  if (doneBytes === 0 || elapsedMs === 0) return amount;
+  const perSecond = (1_000 * doneBytes) / elapsedMs;
+  return `${amount} at ${bytes(perSecond)}/s, ${formatTimeLeft((totalBytes - doneBytes) / perSecond)}`;
+}
+
 /** 0, 0.04, 1.3, 21, 1 204. */
 export function rate(perSecond: number): string {
   if (perSecond <= 0) return '0';

@@ -3,6 +3,9 @@ import { useDeps } from '../shell/deps.ts';
 import { percent } from '../../text/format.ts';
 import { downloads, useDownload, type DownloadTarget } from './download-store.ts';
 
+/** For less, the line with the rate would only flicker. */
+const describedBytesMin = 1024 * 1024;
+
 /** A download button that turns into a progress bar. */
 export function DownloadButton({
   object,
@@ -46,13 +49,15 @@ export function DownloadButton({
 }
 
 export function hasDownloadOutcome(download: ReturnType<typeof useDownload>): boolean {
+  if (download?.kind === 'getting') return download.doneBytes > describedBytesMin;
   return download?.kind === 'failed' || (download?.kind === 'got' && download.preview !== null);
 }
 
-/** A preview of a small image or text, or the download's error. Nothing in a preview can run. */
+/** A download's rate, its error, or a preview of a small image or text. Nothing in a preview can run. */
 export function DownloadOutcome({ object }: { object: DownloadTarget }) {
   const download = useDownload(object.id);
-  if (download === undefined || download.kind === 'getting') return null;
+  if (download === undefined) return null;
+  if (download.kind === 'getting') return <p className="mute sm">Downloading {download.status}.</p>;
   const hide = (
     <button type="button" className="link sm" onClick={() => downloads.forget(object.id)}>
       Hide

@@ -1,6 +1,7 @@
 // Downloads of objects into files. Like uploads, they continue when the user navigates to another
 // page.
 import { useStore } from 'zustand';
+import { startTransferMeter } from '../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { save } from '../downloads/save-blob.ts';
@@ -11,7 +12,7 @@ export type Preview =
   | { readonly kind: 'text'; readonly text: string; readonly cut: boolean };
 
 export type Download =
-  | { readonly kind: 'getting'; readonly doneBytes: number }
+  | { readonly kind: 'getting'; readonly doneBytes: number; readonly status: string }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'got'; readonly preview: Preview | null };
 
@@ -38,11 +39,14 @@ export const downloads = {
     if (controllers.has(id)) return;
     const controller = new AbortController();
     controllers.set(id, controller);
-    set(id, { kind: 'getting', doneBytes: 0 });
+    const describe = startTransferMeter();
+    const onProgress = (doneBytes: number) =>
+      set(id, { kind: 'getting', doneBytes, status: describe(doneBytes, size) });
+    onProgress(0);
     try {
       const blob = await lull.get(id, {
         signal: controller.signal,
-        onProgress: (doneBytes) => set(id, { kind: 'getting', doneBytes }),
+        onProgress,
       });
       // Saved as an opaque type: a browser that opens the file instead of saving it must not render
       // it as a page of our origin.

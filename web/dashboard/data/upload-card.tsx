@@ -4,7 +4,6 @@ import { useEffect, useId, useRef, useState, type FormEvent } from 'react';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
-import { bytes, percent } from '../../text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from './object-names.ts';
 import { uploads, useUploads, type Upload } from './upload-queue.ts';
@@ -169,9 +168,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
               value={share}
               shares={[{ tone: 'tide', share }]}
             />
-            <span className="mute sm nowrap">
-              {percent(share)} of {bytes(size)}
-            </span>
+            <span className="mute sm">{step.status}</span>
           </span>
           <CancelButton upload={key} describedBy={id} />
         </li>

@@ -60,7 +60,11 @@ describe('uploads', () => {
     uploads.add(lull, [file('a')], null);
     await begun(pending, ['a']);
     pending[0]!.options.onProgress?.(4, 10);
-    expect(uploads.store.getState()[0]!.step).toEqual({ kind: 'putting', doneBytes: 4 });
+    expect(uploads.store.getState()[0]!.step).toEqual({
+      kind: 'putting',
+      doneBytes: 4,
+      status: expect.stringMatching(/^4 B of /),
+    });
   });
 
   it('can be cancelled while queued or running, which starts the next', async () => {

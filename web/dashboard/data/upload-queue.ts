@@ -1,5 +1,6 @@
 // The upload queue. Uploads continue when the user navigates to another page.
 import { useStore } from 'zustand';
+import { startTransferMeter } from '../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
@@ -7,7 +8,7 @@ import { uploadSizeError } from './storage-messages.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }
-  | { readonly kind: 'putting'; readonly doneBytes: number }
+  | { readonly kind: 'putting'; readonly doneBytes: number; readonly status: string }
   | { readonly kind: 'put'; readonly id: string }
   | { readonly kind: 'failed'; readonly message: string };
 
@@ -48,14 +49,17 @@ export function createUploads() {
   const put = async (lull: Pick<Lull, 'put'>, key: number, file: File) => {
     const controller = new AbortController();
     controllers.set(key, controller);
-    update(key, { kind: 'putting', doneBytes: 0 });
+    const describe = startTransferMeter();
+    const onProgress = (doneBytes: number) =>
+      update(key, { kind: 'putting', doneBytes, status: describe(doneBytes, file.size) });
+    onProgress(0);
     try {
       await assertReadable(file);
       const { object } = await lull.put(file, {
         name: file.name,
         type: file.type,
         signal: controller.signal,
-        onProgress: (doneBytes) => update(key, { kind: 'putting', doneBytes }),
+        onProgress,
       });
       update(key, { kind: 'put', id: object });
     } catch (error) {

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { templates } from '../../samples/templates.ts';
 import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
@@ -62,6 +62,21 @@ test.each([
   await page.chooseFiles('Input file', new File([bytes], 'lines.txt', { type: 'text/plain' }));
   await page.click('Submit job');
   await page.shows(reason);
+  expect(lull.jobs()).toEqual([]);
+});
+
+test('an upload shows its progress, and can be cancelled', async () => {
+  const { lull, page } = await openForm('Cancelled');
+  vi.spyOn(lull, 'put').mockImplementation((_, { signal, onProgress } = {}) => {
+    onProgress?.(2 ** 20, 200 * 2 ** 20);
+    return new Promise((_resolve, reject) => signal?.addEventListener('abort', reject));
+  });
+  await page.fill('Input type', 'file');
+  await page.chooseFiles('Input file', new File(['a\n'], 'lines.txt'));
+  await page.click('Submit job');
+  await page.shows('Uploading 1 MB of 200 MB');
+  await page.click('Cancel');
+  await page.shows('Donors can read');
   expect(lull.jobs()).toEqual([]);
 });
 

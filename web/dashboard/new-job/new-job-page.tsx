@@ -5,7 +5,6 @@ import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { bytes } from '../../text/format.ts';
 import { CodeCard } from './form/code-card.tsx';
 import { validateDraft, codeOf, forTrial, type DraftField } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
@@ -17,7 +16,7 @@ import { CheckingField, type Trial } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
 import { PurposeField } from './form/purpose-field.tsx';
 import { SamplePicker } from './form/sample-picker.tsx';
-import { submissions, useSubmissionOf, type SubmissionStep } from './submit/submission-store.ts';
+import { submissions, useSubmissionOf, type Submission } from './submit/submission-store.ts';
 import { TrialBar } from './trial/trial-bar.tsx';
 import { useDraftEditing, type FormMessage } from './draft/use-draft-editing.ts';
 import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
@@ -149,7 +148,7 @@ export function NewJobPage() {
               <Link to="/settings">private networks</Link>.
             </p>
           ) : (
-            <SubmissionProgress step={submission.step} />
+            <SubmissionProgress submission={submission} />
           )}
           <button type="submit" className="btn" disabled={isSubmitting}>
             Submit job
@@ -202,23 +201,17 @@ function Banner({
   );
 }
 
-function SubmissionProgress({ step }: { step: SubmissionStep }) {
+function SubmissionProgress({ submission: { step, cancel } }: { submission: Submission }) {
   if (step.kind === 'failed') return <Notice tone="coral">{step.message}</Notice>;
-  const share =
-    step.kind === 'uploading' && step.allBytes > 0
-      ? step.doneBytes / step.allBytes
-      : step.kind === 'handing-over'
-        ? (step.share ?? Number(!step.doing))
-        : 0;
+  const share = step.kind === 'handing-over' ? (step.share ?? Number(!step.doing)) : 0;
   return (
     <div className="handover" aria-live="polite">
       <span className="sm">
-        {step.kind === 'reading'
-          ? 'Reading the input …'
-          : step.kind === 'uploading'
-            ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …`
-            : step.doing || 'Submitting the job …'}{' '}
-        Keep this tab open.
+        {step.kind === 'reading' ? 'Reading the input …' : step.doing || 'Submitting the job …'}{' '}
+        Keep this tab open.{' '}
+        <button type="button" className="link" onClick={cancel}>
+          Cancel
+        </button>
       </span>
       <div className="bar" aria-hidden="true">
         <i className="tide" style={{ width: `${share * 100}%` }} />

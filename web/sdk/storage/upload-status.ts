@@ -1,4 +1,4 @@
-import { bytes, formatTimeLeft } from '../../text/format.ts';
+import { formatTransfer } from '../../text/format.ts';
 import type { UploadProgress } from './staged-uploads.ts';
 
 /** Describes a running upload, as a job's `reason`. */
@@ -6,10 +6,6 @@ export function uploadStatusOf(
   { sentBytes, totalBytes, isBehind }: UploadProgress,
   elapsedMs: number,
 ): string {
-  const amount = `Uploading ${bytes(sentBytes)} of ${bytes(totalBytes)}`;
-  if (sentBytes === 0 || elapsedMs === 0) return `${amount}.`;
-  const perSecond = (1_000 * sentBytes) / elapsedMs;
-  const left = formatTimeLeft((totalBytes - sentBytes) / perSecond);
-  const status = `${amount} at ${bytes(perSecond)}/s, ${left}.`;
-  return isBehind ? `${status} Donors await it.` : status;
+  const status = `Uploading ${formatTransfer(sentBytes, totalBytes, elapsedMs)}.`;
+  return isBehind && sentBytes > 0 ? `${status} Donors await it.` : status;
 }

@@ -3,10 +3,10 @@ import type { Job } from '../../../sdk/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
-import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
+import { reportUploadTo, type SubmissionStep } from '../../new-job/submit/submission-store.ts';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, plural } from '../../../text/format.ts';
+import { plural } from '../../../text/format.ts';
 
 /** Lets the submitter of an open job append input and close the job. */
 export function AppendInputCard({ job }: { job: Job }) {
@@ -37,7 +37,7 @@ export function AppendInputCard({ job }: { job: Job }) {
         },
         inputs,
         expires === undefined ? undefined : new Date(expires),
-        (doneBytes, allBytes) => setStep({ kind: 'uploading', doneBytes, allBytes }),
+        reportUploadTo(setStep),
       );
       setStep({ kind: 'handing-over' });
       await job.append(ready);
@@ -102,6 +102,4 @@ export function AppendInputCard({ job }: { job: Job }) {
 }
 
 const formatStep = (step: SubmissionStep): string =>
-  step.kind === 'uploading'
-    ? `Uploading, ${bytes(step.doneBytes)} of ${bytes(step.allBytes)} …`
-    : 'Appending …';
+  (step.kind === 'handing-over' && step.doing) || 'Appending …';

@@ -24,7 +24,11 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
     const manifest = snapshot.jobs?.find(({ id }) => id === job.id)?.manifest;
     return manifest?.columns;
   });
-  const download = (kind: DownloadKind) => run(() => downloadResults(job, kind, mine, columns));
+  const [transfer, setTransfer] = useState('');
+  const download = (kind: DownloadKind) =>
+    run(() =>
+      downloadResults(job, kind, mine, columns, setTransfer).finally(() => setTransfer('')),
+    );
   return (
     <div className="job-actions">
       <div className="actions">
@@ -83,6 +87,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           </button>
         ))}
       </div>
+      {transfer === '' ? null : <p className="mute sm">{transfer}</p>}
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </div>
   );

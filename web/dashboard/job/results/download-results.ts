@@ -1,5 +1,7 @@
 // Downloads a job's results or logs as a file.
 import type { Job, Result } from '../../../sdk/types.ts';
+import { startTransferMeter } from '../../formatting/transfer-meter.ts';
+import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../text/csv/paired-rows.ts';
 import { inputsWithCells, resultsTable } from '../../../text/csv/results-table.ts';
 import {
@@ -14,6 +16,8 @@ import { plural } from '../../../text/format.ts';
 import { finishedResults } from '../../../api/finished-results.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
+
+const progressEveryBytes = 1024 * 1024;
 
 /** Saves the log lines of all finished items, each after its item's index and a tab. */
 export async function downloadLogs(job: Job): Promise<void> {
@@ -43,10 +47,20 @@ export async function downloadResults(
   kind: DownloadKind,
   reduce: boolean,
   columns?: readonly string[],
+  onProgress?: (text: string) => void,
 ): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
-  for await (const result of finishedResults(job)) results.push(result);
+  const describe = startTransferMeter();
+  let [size, reported] = [0, 0];
+  for await (const result of finishedResults(job)) {
+    results.push(result);
+    size += estimateBytes(result);
+    if (size - reported < progressEveryBytes) continue;
+    reported = size;
+    const total = size * Math.max(1, (committed + failed) / results.length);
+    onProgress?.(`Downloading ${describe(size, total)}.`);
+  }
   await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
   const missing =
     Math.min(committed + failed, job.progress.committed + job.progress.failed) - results.length;

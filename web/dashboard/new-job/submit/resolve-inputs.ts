@@ -14,7 +14,7 @@ export interface InputResolvers {
  * yields nothing
  */
 export async function resolveInputs(
-  lull: Lull,
+  lull: Pick<Lull, 'put'>,
   { lookUp, generate }: InputResolvers,
   inputs: ValidatedInputs,
   expiresAt: Date | undefined,

@@ -1,5 +1,6 @@
 // Tracks job submissions outside the form, so that they continue when the user navigates away.
 import { useStore } from 'zustand';
+import { startTransferMeter } from '../../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../sdk/types.ts';
 import type { DraftFile } from '../files/draft-files.ts';
@@ -9,9 +10,8 @@ import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 
 export type SubmissionStep =
   | { readonly kind: 'reading' }
-  | { readonly kind: 'uploading'; readonly doneBytes: number; readonly allBytes: number }
   /**
-   * The code, records and manifest are being sent to their holders. `doing` describes any
+   * Files, code, records and the manifest are being sent to their holders. `doing` describes any
    * preparation before that, or a large upload.
    */
   | { readonly kind: 'handing-over'; readonly doing?: string; readonly share?: number | undefined }
@@ -23,6 +23,20 @@ export interface Submission {
   /** The draft being submitted, so that it is not submitted twice. */
   readonly of: unknown;
   readonly step: SubmissionStep;
+  readonly cancel: () => void;
+}
+
+/** Returns the `onProgress` of an upload that begins now. */
+export function reportUploadTo(
+  onStep: (step: SubmissionStep) => void,
+): (doneBytes: number, allBytes: number) => void {
+  const describe = startTransferMeter();
+  return (doneBytes, allBytes) =>
+    onStep({
+      kind: 'handing-over',
+      doing: `Uploading ${describe(doneBytes, allBytes)}.`,
+      share: doneBytes / Math.max(1, allBytes),
+    });
 }
 
 const store = createStore<readonly Submission[]>(() => []);
@@ -54,41 +68,59 @@ export const submissions = {
     of: unknown,
   ): Promise<Job | null> {
     const key = nextKey++;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const cancel = () => {
+      setStep(key, { kind: 'handing-over', doing: 'Cancelling …' });
+      controller.abort();
+    };
     store.setState(
       (all) => [
         ...all.filter(({ step }) => step.kind !== 'failed'),
-        { key, name: spec.name, of, step: { kind: 'reading' } },
+        { key, name: spec.name, of, step: { kind: 'reading' }, cancel },
       ],
       true,
     );
     try {
-      const uploading = (doneBytes: number, allBytes: number) =>
-        setStep(key, { kind: 'uploading', doneBytes, allBytes });
+      const report = (step: SubmissionStep) => {
+        if (!signal.aborted) setStep(key, step);
+      };
+      const uploader: Pick<Lull, 'put'> = {
+        put: (data, options) => lull.put(data, { ...options, signal }),
+      };
       // Report missing files before uploading anything.
       const draftFiles = await files();
-      const ready = await resolveInputs(lull, resolvers, inputs, spec.expiresAt, uploading);
+      const ready = await resolveInputs(
+        uploader,
+        resolvers,
+        inputs,
+        spec.expiresAt,
+        reportUploadTo(report),
+      );
       const shared = await uploadFiles(
-        lull,
+        uploader,
         resolvers.lookUp,
         draftFiles,
         spec.expiresAt,
-        uploading,
+        reportUploadTo(report),
       );
-      setStep(key, { kind: 'handing-over' });
-      const job = lull.map(spec.code, ready, { ...spec, ...shared });
+      report({ kind: 'handing-over' });
+      const job = lull.map(spec.code, ready, { ...spec, ...shared, signal });
       job.subscribe(
         () =>
           job.state === 'uploading' &&
-          setStep(key, { kind: 'handing-over', doing: job.reason, share: job.uploadedShare }),
+          report({ kind: 'handing-over', doing: job.reason, share: job.uploadedShare }),
       );
       await job.ready;
       drop(key);
       return job;
     } catch (error) {
-      setStep(key, {
-        kind: 'failed',
-        message: error instanceof Error && error.message !== '' ? error.message : String(error),
-      });
+      if (signal.aborted) drop(key);
+      else
+        setStep(key, {
+          kind: 'failed',
+          message: error instanceof Error && error.message !== '' ? error.message : String(error),
+        });
       return null;
     }
   },
