@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-_SHOWN_BYTES_MIN = 2**20
+_UPLOAD_BYTES_MIN = 2**20
 
 
 class UploadMeter:
@@ -24,10 +24,10 @@ class UploadMeter:
     def describe(self, queued: int) -> str:
         """Empty if little is left, counting the `queued` bytes."""
         sent, left = self._sent, self._sending + queued
-        if left < _SHOWN_BYTES_MIN:
+        if left < _UPLOAD_BYTES_MIN:
             return ""
         text = f"Uploading {sent / 2**20:,.0f} of {(sent + left) / 2**20:,.0f} MB"
-        if sent < _SHOWN_BYTES_MIN or not self._seconds:
+        if sent < _UPLOAD_BYTES_MIN or not self._seconds:
             return f"{text}."
         rate = sent / self._seconds
         minutes, seconds = divmod(round(left / rate), 60)
