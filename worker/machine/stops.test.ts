@@ -12,7 +12,7 @@ import { contentOf } from './file-system.ts';
 import type { Machine, MachineHost } from './machine-state.ts';
 import { Scheduler, type MachineProgram } from './thread-scheduler.ts';
 import { restoreSnapshot, Snapshots } from './snapshot-codec.ts';
-import { bytesOf } from './testing/bytes-of.ts';
+import { canonicalBytes } from './canonical-state-bytes.ts';
 import { compiled } from './testing/programs.ts';
 import { twoThreads } from './testing/two-threads.ts';
 
@@ -82,7 +82,7 @@ const endOf = (scheduler: Scheduler) => {
   return {
     output: new TextDecoder().decode(contentOf(machine.output)),
     polls: machine.polls,
-    state: bytesOf(machine, scheduler.memories()),
+    state: canonicalBytes(machine, scheduler.memories(), null),
   };
 };
 
