@@ -61,10 +61,10 @@ for (const [name, command, output] of [
           ? inChromium.evaluate(runLeg, leg)
           : inFirefox.evaluate(runLeg, leg));
       }
-      // Programs that have ended have no memory, so the last stop is compared too.
-      expect(last.hash, where).toBe(
-        (await inChromium.evaluate(runLeg, { ...run, polls: instants.at(-1)! })).hash,
-      );
+      // Programs that have ended have no memory, so the last stop is compared too. The reference
+      // pauses alike, because a stop within a time slice leaves a trace in a dead local.
+      const reference = { ...run, pauses: instants, polls: instants.at(-1)! };
+      expect(last.hash, where).toBe((await inChromium.evaluate(runLeg, reference)).hash);
       const end = await inFirefox.evaluate(runLeg, { ...run, from: last.pieces });
       expect(end, where).toMatchObject({
         output: whole.output,

@@ -1,7 +1,7 @@
 // Programs that are stopped anywhere, saved, and resumed in a fresh machine end as if they had
 // never been stopped.
 import { beforeAll, expect, test } from 'vitest';
-import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { concatBytes, equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
 import { readStoppableMetadata, stoppableSection } from '../../web/values/wasi/stoppable-format.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
@@ -113,6 +113,24 @@ test.each([
   expect(scheduler.run()).toBe('done');
   expect(endOf(scheduler)).toEqual(expected);
 });
+
+// Interval checks rely on this: donors pause between time slices, and not at the same ones.
+test.each(['numbers | sorted | digest', 'threads'])(
+  '%s: moving between time slices leaves no trace in the state',
+  async (line) => {
+    let moved = new Scheduler(await made(line), programs, outside);
+    for (let slice = 0; slice < 5; slice++) {
+      moved.run({ mayGoOn: () => false });
+      const saved = concatBytes(new Snapshots().take(moved.machine, moved.memories(), null).parts);
+      const polls = moved.machine.polls + 1;
+      const unmoved = new Scheduler(await made(line), programs, outside);
+      expect([moved.run({ polls }), unmoved.run({ polls })]).toEqual(['paused', 'paused']);
+      expect(equalBytes(endOf(moved).state, endOf(unmoved).state)).toBe(true);
+      const { machine, memories } = restoreSnapshot([saved]);
+      moved = new Scheduler(machine, programs, outside, memories);
+    }
+  },
+);
 
 test('writing to a pipe without readers exits quietly, and a deadlock is reported', async () => {
   add(

@@ -13,7 +13,7 @@ import {
 } from '../machine-state.ts';
 import { restoreSnapshot } from '../snapshot-codec.ts';
 import { posixFunctions } from '../wasi-posix.ts';
-import { bytesOf } from './bytes-of.ts';
+import { canonicalBytes } from '../canonical-state-bytes.ts';
 
 /** Addresses: where a call returns its value, an I/O vector, and the buffer that it points to. */
 export const [result, vector, buffer] = [0, 64, 128];
@@ -68,7 +68,7 @@ export class Syscalls {
 
   /** Continues from a snapshot. */
   migrate(): void {
-    this.machine = restoreSnapshot([bytesOf(this.machine, new Map())]).machine;
+    this.machine = restoreSnapshot([canonicalBytes(this.machine, new Map(), null)]).machine;
     this.#functions = this.#link();
   }
 
