@@ -334,6 +334,13 @@ def run(path, task):
     expect(cold).toEqual(warm);
   }, 60_000);
 
+  test('a file named __proto__ is listed', async () => {
+    await open('import os\ndef run(item):\n    return os.listdir("d")', {
+      shared: packOf({ 'd/__proto__': 'one', 'd/b': 'two' }),
+    });
+    expect(await python.run(0)).toEqual(['__proto__', 'b']);
+  }, 60_000);
+
   test('they can be listed, mapped, appended to and replaced', async () => {
     const code = `
 import mmap, os

@@ -6,6 +6,7 @@ import { decodeItemForPython } from '../../../web/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
+import { allowAnyFileName } from './allow-any-file-name.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { PackedMount } from './packed-mount.ts';
@@ -76,6 +77,7 @@ export async function openProgram(
     const environment = Environment.activate({ ...context, elapsed });
     const python = await start();
     heap = (python as unknown as { readonly _module: typeof heap })._module;
+    allowAnyFileName(python);
     mount = context.packed && new PackedMount(python, context.packed, context.elapsed);
     await putFiles(python, context);
     running = await programIn(python, context, environment, mount, () => (running = undefined));
