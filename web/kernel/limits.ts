@@ -356,7 +356,7 @@ export const interruptionsMax = 3;
 export const memoryPerItemSize = 4;
 export const itemMiBRange = [16, 512] as const;
 /** A donor budgets this many times the size of a large item and its result, for their copies. */
-export const itemCopies = 6;
+export const itemCopies = 8;
 /** A state that a function saves itself. */
 export const checkpointValueBytesMax = 16 * 1024 * 1024;
 /** The full state of an unfinished item, or one increment. A larger state is not saved. */

@@ -64,7 +64,7 @@ test.each([
   const script = () => ({ ms: 30_000, value: startedAt.push(net.clock.now()) });
   const { net, donors, lull } = await open('memory', script, 1);
   await net.settle(donors[0]!.lull.donate(true, { cores: 2, memoryMiB }));
-  await net.settle(lull.map(code, fileItems(2, 37 * MiB)).values());
+  await net.settle(lull.map(code, fileItems(2, 30 * MiB)).values());
   expect(startedAt.filter((at) => at < startedAt[0]! + 30_000)).toHaveLength(atOnce);
 });
 

@@ -18,7 +18,7 @@ export function filterReasonOf(
   self: IdentityId,
 ): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (filter === undefined) return '';
-  const itemsMiB = (largeItemBytesOf(manifest.input) / 2 ** 20) * itemCopies;
+  const itemsMiB = Math.floor(largeItemBytesOf(manifest.input) / 2 ** 20) * itemCopies;
   if (Math.max(manifest.memoryMiB ?? 0, itemsMiB) > filter.memoryMiB) return 'job-memory';
   const { math } = manifest;
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
