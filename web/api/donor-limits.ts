@@ -39,8 +39,16 @@ export const donorLimits: OptionsOf<Limits> = {
     'How long the machine must be idle before work starts.',
     'a number of at least 0',
   ),
-  memoryMiB: count('memoryMiB', '--memory <MiB>', 'Memory for all workers together.'),
-  storageMiB: count('storageMiB', '--storage <MiB>', "Disk space for other people's data."),
+  memoryMiB: count(
+    'memoryMiB',
+    '--memory <MiB>',
+    'Memory for all workers together. Default: a quarter of what the browser reports, and at least 512.',
+  ),
+  storageMiB: count(
+    'storageMiB',
+    '--storage <MiB>',
+    "Disk space for other people's data. Default: 1024.",
+  ),
   uploadMiBPerDay: count('uploadMiBPerDay', '--upload <MiB>', 'Data sent per day.'),
   downloadMiBPerDay: count('downloadMiBPerDay', '--download <MiB>', 'Data received per day.'),
   onBattery: limit('onBattery', 'a boolean', 'Also compute on battery.', { usage: '--on-battery' }),

@@ -195,7 +195,7 @@ export const jobOptions = {
       },
       memoryMiB: {
         ...integer(1, limits.memoryMiBMax),
-        description: 'How large a WebAssembly memory may grow.',
+        description: `How large a WebAssembly memory may grow. An item or result may be a quarter of it. Default: ${limits.wasmMiBDefault}.`,
         flag: { usage: '--memory <MiB>', parse: parseNumber },
       },
     },

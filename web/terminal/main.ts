@@ -88,7 +88,7 @@ function exitCodeOf(error: unknown): number | undefined {
   if (!(error instanceof LullError)) return undefined;
   return error.code === 'unreachable'
     ? exitCodes.unreachable
-    : error.code === 'bad-input'
+    : error.code === 'bad-input' || error.code === 'too-large'
       ? exitCodes.usage
       : exitCodes.failed;
 }

@@ -1,5 +1,5 @@
 // Lists and validates a job's shared files, programs and packages before any is stored.
-import { isSharedPath } from '../../kernel/lib/jobs/validate-shared-path.ts';
+import { isSharedPath, sharedPathCharsMax } from '../../kernel/lib/jobs/validate-shared-path.ts';
 import { sharedFilesMax } from '../../kernel/limits.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { badInput, LullError } from '../errors.ts';
@@ -35,6 +35,10 @@ export function listSharedFiles({
   for (const { role, path, data } of files) {
     if (role === 'package' && path === '')
       throw badInput("A package must be a File or a stored object with the wheel's file name.");
+    if (path.length > sharedPathCharsMax)
+      throw badInput(
+        `The shared file path "${path.slice(0, 100)}…" has ${path.length} characters, but the limit is ${sharedPathCharsMax}.`,
+      );
     if (!isSharedPath(path))
       throw badInput(
         `Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..".`,

@@ -1,12 +1,12 @@
 // Validates the path of a shared file: relative to the working folder, and the same on every
 // machine.
 
-const charsMax = 250;
+export const sharedPathCharsMax = 250;
 
 /** Each part is a name, neither '.' nor '..'. */
 export const isSharedPath = (path: string): boolean =>
   path.length > 0 &&
-  path.length <= charsMax &&
+  path.length <= sharedPathCharsMax &&
   path.split('/').every((part) => part !== '' && part !== '.' && part !== '..' && isPlain(part));
 
 const isPlain = (part: string) => !/[\\\p{Cc}]/u.test(part);
