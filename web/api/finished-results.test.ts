@@ -3,8 +3,8 @@ import { TestNetwork } from '../sdk/testing/test-network.ts';
 import { finishedResults } from './finished-results.ts';
 
 test.each([
-  { bytes: 10, pages: [4, 2_000] },
-  { bytes: 2 ** 20, pages: [4, 16, 16] },
+  { bytes: 10, pages: [1, 2_000] },
+  { bytes: 2 ** 20, pages: [1, 16, 16] },
 ])('results of $bytes bytes are read in pages of $pages', async ({ bytes, pages }) => {
   const script = () => ({ ms: 10, value: { files: [new Uint8Array(bytes)] } });
   const net = await TestNetwork.open('pages', { groups: 1, size: 2, script });

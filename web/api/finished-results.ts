@@ -4,7 +4,6 @@ import { decidedRanges, itemsInRanges } from './decided-ranges.ts';
 
 /** The maximum number of results that the SDK returns per call. */
 const pageItemsMax = 2_000;
-const firstPageItems = 4;
 /** A page arrives whole, so this bounds both its memory and the wait for it. */
 const pageBytes = 16 * 1024 * 1024;
 
@@ -21,7 +20,7 @@ export async function* finishedResults(
   // An overview is truncated when a job has very many spans.
   if (itemsInRanges(ranges) < committed + failed) ranges.push([ranges.at(-1)?.[1] ?? 0, items]);
   let next = from;
-  let pageItems = firstPageItems;
+  let pageItems = 1;
   for (const [first, end] of ranges) {
     next = Math.max(next, first);
     while (next < end) {

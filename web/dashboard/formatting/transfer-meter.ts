@@ -1,8 +1,15 @@
 import { formatTransfer } from '../../text/format.ts';
 
-/** Returns a function that describes the progress of a transfer that begins now. */
+/**
+ * Returns a function that describes the progress of a transfer. The rate counts from its first
+ * call, because an upload spends seconds on reading and hashing before that.
+ */
 export function startTransferMeter(): (doneBytes: number, totalBytes: number) => string {
-  const startedAt = performance.now();
-  return (doneBytes, totalBytes) =>
-    formatTransfer(doneBytes, totalBytes, performance.now() - startedAt);
+  let first: { readonly atMs: number; readonly bytes: number } | undefined;
+  return (doneBytes, totalBytes) => {
+    first ??= { atMs: performance.now(), bytes: doneBytes };
+    const timedBytes = doneBytes - first.bytes;
+    const msPerByte = timedBytes > 0 ? (performance.now() - first.atMs) / timedBytes : 0;
+    return formatTransfer(doneBytes, totalBytes, doneBytes * msPerByte);
+  };
 }

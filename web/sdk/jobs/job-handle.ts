@@ -66,6 +66,8 @@ import type {
   Standing,
 } from '../types.ts';
 import type { Finding } from '../usage-types.ts';
+import type { DownloadTracker } from '../results/result-blob-cache.ts';
+import { downloadStatusOf } from '../storage/transfer-status.ts';
 import { unreadableReason } from '../results/unreadable-reason.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
@@ -99,6 +101,7 @@ export class JobHandle implements Job {
   #submissionError = '';
   #statusMessage = '';
   #uploadStatus = '';
+  #downloadStatus = '';
   #ranEarly = false;
   #closable = false;
   #isCheckingClosable = false;
@@ -170,6 +173,7 @@ export class JobHandle implements Job {
     return (
       this.#submissionError ||
       (this.#hasStopped ? '' : this.#uploadStatus) ||
+      (this.#hasStopped && this.state !== 'done' ? '' : this.#downloadStatus) ||
       this.#summary?.reason ||
       (this.#awaitsHolders ? unreadableReason : this.#statusMessage)
     );
@@ -226,8 +230,10 @@ export class JobHandle implements Job {
     this.uploadedShare = share;
     if (message === this.#uploadStatus) return;
     this.#uploadStatus = message;
-    this.#ranEarly = true;
-    this.#runsEarly.resolve();
+    if (message !== '' && this.id !== '') {
+      this.#ranEarly = true;
+      this.#runsEarly.resolve();
+    }
     this.#notify();
   }
 
@@ -592,10 +598,23 @@ export class JobHandle implements Job {
         () => hasEnded(this.#summary!),
         (unreadable) => this.#afterRead(unreadable),
         (invalid) => recomputeInvalid(this.host.bus(), this.#summary!, invalid),
+        (totalBytes) => this.#trackDownload(totalBytes),
       );
       this.#readers.set(id, reader);
     }
     return reader;
+  }
+
+  #trackDownload(totalBytes: number): ReturnType<DownloadTracker> {
+    const began = this.host.now();
+    const show = (status: string) => {
+      this.#downloadStatus = status;
+      this.#notify();
+    };
+    return {
+      update: (doneBytes) => show(downloadStatusOf(doneBytes, totalBytes, this.host.now() - began)),
+      end: () => show(''),
+    };
   }
 
   #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {

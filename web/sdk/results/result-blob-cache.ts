@@ -25,12 +25,19 @@ interface Entry {
   bytes: number;
 }
 
+/** Starts to show the download of a blob so large that its readers see nothing for a while. */
+export type DownloadTracker = (totalBytes: number) => {
+  update(doneBytes: number): void;
+  end(): void;
+};
+
 export class ResultBlobCache {
   readonly #entries = new Map<ObjectId, Entry>();
 
   constructor(
     private readonly bus: () => Bus,
     private readonly job: JobManifest,
+    private readonly trackDownload?: DownloadTracker,
   ) {}
 
   /** Undefined if the object is not a result blob. @throws LullError */
@@ -75,22 +82,32 @@ export class ResultBlobCache {
     if (size > resultBlobBytesMaxOf(this.job)) return undefined;
     this.#makeRoomFor(size);
     entry.bytes = size;
+    const download = size > bytesAhead ? this.trackDownload?.(size) : undefined;
+    const chunks: Uint8Array[] = [];
+    try {
+      for (const segment of segments.keys()) {
+        chunks.push(...(await this.#fetchSegment(entry.id, segment)));
+        download?.update(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+      }
+    } finally {
+      download?.end();
+    }
+    return decodeResultBlob(concatBytes(chunks));
+  }
+
+  async #fetchSegment(object: ObjectId, segment: number): Promise<readonly Uint8Array[]> {
     const bus = this.bus();
     // Pin results in the submitter's browser, quota permitting, because all donors may leave
     // afterwards.
     const pin = bus.self.identity === this.job.submitter;
-    const chunks: Uint8Array[] = [];
-    for (const segment of segments.keys()) {
-      const reply = await bus.ask(
-        blocksContract,
-        'segments',
-        'get',
-        { object: entry.id, segment, pin, borrowed: true },
-        { timeoutMs: slowTransferMsMax },
-      );
-      chunks.push(...valueOf(reply, 'A result could not be fetched').buffers);
-    }
-    return decodeResultBlob(concatBytes(chunks));
+    const reply = await bus.ask(
+      blocksContract,
+      'segments',
+      'get',
+      { object, segment, pin, borrowed: true },
+      { timeoutMs: slowTransferMsMax },
+    );
+    return valueOf(reply, 'A result could not be fetched').buffers;
   }
 
   #makeRoomFor(size: number): void {

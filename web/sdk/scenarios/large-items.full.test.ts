@@ -38,10 +38,15 @@ test('large items among small ones arrive whole, also after their submitter has 
   expect(checksumsOf(inputs)).toEqual(checksumsOf(files));
 });
 
-test('a result may be larger than a message', async () => {
+test('a result may be larger than a message, and its download is shown', async () => {
   const files = fileItems(1, 70 * MiB);
   const { net, lull } = await open('result', () => ({ ms: 10, value: files[0] }), 1);
-  const values = (await net.settle(lull.map(code, [0]).values())) as Uint8Array[];
+  const job = lull.map(code, [0]);
+  const reasons = new Set<string>();
+  job.subscribe(() => reasons.add(job.reason));
+  const values = (await net.settle(job.values())) as Uint8Array[];
+  expect([...reasons]).toContainEqual(expect.stringMatching(/^Downloading \d+ MB of 70 MB/));
+  expect(job.reason).toBe('');
   expect(checksumsOf(values)).toEqual(checksumsOf(files));
 });
 

@@ -200,9 +200,12 @@ test.each(['cancel', 'abort'])('the upload stops on %s', async (how) => {
 });
 
 test("input that does not fit in the submitter's store is sent before the job starts", async () => {
-  const { net, submitter, start, expectComplete } = await open('small store', { donors: 2 });
+  const { net, submitter, expectComplete } = await open('small store', { donors: 2 });
   await net.setLimits([submitter], { storageMiB: 2 });
-  const job = await start();
+  const job = submitter.lull.map('export default checksum', files);
+  await net.eventually(() => /^Uploading .+B of 3\.8 MB at /.test(job.reason));
+  expect(job.id).toBe('');
+  await net.settle(job.ready);
   expect(job.closable).toBe(true);
   await expectComplete(job);
 });

@@ -32,7 +32,11 @@ interface StagedObject {
 export class StagedUploads {
   readonly #staged: StagedObject[] = [];
 
-  constructor(private readonly host: { bus(): Bus; readonly random: Random }) {}
+  constructor(
+    private readonly host: { bus(): Bus; readonly random: Random },
+    /** Starts to show the upload of an object that cannot be staged. */
+    private readonly trackUpload?: () => (progress: UploadProgress) => void,
+  ) {}
 
   /** `source` may be read more than once. @throws LullError */
   readonly put = async (source: SegmentSource, settings: PutSettings): Promise<StoredObject> => {
@@ -49,8 +53,7 @@ export class StagedUploads {
       return stored;
     } catch (error) {
       if (!(error instanceof LullError) || error.code !== 'storage') throw error;
-      // It does not fit in this tab's store, so it is sent as it is read.
-      return putSegments(bus, source(), settings);
+      return this.#putDirectly(bus, source, settings);
     }
   };
 
@@ -86,6 +89,26 @@ export class StagedUploads {
   async abandon(): Promise<void> {
     for (const { stored } of this.#staged.splice(0))
       await this.host.bus().ask(blocksContract, 'seeds', 'delete', { id: stored.object });
+  }
+
+  /** What does not fit in this tab's store is sent as it is read. */
+  async #putDirectly(
+    bus: Bus,
+    source: SegmentSource,
+    settings: PutSettings,
+  ): Promise<StoredObject> {
+    if (this.trackUpload === undefined) return putSegments(bus, source(), settings);
+    let [sentBytes, totalBytes] = [0, 0];
+    for await (const segment of source()) {
+      throwIfAborted(settings.signal);
+      totalBytes += segment.length;
+    }
+    const show = this.trackUpload();
+    const onSegment = (bytes: number) => {
+      settings.onSegment?.(bytes);
+      show({ sentBytes: (sentBytes += bytes), totalBytes, isBehind: false });
+    };
+    return putSegments(bus, source(), { ...settings, onSegment });
   }
 
   async #nextStatus(staged: StagedObject) {

@@ -14,7 +14,7 @@ import type { JobRegistry } from '../jobs/job-registry.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
 import { StagedUploads, type UploadProgress } from '../storage/staged-uploads.ts';
-import { uploadStatusOf } from '../storage/upload-status.ts';
+import { uploadStatusOf } from '../storage/transfer-status.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { JobQuota } from './job-quota.ts';
 import { checkSpec } from './validate-spec.ts';
@@ -62,7 +62,7 @@ export class JobSubmitter {
 
   async #submit(handle: JobHandle, spec: JobSpec): Promise<void> {
     await this.host.started;
-    const uploads = new StagedUploads(this.host);
+    const uploads = new StagedUploads(this.host, () => this.#trackUpload(handle));
     await uploads.abandonOnError(async () => {
       const announce = () => this.#announce(handle, spec, uploads);
       await this.#quota.take(() => this.#submissions.run(announce));
@@ -123,12 +123,11 @@ export class JobSubmitter {
     uploads: StagedUploads,
     signal: AbortSignal | undefined,
   ): Promise<void> {
-    const { host, kernel, jobs } = this;
+    const { kernel, jobs } = this;
     const id = handle.id as JobId;
-    const startedAt = host.clock.now();
+    const show = this.#trackUpload(handle);
     const onProgress = async (progress: UploadProgress) => {
-      const status = uploadStatusOf(progress, host.clock.now() - startedAt);
-      handle.setUploadStatus(status, progress.sentBytes / progress.totalBytes);
+      show(progress);
       if (jobs.summaryOf(id)?.state === 'cancelled') await uploads.abandon();
     };
     try {
@@ -139,6 +138,16 @@ export class JobSubmitter {
     } finally {
       handle.setUploadStatus('');
     }
+  }
+
+  #trackUpload(handle: JobHandle): (progress: UploadProgress) => void {
+    const { clock } = this.host;
+    const startedAt = clock.now();
+    return (progress) =>
+      handle.setUploadStatus(
+        uploadStatusOf(progress, clock.now() - startedAt),
+        progress.sentBytes / progress.totalBytes,
+      );
   }
 
   /** Takes minutes for a large program, so it is not repeated after a kernel restart. */

@@ -1,6 +1,6 @@
 // Describes what the gateway is sending to the network, for clients whose requests wait for it.
 import type { NodeNet } from '../../node/connect.ts';
-import { uploadStatusOf } from '../../sdk/storage/upload-status.ts';
+import { uploadStatusOf } from '../../sdk/storage/transfer-status.ts';
 import type { ObjectRef, PutOptions } from '../../sdk/types.ts';
 
 export class RunningUploads {

@@ -166,7 +166,7 @@ test('on a full disk, waits until other peers store the job, and prints the comm
   const { exitCode, calls, complaints } = await mapped(1, full, [], fake);
   expect(exitCode).toBe(exitCodes.outputFailed);
   expect(complaints).toBe(
-    `lull: ${full.message} The job is kept: "lull results ${id}" prints its results.\n`,
+    `lull: ${full.message} The job is kept: "lull results ${id} --json" prints its results.\n`,
   );
   expect(isStored).toBe(true);
   expect(calls).not.toContain('cancel');
@@ -174,11 +174,11 @@ test('on a full disk, waits until other peers store the job, and prints the comm
 
 test('the command that collects a kept job saves its files too', async () => {
   const { complaints } = await mapped(0, full, ['--out', join(folder, 'kept')]);
-  expect(complaints).toContain(`"lull results ${id} --out <new folder>"`);
+  expect(complaints).toContain(`"lull results ${id} --json --out <new folder>"`);
 });
 
 test('reports the job id on standard error if standard output fails', async () => {
-  expect((await mapped(0, full, ['--detach'])).complaints).toContain(`"lull results ${id}"`);
+  expect((await mapped(0, full, ['--detach'])).complaints).toContain(`"lull results ${id} --json"`);
 });
 
 test('a broken pipe after some output pauses the job silently', async () => {
@@ -190,7 +190,7 @@ test('a broken pipe after some output pauses the job silently', async () => {
 test('a broken pipe before any output is reported, and the job continues', async () => {
   const { exitCode, calls, complaints } = await mapped(0, gone);
   expect(exitCode).toBe(exitCodes.outputFailed);
-  expect(complaints).toContain(`broken pipe. The job is kept: "lull results ${id}"`);
+  expect(complaints).toContain(`broken pipe. The job is kept: "lull results ${id} --json"`);
   expect(calls).not.toContain('pause');
 });
 

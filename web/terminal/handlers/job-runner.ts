@@ -1,6 +1,7 @@
 // Implements the commands that act on one job: submits it, streams its input and results, and
 // handles interruption.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { NodeNet } from '../../node/connect.ts';
@@ -283,11 +284,7 @@ class JobRunner {
       await this.#pause(job);
       return exitCodes.brokenPipe;
     }
-    const { out } = this.command;
-    const flags = `${this.#reduces ? ' --reduced' : ''}${out === undefined ? '' : ' --out <new folder>'}`;
-    this.#report(
-      `${message} The job is kept: "lull results ${job.id}${flags}" prints its results.`,
-    );
+    this.#report(`${message} The job is kept: ${this.#resultsCommand(job)} prints its results.`);
     await this.#waitUntilDetached(job, feeding);
     return exitCodes.outputFailed;
   }
@@ -430,10 +427,15 @@ class JobRunner {
     return hasEnded(job) || succeedsWithin(finalCallMsMax, job.pause());
   }
 
+  /** The command that writes what this one would have. */
+  #resultsCommand({ id }: Job): string {
+    const { form, out } = this.command;
+    return `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
+  }
+
   #howToContinue(job: Job, isPaused: boolean): string {
     const { id } = job;
-    const { form, out } = this.command;
-    const results = `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
+    const results = this.#resultsCommand(job);
     if (!isPaused)
       return `The job could not be paused and may still be running. Stop it with "lull pause ${id}", or collect it with ${results}.`;
     if (hasEnded(job)) return `The job has already ended: ${results} prints its results.`;
@@ -460,7 +462,7 @@ class JobRunner {
     if (reason === unreadableReason)
       return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
     const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
-    return isUndelivered
+    return isUndelivered && !isTransferStatus(reason)
       ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.'
       : '';
   }

@@ -1,5 +1,6 @@
 // A single-line progress bar for a terminal.
 import { bytes } from '../../text/format.ts';
+import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 import type { Download } from './download-meter.ts';
 import type { JobStatusReport } from './job-status.ts';
 
@@ -12,7 +13,8 @@ export function progressLine(
   columns: number,
   download?: Download,
 ): string {
-  if (state === 'uploading' && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
+  const isOnlyProgress = state === 'uploading' || (isTransferStatus(reason) && !download);
+  if (isOnlyProgress && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
   const { items, committed, failed, ratePerSecond } = progress;
   const etaSeconds = Math.max(
     progress.etaSeconds ?? 0,

@@ -59,3 +59,18 @@ test.each([
     );
   expect([0, 5, 15, 20, 30].flatMap((at) => check(at) ?? [])).toEqual(reported);
 });
+
+test('a download is reported at intervals too', () => {
+  const watch = new StallDetector();
+  const progress = {
+    items: 1,
+    committed: 1,
+    failed: 0,
+    running: 0,
+    ratePerSecond: 0,
+    etaSeconds: null,
+  };
+  const check = (at: number) =>
+    watch.check({ state: 'done', reason: `Downloading ${at} MB`, progress }, at * 1_000);
+  expect([0, 11, 15, 16].flatMap((at) => check(at) ?? [])).toEqual(['Downloading 15 MB']);
+});

@@ -1,9 +1,10 @@
 // Detects that a job makes no progress, and reports why. There is no progress bar to show that when
 // standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
+import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 
 const stallMs = 10_000;
-const uploadEveryMs = 15_000;
+const transferEveryMs = 15_000;
 
 export class StallDetector {
   #decided = -1;
@@ -21,9 +22,9 @@ export class StallDetector {
     nowMs: number,
   ): string | undefined {
     const decided = progress.committed + progress.failed;
-    // An upload's reason changes all the time, so it is reported at intervals.
-    if (state === 'uploading' && this.#decided >= 0) {
-      if (nowMs - this.#since < uploadEveryMs || reason === '' || this.hasBar) return undefined;
+    // A transfer's reason changes all the time, so it is reported at intervals.
+    if ((state === 'uploading' || isTransferStatus(reason)) && this.#decided >= 0) {
+      if (nowMs - this.#since < transferEveryMs || reason === '' || this.hasBar) return undefined;
       this.#since = nowMs;
       return reason;
     }

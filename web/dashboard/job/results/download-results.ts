@@ -1,6 +1,5 @@
 // Downloads a job's results or logs as a file.
 import type { Job, Result } from '../../../sdk/types.ts';
-import { startTransferMeter } from '../../formatting/transfer-meter.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../text/csv/paired-rows.ts';
 import { inputsWithCells, resultsTable } from '../../../text/csv/results-table.ts';
@@ -12,7 +11,7 @@ import {
 } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { save } from '../../downloads/save-blob.ts';
-import { plural } from '../../../text/format.ts';
+import { formatTransfer, plural } from '../../../text/format.ts';
 import { finishedResults } from '../../../api/finished-results.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
@@ -51,7 +50,7 @@ export async function downloadResults(
 ): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
-  const describe = startTransferMeter();
+  const began = performance.now();
   let [size, reported] = [0, 0];
   for await (const result of finishedResults(job)) {
     results.push(result);
@@ -59,7 +58,7 @@ export async function downloadResults(
     if (size - reported < progressEveryBytes) continue;
     reported = size;
     const total = size * Math.max(1, (committed + failed) / results.length);
-    onProgress?.(`Downloading ${describe(size, total)}.`);
+    onProgress?.(`Downloading ${formatTransfer(size, total, performance.now() - began)}.`);
   }
   await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
   const missing =

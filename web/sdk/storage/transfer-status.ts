@@ -1,7 +1,7 @@
+// Describes a running transfer, as a job's `reason`.
 import { formatTransfer } from '../../text/format.ts';
 import type { UploadProgress } from './staged-uploads.ts';
 
-/** Describes a running upload, as a job's `reason`. */
 export function uploadStatusOf(
   { sentBytes, totalBytes, isBehind }: UploadProgress,
   elapsedMs: number,
@@ -9,3 +9,11 @@ export function uploadStatusOf(
   const status = `Uploading ${formatTransfer(sentBytes, totalBytes, elapsedMs)}.`;
   return isBehind && sentBytes > 0 ? `${status} Donors await it.` : status;
 }
+
+export const downloadStatusOf = (
+  doneBytes: number,
+  totalBytes: number,
+  elapsedMs: number,
+): string => `Downloading ${formatTransfer(doneBytes, totalBytes, elapsedMs)}.`;
+
+export const isTransferStatus = (reason: string): boolean => /^(?:Up|Down)loading \d/.test(reason);
