@@ -104,5 +104,5 @@ def _progress_line(status: Any, download: Download | None) -> str:
     if reason := _waiting_reason(status):
         parts.append(reason)
     elif status["state"] == "queued" and not done:
-        parts.append("waiting for an idle donor")
+        parts.append("running" if progress.get("running") else "waiting for an idle donor")
     return "  ".join(parts)

@@ -21,8 +21,10 @@ class TerminalBar:
         self._width = 0
 
     def draw(self, fraction: float | None, text: str) -> None:
-        # A line that wraps cannot be overwritten.
-        line = _text_bar(fraction, text)[: shutil.get_terminal_size().columns - 1]
+        # A line that wraps cannot be overwritten, and the text says more than the bar.
+        width = shutil.get_terminal_size().columns - 1
+        line = _text_bar(fraction, text)
+        line = line if len(line) <= width else text[:width]
         print(f"\r{line.ljust(self._width)}", end="", file=sys.stderr, flush=True)
         self._width = len(line)
 

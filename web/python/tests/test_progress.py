@@ -29,16 +29,19 @@ def deliver(gateway, *indexes):
 def test_in_a_terminal_it_fits_one_line_and_is_erased(open_gateway):
     open_gateway.donor = None
     screen, terminal = pty.openpty()
-    command, env = [sys.executable, "-B", "-c", WAITS], {**os.environ, "COLUMNS": "36"}
+    command, env = [sys.executable, "-B", "-c", WAITS], {**os.environ, "COLUMNS": "70"}
     with subprocess.Popen(command, stderr=terminal, env=env):
         deliver(open_gateway, 0)
         shown = b""
         while b"######.................. 1 of 4" not in shown:
             shown += os.read(screen, 4096)
+        open_gateway.reason = "A long reason. " * 9
+        while b"\r1 of 4" not in shown:
+            shown += os.read(screen, 4096)
         deliver(open_gateway, 1, 2, 3)
     while not shown.endswith(b" \r"):
         shown += os.read(screen, 4096)
-    assert max(map(len, shown.split(b"\r"))) == 35 and b"\n" not in shown
+    assert max(map(len, shown.split(b"\r"))) == 69 and b"\n" not in shown
 
 
 def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):

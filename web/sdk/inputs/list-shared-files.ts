@@ -39,9 +39,13 @@ export function listSharedFiles({
       throw badInput(
         `The shared file path "${path.slice(0, 100)}…" has ${path.length} characters, but the limit is ${sharedPathCharsMax}.`,
       );
+    if (/\p{Surrogate}/u.test(path))
+      throw badInput(
+        `The name of the shared file ${JSON.stringify(path)} is not UTF-8. Rename it.`,
+      );
     if (!isSharedPath(path))
       throw badInput(
-        `Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..".`,
+        `Invalid shared file path "${path.slice(0, 100)}": use a relative path such as data/map.csv, without "..", backslashes or control characters.`,
       );
     if (!isData(data))
       throw badInput(

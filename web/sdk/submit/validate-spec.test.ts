@@ -48,6 +48,7 @@ it.each([
   ],
   [{ runtime: 'cobol' }, 'bad-input', '"runtime" must be one of js, python, wasi, not "cobol".'],
   [{ packages: [] }, 'bad-input', '"packages" needs the runtime python.'],
+  [{ shared: { 'bad\udcff': 'x' } }, 'bad-input', 'is not UTF-8'],
   [{ shared: { '../secret': 'x' } }, 'bad-input', 'Invalid shared file path "../secret"'],
   [{ shared: { ['a'.repeat(251)]: 'x' } }, 'bad-input', '251 characters, but the limit is 250'],
   [{ limits: { totalMs: 0 } }, 'bad-input', '"limits.totalMs" must be an integer from 1 to'],

@@ -14,6 +14,7 @@ import { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { untilStarted } from './until-started.ts';
 import { DownloadMeter } from '../output/download-meter.ts';
+import { FeedMeter } from '../output/feed-meter.ts';
 import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -141,6 +142,7 @@ class JobRunner {
   readonly #stopWaiting = new AbortController();
   #job: Job | undefined;
   #isFeeding = false;
+  #feedMeter: FeedMeter | undefined;
   #hasWritten = false;
   #wasClosable = false;
   /** The result output that must finish after a signal. */
@@ -163,6 +165,8 @@ class JobRunner {
     const { first, program, spec, python } = submission;
     const parse = jsonParserFor(program, this.net.encodedValues);
     this.#isFeeding = !first.last;
+    if (!first.last)
+      this.#feedMeter = new FeedMeter(() => submission.source.position?.(), performance.now());
     return this.#unlessInterrupted(async () => {
       const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
       this.context.signal.throwIfAborted();
@@ -266,10 +270,10 @@ class JobRunner {
 
   /** Waits until the job can continue without this process. */
   async #waitUntilDetached(job: Job, feeding: Promise<void>): Promise<void> {
-    await feeding;
-    await this.#withProgress(job, () =>
-      Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]),
-    );
+    await this.#withProgress(job, async () => {
+      await feeding;
+      await Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]);
+    });
   }
 
   /** Keeps the job's results available after writing the output has failed. */
@@ -301,6 +305,7 @@ class JobRunner {
       });
       if (this.context.signal.aborted) return;
       if (!isEmpty) await job.append(inputsOf(inputs, parse));
+      this.#feedMeter?.markSent(performance.now());
       isOver = last;
     }
     await job.close();
@@ -399,9 +404,10 @@ class JobRunner {
 
   /** Stops the work and writes the finished results. Cancelling loses them, so it comes last. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
-    await succeedsWithin(finalCallMsMax, untilStarted(job));
+    const isFarFromStart = job.id === '' && (job.uploadedShare ?? 1) < 1;
+    if (!isFarFromStart) await succeedsWithin(finalCallMsMax, untilStarted(job));
     // A job is announced, and may run, before it is ready.
-    if (job.id === '') return;
+    if (job.id === '') return this.#report('The job was not submitted.');
     const isPaused = await this.#pause(job);
     if (!cancels && !this.net.embedded) {
       if (this.#isFeeding && (await succeedsWithin(finalCallMsMax, job.close())))
@@ -472,8 +478,10 @@ class JobRunner {
     const stalls = new StallDetector(this.context.stderr.isTTY);
     const draw = () => {
       this.#wasClosable ||= job.closable;
-      this.#bar.show(jobStatusReportOf(job, this.net), this.#download.read(performance.now()));
-      const stall = this.command.quiet ? undefined : stalls.check(job, performance.now());
+      const own = jobStatusReportOf(job, this.net);
+      const status = this.#feedMeter?.overlay(own) ?? own;
+      this.#bar.show(status, this.#download.read(performance.now()));
+      const stall = this.command.quiet ? undefined : stalls.check(status, performance.now());
       if (stall !== undefined) this.#report(stall + this.#remedyFor(stall, job));
     };
     draw();

@@ -29,12 +29,19 @@ export interface ItemBatch {
   readonly last: boolean;
 }
 
+export interface FilePosition {
+  readonly takenBytes: number;
+  readonly totalBytes: number;
+}
+
 export interface ItemSource {
   /**
    * Returns the available items once `settled` resolves, or earlier if the input ends.
    * @throws UsageError
    */
   take(settled: Promise<void>): Promise<ItemBatch>;
+  /** How much of a file of lines has been taken; undefined if its size is unknown. */
+  position?(): FilePosition | undefined;
   /** The user's name for item `index`, if it has one. */
   nameOf(index: number): string | undefined;
 }
@@ -83,7 +90,11 @@ export async function openItemSource(
   const { lines, are } = input;
   const batcher = new LineBatcher(lines === '-' ? stdin : createReadStream(lines), are !== 'json');
   const names: string[] = [];
+  const file =
+    lines === '-' || are === 'arguments' ? undefined : await stat(lines).catch(() => undefined);
   return {
+    position: () =>
+      file?.isFile() ? { takenBytes: batcher.takenBytes, totalBytes: file.size } : undefined,
     async take(settled) {
       const { lines: taken, last } = await batcher
         .take(settled)

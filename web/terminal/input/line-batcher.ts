@@ -13,6 +13,9 @@ export interface LineBatch {
 }
 
 export class LineBatcher {
+  /** About how much of the source the batches so far cover. */
+  takenBytes = 0;
+  #readBytes = 0;
   #lines: string[] = [];
   #chars = 0;
   #lineCount = 0;
@@ -51,6 +54,7 @@ export class LineBatcher {
       await new Promise<void>((resolve) => (this.#onData = resolve));
     if (this.#failure !== undefined) throw this.#failure;
     const batch = { lines: this.#lines, last: this.#ended };
+    this.takenBytes = this.#readBytes;
     this.#lines = [];
     this.#chars = 0;
     this.#onDrain();
@@ -64,6 +68,7 @@ export class LineBatcher {
   async #readAll(source: AsyncIterable<Uint8Array>): Promise<void> {
     const reader = new LineReader();
     for await (const chunk of source) {
+      this.#readBytes += chunk.length;
       for (const line of reader.push(chunk)) this.#add(line);
       this.#onData();
       while (this.#isFull()) await new Promise<void>((resolve) => (this.#onDrain = resolve));

@@ -45,4 +45,6 @@ test('the bar shows the available figures and fits the terminal width', () => {
   expect(progressLine(nothing, 100)).toBe(
     '........................ 0 of 2,000  no other peers yet',
   );
+  const begun = { ...nothing.progress, running: 1 };
+  expect(progressLine({ ...status, state: 'queued', progress: begun }, 100)).toMatch(/ running$/);
 });

@@ -1,5 +1,6 @@
 // A single-line progress bar for a terminal.
 import { bytes } from '../../text/format.ts';
+import { isStallReason } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 import type { Download } from './download-meter.ts';
 import type { JobStatusReport } from './job-status.ts';
@@ -30,16 +31,23 @@ export function progressLine(
     ...(download
       ? [`${bytes(download.bytes)} at ${bytes(Math.round(download.bytesPerSecond))}/s`]
       : []),
-    ...(etaSeconds > 0 ? [`${formatRemaining(etaSeconds)} left`] : []),
-    ...(others === 0 && progress.running === 0
-      ? ['no other peers yet']
-      : committed === 0 && state === 'queued'
-        ? ['waiting for an idle donor']
-        : []),
+    ...(etaSeconds > 0 && !isStallReason(reason) ? [`${formatRemaining(etaSeconds)} left`] : []),
+    ...activityOf({ state, progress, others }),
     ...(state === 'paused' ? ['paused'] : []),
     ...(reason === '' ? [] : [reason]),
   ];
   return parts.join('  ').slice(0, Math.max(0, columns - 1));
+}
+
+/** What is going on, where the figures do not show it. */
+function activityOf({
+  state,
+  progress,
+  others,
+}: Pick<JobStatusReport, 'state' | 'progress' | 'others'>): string[] {
+  if (others === 0 && progress.running === 0) return ['no other peers yet'];
+  if (progress.committed > 0 || state !== 'queued') return [];
+  return [progress.running > 0 ? 'running' : 'waiting for an idle donor'];
 }
 
 const secondsLeft = (download: Download, items: number) =>

@@ -272,7 +272,7 @@ class _Activity:
     def _status(self) -> Any:
         """That of the oldest job, with the progress of all calls."""
         jobs = self.jobs
-        status = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
+        status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
         if status["reason"] == _AWAITS_INPUT:
             status["reason"] = ""
         status["reason"] = status["reason"] or self._describe_upload()
@@ -280,7 +280,8 @@ class _Activity:
         done = self.submitted - left
         rate = done / (time.monotonic() - self._began_at)
         progress = {"items": self.submitted, "committed": done, "failed": 0, "ratePerSecond": rate}
-        return {**status, "progress": {**progress, "etaSeconds": left / rate if rate else None}}
+        eta = {"etaSeconds": left / rate if rate else None}
+        return {**status, "progress": {**status.get("progress", {}), **progress, **eta}}
 
 
 def _is_exiting_after_interrupt() -> bool:
