@@ -80,6 +80,8 @@ import { settleUsage } from '../status/usage.ts';
 const settingTimeoutMs = 30_000;
 const refetchAfterMs = 1_000;
 const unwatchedCountMs = 3_000;
+/** Reading from this tab's own store would only make the status flicker. */
+const downloadShownAfterMs = 1_000;
 
 export interface JobHost {
   bus(): Bus;
@@ -612,7 +614,11 @@ export class JobHandle implements Job {
       this.#notify();
     };
     return {
-      update: (doneBytes) => show(downloadStatusOf(doneBytes, totalBytes, this.host.now() - began)),
+      update: (doneBytes) => {
+        const elapsedMs = this.host.now() - began;
+        if (elapsedMs >= downloadShownAfterMs)
+          show(downloadStatusOf(doneBytes, totalBytes, elapsedMs));
+      },
       end: () => show(''),
     };
   }

@@ -40,7 +40,12 @@ test('large items among small ones arrive whole, also after their submitter has 
 
 test('a result may be larger than a message, and its download is shown', async () => {
   const files = fileItems(1, 70 * MiB);
-  const { net, lull } = await open('result', () => ({ ms: 10, value: files[0] }), 1);
+  const script = () => ({ ms: 10, value: files[0] });
+  const { net, submitter, lull } = await open('result', script, 0);
+  const uplink = new SharedUplink(net.clock, 10_000);
+  const sandbox = scriptedSandbox(net.clock, script);
+  await net.join('donor', true, { sandbox, transport: (plain) => uplink.wrap(plain) });
+  await net.setLimits([submitter], { storageMiB: 0 });
   const job = lull.map(code, [0]);
   const reasons = new Set<string>();
   job.subscribe(() => reasons.add(job.reason));
