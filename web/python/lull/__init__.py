@@ -7,8 +7,8 @@
 
     results = lull.map(simulate, table="sweep.csv")
 
-`lull.Executor` replaces a ProcessPoolExecutor, and importing this module makes "lull" a backend of
-joblib and a scheduler of Dask.
+`lull.Pool` replaces a multiprocessing.Pool, and `lull.Executor` a ProcessPoolExecutor. Importing
+this module makes "lull" a backend of joblib and a scheduler of Dask.
 
 Needs Python 3.9 or later and no packages. `lull.site` is the address of the site; a gateway to it
 (`lull gateway`) is found or started.
@@ -26,6 +26,7 @@ from lull._calls.dask_scheduler import register_with_dask
 from lull._calls.executor import Executor
 from lull._calls.import_hooks import when_imported
 from lull._calls.joblib_backend import register_with_joblib
+from lull._calls.pool import Pool
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._gateway import DefaultSite, current_gateway
@@ -36,7 +37,8 @@ from lull._submit import submit_command, submit_function
 from lull._upload_display import showing_uploads
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
-__all__ += ["App", "Executor", "Job", "Results", "File", "ItemError", "LullError", "LullWarning"]
+__all__ += ["App", "Executor", "Pool", "Job", "Results", "File"]
+__all__ += ["ItemError", "LullError", "LullWarning"]
 
 site: str = os.environ.get("LULL_URL") or DefaultSite("http://localhost:8787")
 

@@ -1,4 +1,4 @@
-"""What a job shows on standard error: its progress, and the output of its items."""
+"""What a job shows: its progress, and the output of its items."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from lull._errors import LullError
 from lull._progress_bars import progress_bar
 
 _LOG_LINES_MAX = 20
+_COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
@@ -42,6 +43,24 @@ class Display:
                 self._print(f"item {index}: {line}")
             else:
                 self._print(f'for the rest of the output, call lull.job("{self.job_id}").logs()')
+
+    def write_output(self, data: bytes) -> None:
+        """Passes on what a call printed: unchanged, unless a terminal would obey it."""
+        if not data or sys.stdout is None:
+            return
+        with self._lock:
+            if self._bar:
+                self._bar.clear()
+            if sys.stdout.isatty():
+                lines = _COLOUR.sub("", data.decode(errors="replace")).split("\r")
+                sys.stdout.write("\r".join(printable(line) for line in lines))
+            else:
+                try:
+                    sys.stdout.write(data.decode())
+                except UnicodeError:
+                    sys.stdout.flush()
+                    sys.stdout.buffer.write(data)
+            sys.stdout.flush()
 
     def close(self) -> None:
         with self._lock:

@@ -18,8 +18,11 @@ from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
 from lull_worker.blocking_loop import run_blocking
+from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
+from lull_worker.effect_recorder import EffectRecorder
+from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
 from lull_worker.linalg_errors import raise_linalg_errors
@@ -31,7 +34,7 @@ from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
-__all__ = ["REVISION", "Worker", "call_runner", "load", "run_blocking"]
+__all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
@@ -44,6 +47,7 @@ _STREAMS_NOTICE = (
 )
 
 _loader = Loader()
+_open_file_journal: Callable[[], Any] | None = None
 
 
 def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
@@ -53,9 +57,18 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
     return _loader.entry_point
 
 
-def call_runner(initializer: int | None) -> Any:
+def record_effects(outputs: Iterable[str] = (), **layout: Any) -> EffectRecorder:
+    """Called before `load`, so that modules find their files in place."""
+    if _open_file_journal is None:
+        return EffectRecorder(None)
+    mirror_folders(**layout)
+    return EffectRecorder(CallFiles(_open_file_journal(), list(outputs)))
+
+
+def call_runner(initializer: int | None, recorder: EffectRecorder | None = None) -> Any:
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
-    runner = CallRunner(_loader, None if initializer is None else _loader.objects[initializer])
+    start = None if initializer is None else _loader.objects[initializer]
+    runner = CallRunner(_loader, start, recorder)
     return lambda call, _task: runner.run(call)
 
 
@@ -63,8 +76,14 @@ class Worker:
     """Created before the job's module runs. `seeded` and `checked` describe the job."""
 
     def __init__(
-        self, reduce_foreign: Callable[[Any], Reduced | None], seeded: bool, checked: bool
+        self,
+        reduce_foreign: Callable[[Any], Reduced | None],
+        seeded: bool,
+        checked: bool,
+        open_file_journal: Callable[[], Any] | None = None,
     ) -> None:
+        global _open_file_journal
+        _open_file_journal = open_file_journal
         self._seeded, self._checked = seeded, checked
         self._files = InputFiles()
         self.decode_input = InputDecoder(_loader, self._files).decode

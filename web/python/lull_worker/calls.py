@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import inspect
 import random
 import sys
 import traceback
@@ -13,6 +14,7 @@ from lull._generators import generator_state
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
+from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.loader import Loader
 from lull_worker.streams import same_state
 
@@ -27,21 +29,45 @@ _INITIALIZER_SEED_NOTICE = (
 class CallRunner:
     """Created once all of the job has loaded, since the initializer may replace its globals."""
 
-    def __init__(self, loader: Loader, initializer: Callable[[], Any] | None) -> None:
-        self._loader = loader
+    def __init__(
+        self, loader: Loader, initializer: Callable[[], Any] | None, recorder: EffectRecorder | None
+    ) -> None:
+        self._loader, self._recorder = loader, recorder
         self._failure: dict[str, Any] | None = None
         self._notice = ""
         if initializer is not None:
+            if recorder is not None:
+                recorder.begin()
             self._initialize(initializer)
+            if recorder is not None:
+                recorder.end_initializer()
 
-    def run(self, call: tuple[Callable[..., Any], tuple[Any, ...], dict[str, Any]]) -> Any:
+    def run(self, call: tuple[Any, ...]) -> Any:
+        if (recorder := self._recorder) is None:
+            return self._call(*call)
+        recorder.begin()
+        try:
+            value = self._call(*call)
+        except BaseException:
+            recorder.abandon_call()
+            raise
+        return (
+            _ended_later(value, recorder)
+            if inspect.isawaitable(value)
+            else recorder.end_call(value)
+        )
+
+    def _call(
+        self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any] | None
+    ) -> Any:
         if self._notice:
             print(self._notice, file=sys.stderr)
             self._notice = ""
         if self._failure is not None:
             return self._failure
-        function, args, kwargs = call
         try:
+            if kwargs is None:
+                return [function(*row) for row in args]
             return function(*args, **kwargs)
         except Exception as error:
             return self._report(error, in_initializer=False)
@@ -82,3 +108,11 @@ class CallRunner:
         except UnsupportedValue:
             return repr(value)
         return value
+
+
+async def _ended_later(pending: Any, recorder: EffectRecorder) -> Any:
+    try:
+        return recorder.end_call(await pending)
+    except BaseException:
+        recorder.abandon_call()
+        raise

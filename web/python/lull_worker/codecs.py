@@ -9,6 +9,7 @@ from __future__ import annotations
 import collections
 from typing import Any, Callable
 
+from lull._calls.effects import WITH_EFFECTS
 from lull._errors import warn
 from lull._modules import is_own_module
 from lull._values.decoder import Decoder
@@ -16,6 +17,7 @@ from lull._values.encoder import Encoder
 from lull._values.instances import find_class, is_record_class
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.standard import reduce_standard
+from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath
 from lull_worker.loader import Loader
 
@@ -59,6 +61,15 @@ class WorkerEncoder(Encoder):
 
 
 class ResultEncoder(WorkerEncoder):
+    def encode(self, value: Any) -> bytes:
+        if type(value) is not ResultWithEffects:
+            return super().encode(value)
+        try:
+            return super().encode({WITH_EFFECTS: tuple(value)})
+        except UnsupportedValue as error:
+            del error.path[-2:]
+            raise
+
     def reduce(self, value: Any) -> Reduced | None:
         if isinstance(value, OSError) and value.errno is not None:
             warn("A result has an OSError, whose errno and subclass follow the donor's numbering.")

@@ -125,3 +125,9 @@ def open_gateway(pyodide, monkeypatch):
         threading.Thread(target=gateway.serve_forever, args=(0.01,)).start()
         yield gateway
         gateway.shutdown()
+
+
+@pytest.fixture
+def manual(open_gateway):
+    open_gateway.donor = None
+    return open_gateway

@@ -43,4 +43,4 @@ with tempfile.TemporaryDirectory() as folder:
             continue
         value = worker.encode_result(value)
         results.append({"index": index, "value": {"lull:python": value}})
-    print(json.dumps(to_typed(results, "results")))
+    print(json.dumps(to_typed(results, "results")), file=sys.__stdout__)

@@ -4,7 +4,17 @@ import http.server
 import json
 import threading
 
-from lull._typed_json import load_typed
+from lull._typed_json import load_typed, to_typed
+from lull._values.encoder import Encoder
+
+
+def sent(gateway, count, job=0):
+    gateway.until(lambda: gateway.jobs[job:] and gateway.jobs[job].size >= count)
+    return gateway.jobs[job]
+
+
+def encoded(index, value):
+    return {"index": index, "value": to_typed({"lull:python": Encoder({}).encode(value)}, "")}
 
 
 class Job:

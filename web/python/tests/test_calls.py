@@ -11,33 +11,18 @@ import dask
 import dask.array
 import joblib
 import pytest
+from open_gateway import encoded, sent
 
 import lull
 from lull._calls import dispatcher, open_job
 from lull._calls.report import RAISED
 from lull._typed_json import to_typed
-from lull._values.encoder import Encoder
-
-
-@pytest.fixture
-def manual(open_gateway):
-    open_gateway.donor = None
-    return open_gateway
 
 
 @pytest.fixture
 def patient(monkeypatch):
     """A busy machine must not split a batch."""
     monkeypatch.setattr(dispatcher, "_LINGER_SECONDS_MAX", 60)
-
-
-def sent(gateway, count, job=0):
-    gateway.until(lambda: gateway.jobs[job:] and gateway.jobs[job].size >= count)
-    return gateway.jobs[job]
-
-
-def encoded(index, value):
-    return {"index": index, "value": to_typed({"lull:python": Encoder({}).encode(value)}, "")}
 
 
 def test_calls_made_together_travel_together_and_later_ones_join_the_job(open_gateway, patient):

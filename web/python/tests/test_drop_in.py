@@ -38,6 +38,10 @@ def test_process_pool(compare):
     compare("process_pool.py", *POOL)
 
 
+def test_multiprocessing_pool(compare):
+    compare("multiprocessing_pool.py", "from multiprocessing import Pool", "from lull import Pool")
+
+
 def test_numpy_arrays(compare, open_gateway):
     open_gateway.donor = desktop
     compare("numpy_arrays.py", *POOL)

@@ -422,7 +422,7 @@ def open_job(source, functions, version, checked, seeded):
     module.__file__ = FILE
     try:
         if version >= 3:
-            worker = Worker(reduce_foreign, seeded, checked)
+            worker = Worker(reduce_foreign, seeded, checked, outside.fileJournal)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

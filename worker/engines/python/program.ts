@@ -7,6 +7,7 @@ import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { allowAnyFileName } from './allow-any-file-name.ts';
+import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { PackedMount } from './packed-mount.ts';
@@ -170,6 +171,7 @@ async function programIn(
       );
     },
     slept: (seconds: number) => environment.slept(seconds),
+    fileJournal: () => new FileJournal(python),
     encode: encodeValue,
     now: () => task?.now() ?? 0,
     random: () => task?.random() ?? 0,

@@ -7,11 +7,12 @@ import dataclasses
 import threading
 from typing import Any, Callable
 
+from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle
 
 
 class CallFuture(concurrent.futures.Future[Any]):
-    """Can be cancelled until its result arrives, since a call has no effects on this machine."""
+    """Can be cancelled until its result arrives, since its effects arrive with that."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -39,12 +40,21 @@ class Call:
     future: CallFuture
     bundle: CallBundle
     item: bytes
+    chunk_size: int | None
+    on_effects: Callable[[Effects, str], None]
     on_settled: Callable[[CallFuture], None]
     on_logs: Callable[[int, list[str]], None]
 
-    def settle(self, value: Any = None, error: BaseException | None = None) -> None:
+    def settle(
+        self, value: Any = None, error: BaseException | None = None, effects: Effects | None = None
+    ) -> None:
         if not self.future.claim():
             return
+        try:
+            if effects is not None:
+                self.on_effects(effects, self.name)
+        except Exception as failure:
+            failure.__cause__, error = error, failure
         try:
             if error is None:
                 self.future.set_result(value)

@@ -12,8 +12,9 @@ import sys
 import types
 from typing import Any
 
-from lull._calls.dispatcher import CALL_OPTIONS, Dispatcher
+from lull._calls.dispatcher import Dispatcher
 from lull._calls.encoding import Invocation
+from lull._calls.options import CALL_OPTIONS
 from lull._errors import LullError
 
 # These only rearrange values, which is not worth a round trip.
@@ -73,7 +74,7 @@ def _submit_task(
 
     call = _invocation_of(task, dependencies)
     if _is_structural(call.function):
-        finish(call.function(*call.args, **call.kwargs))
+        finish(call.function(*call.args, **(call.kwargs or {})))
     else:
         dispatcher.submit(call).add_done_callback(on_done)
     return outer

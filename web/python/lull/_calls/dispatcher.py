@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import functools
+import os
 import pathlib
 import sys
 import threading
@@ -11,45 +13,56 @@ import time
 from collections.abc import Iterator
 from typing import Any, Callable
 
+from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread
-from lull._calls.encoding import CallBundle, Invocation, PathOrigins
+from lull._calls.effects import Effects
+from lull._calls.encoding import CallBundle, Invocation, PathOrigins, call_prelude
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
+from lull._calls.options import checked_options
 from lull._calls.upload_meter import UploadMeter
-from lull._display import Display
 from lull._errors import LullError
+from lull._files.file_effects import FileEffects
+from lull._files.workspace import Workspace
 from lull._gateway import current_gateway
-from lull._shared_files import expand_folders
-from lull._submit import files_by_name, function_spec, wheel_names
+from lull._submit import function_spec, wheel_names
 
-CALL_OPTIONS = (
-    *("compare", "expiresAt", "limits", "name", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "shared"),
-)
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
 _LINGER_SECONDS = 0.002
 _LINGER_SECONDS_MAX = 0.5
 # Every job accepts an item of this size. A larger call travels alone, so only it can be refused.
 _BATCH_BYTES_MAX = 16 * 2**20 - 1024
 _INTERRUPT_POLL_SECONDS = 0.5
-# What an open job says between two batches.
-_AWAITS_INPUT = "Waits for more input."
 
 
 class Dispatcher:
     """If it `shares_jobs`, a later dispatcher with the same code reuses the donors' interpreters.
 
-    Its thread lives only while calls are unsettled, and keeps the program from exiting until then.
+    Its thread lives only while calls are unsettled, and keeps the program from exiting until then,
+    unless it `is_daemon`.
     """
 
     def __init__(
-        self, options: dict[str, Any], initializer: Invocation | None, shares_jobs: bool
+        self,
+        options: dict[str, Any],
+        initializer: Invocation | None,
+        shares_jobs: bool,
+        is_daemon: bool = False,
     ) -> None:
-        self._options = _checked_options(options)
+        self._options = checked_options(options)
+        self._is_daemon = is_daemon
+        # Scripts that predate outputs= must keep running, so they only get warnings.
+        self._is_strict = "outputs" in options
+        # Output such as an object's address would make their donors disagree.
+        self._has_effects = self._is_strict or options.get("redundancy", 1) == 1
+        self._file_options = self._options.pop("shared", ()), self._options.pop("outputs", ())
+        self._files = self._scan_files()
+        if self._is_strict and self._files.workspace.files:
+            print(f"lull: {self._files.workspace.describe()}", file=sys.stderr)
         self._has_bar = bool(self._options.pop("progress", False))
         self._initializer = initializer
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
-        self._paths = PathOrigins()
+        self._paths = PathOrigins(self._is_shared)
         self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()
@@ -58,12 +71,12 @@ class Dispatcher:
         self._changed = threading.Condition()
         self._queue: collections.deque[Call] = collections.deque()
         self._unsettled: set[CallFuture] = set()
-        self._holds = 0
+        self._holds = self._queued_bytes = 0
         self._last_call_at = 0.0
         self._has_cancelled = self._is_closed = False
         # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
         self._finished: threading.Event | None = None
-        self._activity: _Activity | None = None
+        self._activity: Activity | None = None
 
     def submit(self, invocation: Invocation) -> CallFuture:
         if not self._gateway.reads_encoded_values:
@@ -82,14 +95,30 @@ class Dispatcher:
                 activity = self._activity or self._start()
                 activity.submitted += 1
                 self._unsettled.add(future)
-                call = Call(invocation.name, future, bundle, item, self._on_settled, activity.log)
-                self._queue.append(call)
+                chunk_size = len(invocation.args) if invocation.kwargs is None else None
+                on_effects = functools.partial(self._apply_effects, activity)
+                handlers = on_effects, self._on_settled, activity.log
+                self._queue.append(
+                    Call(invocation.name, future, bundle, item, chunk_size, *handlers)
+                )
+                self._queued_bytes += len(item)
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:
         """Includes a function that will be called later, so that it needs no job of its own."""
         with contextlib.suppress(LullError):
             self._encode(Invocation(function, (), {}))
+
+    def refresh_files(self) -> None:
+        """If no call is unfinished, later ones see the files as they are now."""
+        with self._changed:
+            if self._is_strict and all(future.done() for future in self._unsettled):
+                self._files = self._scan_files()
+
+    def wait_for_room(self) -> None:
+        """Bounds the memory that calls take before they are sent."""
+        with self._changed:
+            self._changed.wait_for(lambda: self._queued_bytes < 2 * _BATCH_BYTES_MAX)
 
     def renew(self) -> None:
         """Later calls get the current values of globals."""
@@ -126,6 +155,17 @@ class Dispatcher:
             self._is_closed = True
         self._close_idle_jobs()
 
+    def _scan_files(self) -> FileEffects:
+        return FileEffects(Workspace(*self._file_options, self._is_strict), self._is_strict)
+
+    def _is_shared(self, path: pathlib.Path) -> bool:
+        workspace = self._files.workspace
+        return self._is_strict and os.path.abspath(path) in workspace.versions
+
+    def _apply_effects(self, activity: Activity, effects: Effects, name: str) -> None:
+        activity.display.write_output(effects.stdout)
+        self._files.apply(effects, name)
+
     def _close_idle_jobs(self) -> None:
         if self._is_closed and self._owner is not None:
             job_registry.close_idle(self._owner)
@@ -135,7 +175,9 @@ class Dispatcher:
             if self._bundle is not None and (item := self._bundle.add(invocation)) is not None:
                 return self._bundle, item
             wheels = wheel_names(self._options)
-            self._bundle = CallBundle(invocation, self._initializer, wheels, self._paths)
+            self._bundle = CallBundle(
+                invocation, self._initializer, wheels, self._paths, self._has_effects
+            )
             return self._bundle, self._bundle.items.pop()
 
     def _on_done(self, future: Any) -> None:
@@ -150,14 +192,16 @@ class Dispatcher:
             if self._has_cancelled or not self._unsettled:
                 self._changed.notify_all()
 
-    def _start(self) -> _Activity:
-        activity = _Activity(self._unsettled, self._has_bar, self._describe_upload)
+    def _start(self) -> Activity:
+        activity = Activity(self._unsettled, self._has_bar, self._describe_upload)
         arguments = activity, self._finished
-        CallThread(target=self._run, args=arguments, name="lull-calls", daemon=False).start()
+        CallThread(
+            target=self._run, args=arguments, name="lull-calls", daemon=self._is_daemon
+        ).start()
         self._activity, self._finished = activity, activity.finished
         return activity
 
-    def _run(self, activity: _Activity, previous: threading.Event | None) -> None:
+    def _run(self, activity: Activity, previous: threading.Event | None) -> None:
         if previous is not None:
             # The last thread may still be parking the job that this one is about to need.
             previous.wait()
@@ -171,7 +215,7 @@ class Dispatcher:
         finally:
             activity.finished.set()
 
-    def _next_work(self, activity: _Activity) -> Callable[[], None] | None:
+    def _next_work(self, activity: Activity) -> Callable[[], None] | None:
         with self._changed:
             while True:
                 activity.jobs = [job for job in activity.jobs if job.has_pending]
@@ -192,7 +236,7 @@ class Dispatcher:
 
     def _linger(self) -> None:
         deadline = time.monotonic() + _LINGER_SECONDS_MAX
-        while True:
+        while self._queued_bytes < _BATCH_BYTES_MAX:
             until = deadline if self._holds else min(deadline, self._last_call_at + _LINGER_SECONDS)
             if (seconds := until - time.monotonic()) <= 0:
                 return
@@ -206,12 +250,14 @@ class Dispatcher:
             if (batch and not fits) or len(batch) == CALLS_PER_JOB_MAX:
                 break
             call = self._queue.popleft()
+            self._queued_bytes -= len(call.item)
             if not call.future.cancelled():
                 batch.append(call)
                 size += len(call.item)
+        self._changed.notify_all()
         return batch
 
-    def _send(self, activity: _Activity, batch: list[Call]) -> None:
+    def _send(self, activity: Activity, batch: list[Call]) -> None:
         if not batch:
             return
         self._upload.begin(sum(len(call.item) for call in batch), time.monotonic())
@@ -233,73 +279,22 @@ class Dispatcher:
     def _describe_upload(self) -> str:
         if not self._upload.is_sending:
             return ""
-        with self._changed:
-            queued = sum(len(call.item) for call in self._queue)
         # The gateway describes the upload of a new job, but not appends. An older one does neither.
         with contextlib.suppress(LullError):
             if uploads := self._gateway.uploads():
                 return " ".join(uploads)
-        return self._upload.describe(queued)
+        return self._upload.describe(self._queued_bytes)
 
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:
             bundle.update_code()
-            spec = function_spec(bundle.name, bundle, self._options)
-            return JobKey(self._gateway, self._owner, spec, bundle.libraries)
-
-
-class _Activity:
-    """The time from a call until none is unsettled."""
-
-    def __init__(
-        self, unsettled: set[CallFuture], has_bar: bool, describe_upload: Callable[[], str]
-    ) -> None:
-        self.submitted = 0
-        self.finished = threading.Event()
-        self.current: OpenJob | None = None
-        self.jobs: list[OpenJob] = []
-        """Those with pending calls."""
-        self._unsettled = unsettled
-        self._describe_upload = describe_upload
-        self._began_at = time.monotonic()
-        self.display = Display("", self._status, has_bar)
-
-    def log(self, index: int, lines: list[str]) -> None:
-        if lines and self.current is not None:
-            self.display.job_id = self.current.id
-        self.display.log(index, lines)
-
-    def _status(self) -> Any:
-        """That of the oldest job, with the progress of all calls."""
-        jobs = self.jobs
-        status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
-        if status["reason"] == _AWAITS_INPUT:
-            status["reason"] = ""
-        status["reason"] = status["reason"] or self._describe_upload()
-        left = len(self._unsettled)
-        done = self.submitted - left
-        rate = done / (time.monotonic() - self._began_at)
-        progress = {"items": self.submitted, "committed": done, "failed": 0, "ratePerSecond": rate}
-        eta = {"etaSeconds": left / rate if rate else None}
-        return {**status, "progress": {**status.get("progress", {}), **progress, **eta}}
+            workspace = self._files.workspace
+            spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
+            prelude = call_prelude(workspace.layout if self._has_effects else None)
+            spec["code"] = prelude + spec["code"]
+            return JobKey(self._gateway, self._owner, spec, bundle.libraries, workspace.versions)
 
 
 def _is_exiting_after_interrupt() -> bool:
     is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
     return is_interrupted and not threading.main_thread().is_alive()
-
-
-def _checked_options(options: dict[str, Any]) -> dict[str, Any]:
-    """With the contents of files, which decide whether an earlier job can be reused."""
-    for name in options.keys() - CALL_OPTIONS:
-        raise LullError(f"There is no option {name}= here. There are: {', '.join(CALL_OPTIONS)}.")
-    if not isinstance(options.get("redundancy", 1), int):
-        # The other checks hold results back until the job ends.
-        raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")
-    checked = dict(options)
-    for option in options.keys() & {"shared", "packages"}:
-        checked[option] = {
-            name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
-            for name, file in expand_folders(files_by_name(options[option])).items()
-        }
-    return checked

@@ -20,14 +20,15 @@ from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.standard import reduce_standard
 
-_CALLS_REVISION = 3
+_CALLS_REVISION = 4
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
 
 
 class Invocation(NamedTuple):
     function: Callable[..., Any]
     args: tuple[Any, ...]
-    kwargs: dict[str, Any]
+    kwargs: dict[str, Any] | None
+    """None for a chunk, whose `args` has a tuple for each call and whose result is a list."""
 
     @property
     def name(self) -> str:
@@ -37,14 +38,15 @@ class Invocation(NamedTuple):
 class PathOrigins:
     """A path travels with its file, so a donor must not be able to choose one."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_shared: Callable[[pathlib.Path], bool]) -> None:
+        self._is_shared = is_shared
         self.received: dict[int, pathlib.PurePath] = {}
         self._given: set[pathlib.PurePath] = set()
 
-    def may_send_file(self, path: pathlib.PurePath) -> bool:
+    def may_send_file(self, path: pathlib.Path) -> bool:
         if id(path) not in self.received:
             self._given.add(path)
-        return path in self._given
+        return path in self._given and not path.is_dir() and not self._is_shared(path)
 
 
 class _CallEncoder(ItemEncoder):
@@ -66,6 +68,12 @@ class _CallEncoder(ItemEncoder):
         pass
 
 
+def call_prelude(layout: dict[str, Any] | None) -> str:
+    """Precedes a bundle's code. Without a `layout`, donors do not record effects."""
+    recorder = f'__import__("lull_worker").record_effects(**{layout!a})'
+    return f"{revision_check(_CALLS_REVISION)}_effects = {None if layout is None else recorder}\n"
+
+
 class CallBundle(Bundle):
     """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
 
@@ -75,11 +83,13 @@ class CallBundle(Bundle):
         initializer: Invocation | None,
         wheels: Sequence[str],
         paths: PathOrigins,
+        has_effects: bool,
     ) -> None:
+        self._has_effects = has_effects
         self.name = first.name
         self.is_damaged = False
         self._first, self._initializer, self._paths = first, initializer, paths
-        super().__init__(revision_check(_CALLS_REVISION), [], wheels=wheels)
+        super().__init__("", [], wheels=wheels)
         self.decoder = OutcomeDecoder(self.objects, self.file_aliases, paths.received)
         self._built_for = self._contents()
         del self._first
@@ -104,14 +114,14 @@ class CallBundle(Bundle):
 
     def update_code(self) -> None:
         if self._built_for != self._contents():
-            self.code, self._built_for = self._module(self._job, self._prelude), self._contents()
+            self.code, self._built_for = self._module(self._job, ""), self._contents()
             self.libraries = self._job.requirements.libraries
 
     def _contents(self) -> tuple[int, str]:
         return self._job.output.tell(), self._job.requirements.declaration()
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
-        self._job, self._prelude = job, function
+        self._job, job.observes_files = job, self._has_effects
         self._encoder = _CallEncoder(job, self._paths)
         self._functions: set[int] = set()
         self._scanned = 0
@@ -126,7 +136,7 @@ class CallBundle(Bundle):
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: Any) -> str:
-        runner = f'__import__("lull_worker").call_runner({self._initializer_number})'
+        runner = f'__import__("lull_worker").call_runner({self._initializer_number}, _effects)'
         return f"{super()._module(job, function)}run = {runner}\n"
 
     def _encode(self, call: Invocation) -> bytes:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import os
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable, TypeVar
 
@@ -38,12 +39,15 @@ class Executor(concurrent.futures.Executor):
             raise LullError(
                 "Donors cannot restart after a number of calls: omit max_tasks_per_child."
             )
+        # Scripts read this to decide how to split their data.
+        self._max_workers = max_workers or os.cpu_count() or 1
         start = None if initializer is None else Invocation(initializer, tuple(initargs), {})
         self._dispatcher = Dispatcher(options, start, shares_jobs=False)
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any
     ) -> concurrent.futures.Future[_Value]:
+        self._dispatcher.refresh_files()
         return self._dispatcher.submit(Invocation(fn, args, kwargs))
 
     def map(

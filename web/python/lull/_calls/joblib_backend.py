@@ -7,8 +7,9 @@ import functools
 import threading
 from typing import Any, Callable
 
-from lull._calls.dispatcher import CALL_OPTIONS, Dispatcher
+from lull._calls.dispatcher import Dispatcher
 from lull._calls.encoding import Invocation
+from lull._calls.options import CALL_OPTIONS
 
 _DEFAULT_PRE_DISPATCH = "2 * n_jobs"
 _CALLS_IN_FLIGHT = 10_000

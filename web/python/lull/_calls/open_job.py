@@ -33,6 +33,7 @@ class JobKey(NamedTuple):
     owner: object
     spec: dict[str, Any]
     libraries: list[str]
+    file_versions: object
 
 
 def _as_items(calls: list[Call]) -> list[Any]:
@@ -145,7 +146,7 @@ class OpenJob:
         call = self._pending.pop(line["index"], None)
         if call is not None:
             call.on_logs(line["index"], line.get("logs", []))
-            call.settle(*call.bundle.decoder.outcome(line, call.name))
+            call.settle(*call.bundle.decoder.outcome(line, call.name, call.chunk_size))
         return call is not None
 
 

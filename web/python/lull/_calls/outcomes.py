@@ -8,6 +8,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from lull._calls.effects import WITH_EFFECTS, Effects
 from lull._calls.report import RAISED, Report
 from lull._display import printable
 from lull._errors import ItemError, LullError, RemoteTraceback
@@ -18,6 +19,10 @@ from lull._values.registry import require_type
 
 # Donors run a newer Python.
 _RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
+
+
+def _has_only(value: Any, key: str) -> bool:
+    return type(value) is dict and len(value) == 1 and key in value
 
 
 class OutcomeDecoder(Decoder):
@@ -32,19 +37,27 @@ class OutcomeDecoder(Decoder):
         super().__init__(objects)
         self._file_aliases, self._paths = file_aliases, paths
 
-    def outcome(self, line: dict[str, Any], name: str) -> tuple[Any, Exception | None]:
+    def outcome(
+        self, line: dict[str, Any], name: str, chunk_size: int | None
+    ) -> tuple[Any, Exception | None, Effects | None]:
         try:
             if "error" in line:
-                return None, self._item_error(line["index"], line["error"], name)
-            value = line.get("value")
+                return None, self._item_error(line["index"], line["error"], name), None
+            value: Any = line.get("value")
+            effects = None
             if isinstance(value, dict) and ENCODED_VALUE in value:
                 value = self.decode(value[ENCODED_VALUE])
-            if type(value) is dict and len(value) == 1 and RAISED in value:
-                return None, self._exception(Report(*value[RAISED]))
-            return value, None
+            if _has_only(value, WITH_EFFECTS):
+                value, fields = value[WITH_EFFECTS]
+                effects = Effects(**fields)
+            if _has_only(value, RAISED):
+                return None, self._exception(Report(*value[RAISED])), effects
+            if chunk_size is not None and len(require_type(value, list)) != chunk_size:
+                raise ValueError("It has the wrong number of values.")
+            return value, None, effects
         except Exception as error:
             message = f"The result of {name}() cannot be received. {error}"
-            return None, LullError(printable(message), "unreadable")
+            return None, LullError(printable(message), "unreadable"), None
 
     def permits(self, cls: type) -> bool:
         return super().permits(cls) or class_kind(cls) == "exception"

@@ -84,19 +84,22 @@ class Usage:
         roots = {chain[0] for chain in self.chains}
         for name in sorted(self.accumulators & outer_names):
             yield f"updates {name}, but every donor has its own copy of it"
-        for name in sorted(self.called & _FILE_SEARCHES):
-            yield f"calls {name}(), but donors see only the files in shared="
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
         if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
-        if self.writes_files and "File" not in self.called:
-            yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
         if time.timezone or time.daylight:
             for name in sorted(self.called & _LOCAL_TIME):
                 yield f"calls {name}(), but the local time zone of donors is UTC"
+
+    def file_hazards(self) -> Iterator[str]:
+        """Guesses, for jobs whose donors do not report what they do with files."""
+        for name in sorted(self.called & _FILE_SEARCHES):
+            yield f"calls {name}(), but donors see only the files in shared="
+        if self.writes_files and "File" not in self.called:
+            yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
         """Records the node, and yields the children that remain to be visited."""

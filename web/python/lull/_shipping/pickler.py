@@ -71,6 +71,7 @@ class JobPickler(pickle.Pickler):
         self.generators: list[Any] = []
         self.entry_method: Any = None
         """Set if the mapped function is a method, whose object all items share."""
+        self.observes_files = False
         self._reimported = reimported
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
@@ -203,7 +204,8 @@ class JobPickler(pickle.Pickler):
             )
             names = global_names(code)
             self._code[id(code)] = _Code(step, usage, names, accumulated_objects(tree))
-            for hazard in usage.hazards({*names, *code.co_freevars}):
+            guesses = () if self.observes_files else usage.file_hazards()
+            for hazard in (*usage.hazards({*names, *code.co_freevars}), *guesses):
                 warn(f"{code.co_name} {hazard}.")
         return self._code[id(code)]
 

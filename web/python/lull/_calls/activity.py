@@ -1,0 +1,50 @@
+"""Shows the progress and the output of a dispatcher's calls."""
+
+from __future__ import annotations
+
+import threading
+import time
+from typing import Any, Callable
+
+from lull._calls.call import CallFuture
+from lull._calls.open_job import OpenJob
+from lull._display import Display
+
+# What an open job says between two batches.
+_AWAITS_INPUT = "Waits for more input."
+
+
+class Activity:
+    """The time from a call until none is unsettled."""
+
+    def __init__(
+        self, unsettled: set[CallFuture], has_bar: bool, describe_upload: Callable[[], str]
+    ) -> None:
+        self.submitted = 0
+        self.finished = threading.Event()
+        self.current: OpenJob | None = None
+        self.jobs: list[OpenJob] = []
+        """Those with pending calls."""
+        self._unsettled = unsettled
+        self._describe_upload = describe_upload
+        self._began_at = time.monotonic()
+        self.display = Display("", self._status, has_bar)
+
+    def log(self, index: int, lines: list[str]) -> None:
+        if lines and self.current is not None:
+            self.display.job_id = self.current.id
+        self.display.log(index, lines)
+
+    def _status(self) -> Any:
+        """That of the oldest job, with the progress of all calls."""
+        jobs = self.jobs
+        status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
+        if status["reason"] == _AWAITS_INPUT:
+            status["reason"] = ""
+        status["reason"] = status["reason"] or self._describe_upload()
+        left = len(self._unsettled)
+        done = self.submitted - left
+        rate = done / (time.monotonic() - self._began_at)
+        progress = {"items": self.submitted, "committed": done, "failed": 0, "ratePerSecond": rate}
+        eta = {"etaSeconds": left / rate if rate else None}
+        return {**status, "progress": {**status.get("progress", {}), **progress, **eta}}

@@ -1,0 +1,31 @@
+"""The options of pools, executors, joblib and Dask."""
+
+from __future__ import annotations
+
+import pathlib
+from typing import Any
+
+from lull._errors import LullError
+from lull._shared_files import expand_folders
+from lull._submit import files_by_name
+
+CALL_OPTIONS = (
+    *("compare", "expiresAt", "limits", "name", "outputs", "packages"),
+    *("priority", "progress", "purpose", "redundancy", "shared"),
+)
+
+
+def checked_options(options: dict[str, Any]) -> dict[str, Any]:
+    """With the contents of packages, which decide whether an earlier job can be reused."""
+    for name in options.keys() - CALL_OPTIONS:
+        raise LullError(f"There is no option {name}= here. There are: {', '.join(CALL_OPTIONS)}.")
+    if not isinstance(options.get("redundancy", 1), int):
+        # The other checks hold results back until the job ends.
+        raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")
+    checked = dict(options)
+    if "packages" in options:
+        checked["packages"] = {
+            name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()
+            for name, file in expand_folders(files_by_name(options["packages"])).items()
+        }
+    return checked

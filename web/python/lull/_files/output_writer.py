@@ -1,0 +1,115 @@
+"""Writes the files that calls return. Donors choose their names, so nothing in them is trusted."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import stat
+from collections.abc import Sequence
+from typing import Any
+
+from lull._errors import LullError, warn
+from lull._values.registry import require_type
+
+_FILES_PER_CALL_MAX = 100_000
+_PATH_BYTES_MAX = 1024
+_SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
+# Drives, streams, devices, and aliases of other names.
+_SPECIAL_ON_WINDOWS = re.compile(r":|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|com.|lpt.) *(\.|$)", re.I)
+_PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
+
+
+class OutputWriter:
+    """`outputs` are absolute, and contain no links."""
+
+    def __init__(self, outputs: list[str]) -> None:
+        self._outputs = outputs
+        self.written: set[str] = set()
+
+    def write(self, files: Sequence[Any]) -> None:
+        """Writes nothing if any name is refused."""
+        if len(files) > _FILES_PER_CALL_MAX:
+            raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
+        checked = [
+            (self._checked_path(index, below), data and require_type(data, bytes), is_appended)
+            for index, below, data, is_appended in files
+        ]
+        for path, data, is_appended in checked:
+            try:
+                self._write(path, data, is_appended)
+            except OSError as error:
+                raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
+
+    def _checked_path(self, index: int, below: str) -> str:
+        path = self._outputs[index]
+        for name in below.split("/") if require_type(below, str) else ():
+            path = os.path.join(path, name)
+            is_long = len(os.fsencode(below)) > _PATH_BYTES_MAX
+            if (
+                fault := "its name is too long"
+                if is_long
+                else _name_fault(name) or _file_fault(path)
+            ):
+                raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
+        return path
+
+    def _write(self, path: str, data: bytes | None, is_appended: bool) -> None:
+        os.makedirs(path if data is None else os.path.dirname(path), exist_ok=True)
+        if data is None:
+            return
+        if is_appended:
+            _append_whole(path, data)
+        else:
+            if path in self.written:
+                warn(f"Several calls wrote {path}. It has the content that arrived last.")
+            _replace_atomically(path, data)
+        self.written.add(path)
+
+
+def _name_fault(name: str) -> str:
+    is_special = _SPECIAL_CHARACTER.search(name) or (
+        os.name == "nt" and _SPECIAL_ON_WINDOWS.search(name)
+    )
+    if not name or is_special:
+        return "that is not a plain file name"
+    if name.startswith("."):
+        return "donors may not write hidden files"
+    return "donors may not write Python code" if name.casefold().endswith(_PYTHON_CODE) else ""
+
+
+def _file_fault(path: str) -> str:
+    if not os.path.lexists(path):
+        return ""
+    found = os.lstat(path)
+    if stat.S_ISLNK(found.st_mode) or getattr(found, "st_reparse_tag", None):
+        return "it would follow a link"
+    if stat.S_ISDIR(found.st_mode):
+        return ""
+    if not stat.S_ISREG(found.st_mode) or found.st_nlink > 1:
+        return "it would change a device, a pipe or a hard link"
+    return "it would change a program" if found.st_mode & 0o111 else ""
+
+
+def _append_whole(path: str, data: bytes) -> None:
+    size = os.path.getsize(path) if os.path.exists(path) else 0
+    try:
+        with open(path, "ab") as file:
+            file.write(data)
+    except OSError:
+        with contextlib.suppress(OSError):
+            os.truncate(path, size)
+        raise
+
+
+def _replace_atomically(path: str, data: bytes) -> None:
+    temporary = os.path.join(os.path.dirname(path), f".lull-{os.urandom(8).hex()}")
+    try:
+        with open(temporary, "xb") as file:
+            if os.path.isfile(path):
+                os.chmod(temporary, stat.S_IMODE(os.stat(path).st_mode))
+            file.write(data)
+        os.replace(temporary, path)
+    finally:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(temporary)

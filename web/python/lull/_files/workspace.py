@@ -1,0 +1,95 @@
+"""The part of the user's files that donors see, as it was at one moment."""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import posixpath
+from typing import Any
+
+from lull._errors import LullError, warn
+from lull._shared_files import expand_folders
+from lull._submit import files_by_name
+
+
+class Workspace:
+    """If it `is_strict`, hidden files are left out and files are read only to be sent."""
+
+    def __init__(self, shared: Any, outputs: Any, is_strict: bool) -> None:
+        self.cwd = os.getcwd()
+        self._roots = _shared_roots(shared, is_strict)
+        self._given_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
+        self.outputs = [os.path.realpath(path) for path in self._given_outputs]
+        self.files: dict[str, Any] = {}
+        self.versions: dict[str, tuple[int, int]] = {}
+        """The size and the time of change of each shared file, by its real path."""
+        for name, source in self._roots.items():
+            self._add(name, source, is_strict)
+        # Files that the user has given other names are known only by those.
+        self._places = {} if isinstance(shared, dict) else self._roots
+        tops = (*self._places.values(), *self._given_outputs)
+        self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
+        self.folders = {self.resolve(folder) for folder in self._folders}
+        self.layout = self._layout(is_strict) if tops else {}
+        """The arguments of `lull_worker.record_effects`."""
+
+    def describe(self) -> str:
+        megabytes = sum(size for size, _ in self.versions.values()) / 2**20
+        return f"files shared with donors: {len(self.files):,} ({megabytes:,.1f} MB)"
+
+    def resolve(self, path: str | os.PathLike[str]) -> str:
+        return os.path.realpath(os.path.join(self.cwd, path))
+
+    def _layout(self, is_strict: bool) -> dict[str, Any]:
+        layout = {
+            "folders": [self._on_donors(path) for path in self._folders],
+            "outputs": [self._on_donors(path) for path in self._given_outputs],
+        }
+        if os.name == "nt":
+            return layout
+        places = [(name, os.path.abspath(source)) for name, source in self._places.items()]
+        elsewhere = [(name, path) for name, path in places if os.path.abspath(name) != path]
+        # Otherwise an absolute path is known by its last name too, and must stay there.
+        return {**layout, "cwd": self.cwd, "moves" if is_strict else "links": elsewhere}
+
+    def _on_donors(self, path: Any) -> str:
+        absolute = pathlib.Path(os.path.abspath(path))
+        is_relative = os.name == "nt" and absolute.drive == pathlib.Path(self.cwd).drive
+        return (pathlib.Path(os.path.relpath(absolute)) if is_relative else absolute).as_posix()
+
+    def _add(self, root: str, source: Any, is_strict: bool) -> None:
+        for name, file in expand_folders({root: source}, with_hidden=not is_strict).items():
+            if not isinstance(file, bytes):
+                found = os.stat(file)
+                self.versions[self.resolve(file)] = found.st_size, found.st_mtime_ns
+                file = os.path.abspath(file) if is_strict else pathlib.Path(file).read_bytes()
+            if name != root and "/." in f"/{posixpath.relpath(name, root)}":
+                warn(f"The shared folder {root} has hidden files, which donors can read too.")
+            self.files[name] = file
+
+
+def _as_paths(paths: Any) -> list[Any]:
+    if isinstance(paths, (dict, bytes)):
+        raise LullError("outputs= takes a list of folders or files.")
+    return [paths] if isinstance(paths, (str, os.PathLike)) else list(paths)
+
+
+def _shared_roots(shared: Any, is_strict: bool) -> dict[str, Any]:
+    """By the name under which each travels, which is always below the working folder."""
+    if isinstance(shared, dict) or not is_strict or os.name == "nt":
+        return files_by_name(shared)
+    roots = {}
+    for at, path in enumerate(_as_paths(shared)):
+        name = os.path.relpath(path)
+        roots[f".lull/outside/{at}" if name.split("/")[0] == ".." else name] = path
+    return roots
+
+
+def _folders_of(top: Any) -> list[str]:
+    """Code expects them to exist, even if they are empty."""
+    parents = [str(p) for p in pathlib.Path(os.path.abspath(top)).parents if p.is_dir()]
+    folders = parents[:1]
+    for folder, names, _ in os.walk(top):
+        names[:] = sorted(name for name in names if not name.startswith("."))
+        folders.append(folder)
+    return folders

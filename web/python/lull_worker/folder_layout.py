@@ -1,0 +1,45 @@
+"""Arranges the donor's files as they are on the submitter's machine."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Iterable
+
+
+def mirror_folders(
+    cwd: str | None = None,
+    moves: Iterable[tuple[str, str]] = (),
+    links: Iterable[tuple[str, str]] = (),
+    folders: Iterable[str] = (),
+) -> None:
+    """`moves` and `links` pair the name under which something arrives with its absolute path."""
+    home = os.getcwd()
+    if cwd is not None and not f"{cwd}/".startswith(f"{home}/"):
+        os.chdir("/")
+        _move(home, cwd)
+        os.symlink(cwd, home)
+        os.chdir(cwd)
+    for name, path in moves:
+        if os.path.exists(name):
+            _move(name, path)
+    with contextlib.suppress(OSError):
+        os.removedirs(".lull/outside")
+    # If a place is taken, a call that needs it reports the path as missing.
+    for name, path in links:
+        with contextlib.suppress(OSError):
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            os.symlink(os.path.abspath(name), path)
+    for folder in folders:
+        with contextlib.suppress(OSError):
+            os.makedirs(folder)
+
+
+def _move(source: str, target: str) -> None:
+    if os.path.isdir(source) and os.path.isdir(target):
+        for name in os.listdir(source):
+            _move(f"{source}/{name}", f"{target}/{name}")
+        os.rmdir(source)
+    else:
+        os.makedirs(os.path.dirname(target), exist_ok=True)
+        os.rename(source, target)

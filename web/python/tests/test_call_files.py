@@ -1,0 +1,149 @@
+"""Calls read and write the user's files, and donors can touch no others."""
+
+import os
+import pathlib
+
+import pytest
+from open_gateway import encoded, sent
+
+import lull
+from lull._calls.effects import WITH_EFFECTS
+
+SCRIPT = """
+import configparser, glob, logging, os, pathlib, shutil, sqlite3, tempfile, zipfile
+
+def run(source):
+    return eval(source, {m.__name__: m for m in (configparser, glob, os, pathlib, shutil, sqlite3)})
+
+def convert(path):
+    name = os.path.basename(path)
+    with tempfile.TemporaryDirectory() as scratch:
+        os.mkdir(f"{scratch}/new")
+        shutil.copy(path, f"{scratch}/new/copy")
+        os.rename(f"{scratch}/new", f"out/{name}")
+    with zipfile.ZipFile(f"out/zips/{name}.zip", "w") as archive:
+        archive.writestr(zipfile.ZipInfo(name), pathlib.Path(path).read_text())
+    with open("out/list", "a") as file:
+        print(name, file=file)
+    logger = logging.getLogger("convert")
+    if not logger.handlers:
+        logger.addHandler(logging.FileHandler("log"))
+    logger.error(name)
+"""
+
+
+@pytest.fixture
+def main(script, tmp_path, monkeypatch):
+    module = script(SCRIPT, {"far/c": "three"})
+    for folder in ("data", "out/zips"):
+        (tmp_path / "work" / folder).mkdir(parents=True)
+    monkeypatch.chdir(tmp_path / "work")
+    for name in ("data/a", "data/b", "data/.key", "out/list", "run.ini"):
+        pathlib.Path(name).write_text(f"{name}\n")
+    return module
+
+
+def files_in(folder):
+    return {str(p): p.read_bytes() for p in pathlib.Path(folder).rglob("*") if p.is_file()}
+
+
+@pytest.mark.filterwarnings("error::lull.LullWarning")
+def test_files_are_read_by_their_usual_paths_and_outputs_come_back(open_gateway, main):
+    with lull.Pool(shared=["data", "../far"], outputs=["out", "log"]) as pool:
+        pool.map(main.convert, [pathlib.Path("data/a"), os.path.abspath("data/b"), "../far/c"])
+        files = files_in(".")
+    assert [files[f"out/{name}/copy"] for name in "abc"] == [b"data/a\n", b"data/b\n", b"three"]
+    assert main.zipfile.ZipFile("out/zips/c.zip").read("c") == b"three"
+    assert sorted(files["out/list"].split()) == [b"a", b"b", b"c", b"out/list"]
+    assert sorted(files["log"].split()) == [b"a", b"b", b"c"]
+    assert not any(b".key" in content for _, content in open_gateway.objects)
+
+
+def test_what_would_differ_from_a_local_run_is_an_error(open_gateway, main):
+    cases = {
+        "configparser.ConfigParser().read('run.ini')": "run.ini.*shared=",
+        "list(os.walk('../far'))": "far.*shared=",
+        "os.path.exists('data/.key')": "key.*shared=",
+        "os.path.exists('out/list') or open('out/list', 'w').close()": "do not see the files in",
+        "sqlite3.connect('out/list').close()": "do not see the files in",
+        "shutil.copy('data/a', 'copy')": "copy.*outputs=",
+        "open('../far/d', 'w')": "far/d.*outputs=",
+        "os.symlink('../run.ini', 'out/link')": "out/link",
+        "os.remove('data/b')": "removed or renamed data/b",
+    }
+    before = files_in("..")
+    with lull.Pool(shared="data", outputs="out") as pool:
+        results = pool.imap(main.run, ["os.path.exists('nowhere')", *cases])
+        assert next(results) is False
+        for message in cases.values():
+            with pytest.raises(lull.LullError, match=message):
+                next(results)
+    assert files_in("..") == before
+
+
+def test_a_script_without_outputs_still_runs_with_warnings(open_gateway, main):
+    cases = ["os.path.exists('../far')", "open('new', 'w').close()", "glob.glob('*.ini')"]
+    with pytest.warns(lull.LullWarning) as caught, lull.Executor() as pool:
+        assert list(pool.map(main.run, cases)) == [False, None, []]
+    assert sorted(str(one.message).split()[1] for one in caught) == ["listed", "looked", "writes"]
+    assert os.getcwd() not in open_gateway.jobs[0].spec["code"]
+
+
+def test_without_outputs_an_absolute_path_also_has_its_last_name(open_gateway, main):
+    far = os.path.abspath("../far")
+    with lull.Executor(shared=[far]) as pool:
+        reads = [f"open('{folder}/c').read()" for folder in (far, "far")]
+        assert list(pool.map(main.run, reads)) == ["three", "three"]
+
+
+def test_a_later_call_sees_shared_output_once_the_pool_was_idle(open_gateway, main):
+    with lull.Pool(shared="out", outputs="out") as pool:
+        pool.apply(main.run, ["pathlib.Path('out/list').write_text('new')"])
+        assert pool.apply(main.run, ["pathlib.Path('out/list').read_text()"]) == "new"
+
+
+def deliver_effects(gateway, pool, *effects):
+    results = [pool.apply_async(abs, [0]) for _ in effects]
+    lines = (encoded(at, {WITH_EFFECTS: (0, one)}) for at, one in enumerate(effects))
+    gateway.deliver(sent(gateway, len(effects)), *lines)
+    return results
+
+
+def test_calls_that_race_for_a_file_are_reported(manual, main):
+    write = {"written": [(0, "list", b"new", False)]}
+    with lull.Pool(shared="out", outputs="out") as pool, pytest.warns(match="Several calls wrote"):
+        *_, reader = deliver_effects(manual, pool, write, write, {"read": ["out/list"]})
+        with pytest.raises(lull.LullError, match="another call has changed"):
+            reader.get()
+
+
+def test_a_hostile_donor_can_write_nothing_else(manual, main):
+    os.symlink("../data", "out/folder")
+    os.symlink("../run.ini", "out/link")
+    os.symlink("../absent", "out/dangling")
+    os.link("data/a", "out/hard")
+    os.mkfifo("out/pipe")
+    pathlib.Path("out/tool").touch(0o755)
+    names = ["../run.ini", "zips/../../x", os.path.abspath("x"), "..\\x", "a\0", "a\x1b[2J", "a//b"]
+    names += ["folder/a", "link", "dangling", "hard", "pipe", "tool", ".git/config", "random.PY"]
+    names += ["a/" * 600 + "b", b"x", None]
+    attacks = [[(0, name, b"x", appends)] for name in names for appends in (False, True)]
+    attacks += [[(1, "x", b"", False)], [(0, "x", 2**40, False)], [(0, "x", b"", False)] * 100_000]
+    before = files_in("..")
+    with lull.Pool(outputs="out") as pool:
+        harmless = (0, "first", b"x", False)
+        effects = ({"written": [harmless, *attack]} for attack in attacks)
+        for result in deliver_effects(manual, pool, *effects):
+            result.wait()
+            assert not result.successful()
+    assert files_in("..") == before
+
+
+def test_a_failed_write_keeps_the_old_file(manual, main, monkeypatch):
+    def full(*_):
+        raise OSError(28, "No space left on device")
+
+    monkeypatch.setattr(os, "replace", full)
+    with lull.Pool(outputs="out") as pool, pytest.raises(lull.LullError, match="No space left"):
+        deliver_effects(manual, pool, {"written": [(0, "list", b"new", False)]})[0].get()
+    assert files_in("out") == {"out/list": b"out/list\n"}

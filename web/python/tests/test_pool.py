@@ -1,0 +1,70 @@
+"""What lull.Pool does where a network differs from local processes."""
+
+import itertools
+import subprocess
+import sys
+
+import pytest
+from open_gateway import encoded, sent
+
+import lull
+from lull._calls import pool_results
+from lull._calls.effects import WITH_EFFECTS
+
+
+def test_endless_input_is_read_a_bounded_way_ahead(manual, monkeypatch):
+    monkeypatch.setattr(pool_results, "_CALLS_AHEAD_MAX", 8)
+    numbers = itertools.count()
+    with lull.Pool() as pool:
+        results = pool.imap(abs, numbers)
+        job = sent(manual, 8)
+        manual.deliver(job, *(encoded(n, [n]) for n in range(8)))
+        assert list(itertools.islice(results, 4)) == [0, 1, 2, 3]
+        sent(manual, 12)
+        assert next(numbers) == 12
+    assert job.ended_by == "cancel"
+    with pytest.raises(lull.LullError, match="terminated"):
+        list(results)
+
+
+def test_join_computes_what_nobody_reads(manual, monkeypatch, pyodide):
+    monkeypatch.setattr(pool_results, "_CALLS_AHEAD_MAX", 2)
+    manual.donor = pyodide
+    pool = lull.Pool()
+    pool.imap_unordered(abs, range(5))
+    pool.close()
+    pool.join()
+    assert (manual.jobs[0].size, manual.jobs[0].ended_by) == (5, "close")
+
+
+def test_a_program_does_not_wait_for_its_pool_at_exit(manual):
+    command = [
+        sys.executable,
+        "-B",
+        "-c",
+        "import lull; lull.Pool().apply_async(abs, [1]); input()",
+    ]
+    with subprocess.Popen(command, stdin=subprocess.PIPE) as process:
+        sent(manual, 1)
+        process.communicate(b"\n", timeout=120)
+    assert process.returncode == 0
+
+
+def test_a_donor_cannot_shift_results_by_returning_too_few(manual):
+    with lull.Pool() as pool:
+        result = pool.map_async(abs, [1, 2])
+        manual.deliver(sent(manual, 2), encoded(0, []), encoded(1, [2]))
+        with pytest.raises(lull.LullError, match="wrong number"):
+            result.get()
+
+
+@pytest.mark.parametrize(
+    "is_terminal, shown", [(False, "\x1b[1ma\x1b]0;b\r\n"), (True, "a\ufffd]0;b\r\n")]
+)
+def test_output_is_exact_except_in_a_terminal(manual, capsys, monkeypatch, is_terminal, shown):
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: is_terminal)
+    with lull.Pool() as pool:
+        result = pool.apply_async(abs, [1])
+        effects = {"stdout": b"\x1b[1ma\x1b]0;b\r\n"}
+        manual.deliver(sent(manual, 1), encoded(0, {WITH_EFFECTS: (1, effects)}))
+        assert (result.get(), capsys.readouterr().out) == (1, shown)

@@ -1,0 +1,168 @@
+// Records what Python does with files. The hooks sit below Python, so they also see C libraries.
+import type { PyodideAPI } from 'pyodide';
+
+interface FileNode {
+  readonly mode: number;
+  readonly usedBytes?: number;
+}
+
+interface Stream {
+  readonly node: FileNode;
+  readonly flags: number;
+}
+
+/** The part of Emscripten's file system that all system calls go through. */
+interface FileSystem {
+  readonly streams: readonly (Stream | null)[];
+  getPath(node: FileNode): string;
+  isFile(mode: number): boolean;
+  analyzePath(path: string, keepsLink?: boolean): { readonly object: FileNode | null };
+  lookupPath(path: string, options?: object): unknown;
+  open(path: string, flags: number, mode?: number): Stream;
+  write(stream: Stream, ...rest: unknown[]): number;
+  msync(stream: Stream, ...rest: unknown[]): number;
+  doTruncate(stream: Stream | null, node: FileNode, length: number): void;
+  mkdir(path: string, mode?: number): FileNode;
+  symlink(target: string, path: string): FileNode;
+  rename(from: string, to: string): void;
+  unlink(path: string): void;
+  rmdir(path: string): void;
+  readdir(path: string): string[];
+}
+
+const [writeOnly, accessMode, create, truncate, append] = [1, 3, 64, 512, 1_024];
+
+const newEntries = () => ({
+  missing: new Set<string>(),
+  unwritable: new Set<string>(),
+  listed: new Set<string>(),
+  read: new Set<string>(),
+  removed: new Set<string>(),
+  created: new Set<FileNode>(),
+  /** With the size before the first change if all changes were appends, and otherwise null. */
+  changed: new Map<FileNode, number | null>(),
+});
+
+export class FileJournal {
+  isRecording = false;
+  readonly #fs: FileSystem;
+  #entries = newEntries();
+
+  constructor(python: PyodideAPI) {
+    this.#fs = python.FS as unknown as FileSystem;
+    this.#watchLookups();
+    this.#watchContents();
+    this.#watchNames();
+  }
+
+  /** The entries since the last call as JSON, or '' if there are none. See call_files.py. */
+  take(): string {
+    if (Object.values(this.#entries).every(({ size }) => size === 0)) return '';
+    const { changed, created: _, ...paths } = this.#entries;
+    this.#entries = newEntries();
+    const fs = this.#fs;
+    const open = new Set(fs.streams.map((stream) => stream?.node));
+    const changes = [...changed]
+      .filter(([node]) => this.#find(fs.getPath(node), true) === node)
+      .map(([node, offset]) => [fs.getPath(node), offset, open.has(node)]);
+    const lists = Object.entries(paths).map(([kind, set]) => [kind, [...set]]);
+    return JSON.stringify({ ...Object.fromEntries(lists), changes });
+  }
+
+  #watchLookups(): void {
+    this.#hook('analyzePath', (call) => call());
+    this.#hook('lookupPath', (call, path) => {
+      try {
+        return call();
+      } catch (error) {
+        this.#entries.missing.add(path);
+        throw error;
+      }
+    });
+    this.#hook('readdir', (call, path) => {
+      this.#entries.listed.add(path);
+      return call();
+    });
+  }
+
+  #watchContents(): void {
+    this.#hook('open', (call, path, flags) => {
+      const { missing, unwritable, read, created } = this.#entries;
+      const before = this.#find(path);
+      const onlyAppends = (flags & append) !== 0 && (flags & accessMode) === writeOnly;
+      const ignoresContent = (flags & create) !== 0 && ((flags & truncate) !== 0 || onlyAppends);
+      if (!ignoresContent && before === null) missing.add(path);
+      if (!ignoresContent && before !== null && !created.has(before))
+        read.add(this.#fs.getPath(before));
+      try {
+        const stream = call();
+        if (before === null) created.add(stream.node);
+        if (before === null || flags & truncate) this.#markChanged(stream.node, flags);
+        return stream;
+      } catch (error) {
+        if (before === null && flags & create) unwritable.add(path);
+        throw error;
+      }
+    });
+    for (const name of ['write', 'msync'] as const)
+      this.#hook(name, (call, { node, flags }) => {
+        this.#markChanged(node, flags);
+        return call();
+      });
+    this.#hook('doTruncate', (call, _stream, node) => {
+      this.#markChanged(node, truncate);
+      return call();
+    });
+  }
+
+  #watchNames(): void {
+    for (const name of ['mkdir', 'symlink'] as const)
+      this.#hook(name, (call) => {
+        const node = call();
+        this.#entries.created.add(node);
+        this.#entries.changed.set(node, null);
+        return node;
+      });
+    for (const name of ['unlink', 'rmdir', 'rename'] as const)
+      this.#hook(name, (call, ...[path]) => {
+        const { missing, created, removed, changed } = this.#entries;
+        const node = this.#find(path, true);
+        if (node === null) missing.add(path);
+        call();
+        if (!created.has(node!)) removed.add(path);
+        changed.set(node!, null);
+      });
+  }
+
+  #markChanged(node: FileNode, flags: number): void {
+    const { changed } = this.#entries;
+    if (!this.#fs.isFile(node.mode)) return;
+    if ((flags & (append | truncate)) !== append) changed.set(node, null);
+    else if (!changed.has(node)) changed.set(node, node.usedBytes!);
+  }
+
+  #find(path: string, keepsLink = false): FileNode | null {
+    return this.#fs.analyzePath(path, keepsLink).object;
+  }
+
+  /** The calls that the file system makes to itself meanwhile are not recorded. */
+  #hook<Name extends Exclude<keyof FileSystem, 'streams'>>(
+    name: Name,
+    around: (
+      call: () => ReturnType<FileSystem[Name]>,
+      ...args: Parameters<FileSystem[Name]>
+    ) => unknown,
+  ): void {
+    const original = this.#fs[name] as (...args: unknown[]) => ReturnType<FileSystem[Name]>;
+    const hooked = (...args: Parameters<FileSystem[Name]>) => {
+      if (!this.isRecording) return original(...args);
+      this.isRecording = false;
+      try {
+        return around(() => original(...args), ...args);
+      } finally {
+        this.isRecording = true;
+      }
+    };
+    Object.assign(this.#fs, { [name]: hooked });
+  }
+}
