@@ -17,6 +17,7 @@ from typing import Any, Callable
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
+from lull._warning_filters import import_filters
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
@@ -28,6 +29,7 @@ from lull_worker.kept_generators import KeptGenerators
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
+from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.missing_imports import MissingImports
 from lull_worker.one_time_seeds import OneTimeSeeds
 from lull_worker.seedings import Seedings
@@ -35,6 +37,7 @@ from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
+__all__ += ["import_filters", "refuse_programs"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
@@ -67,6 +70,7 @@ def record_effects(outputs: Iterable[str] = (), **layout: Any) -> EffectRecorder
 
 def call_runner(initializer: int | None, recorder: EffectRecorder | None = None) -> Any:
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
+    _loader.runs_calls = True
     start = None if initializer is None else _loader.objects[initializer]
     runner = CallRunner(_loader, start, recorder)
     return lambda call, _task: runner.run(call)
@@ -93,6 +97,7 @@ class Worker:
         self._saved_generators: Any = None
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
         vars(time)["strftime"] = portable_strftime
+        name_missing_features()
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         random.seed()

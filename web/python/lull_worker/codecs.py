@@ -7,6 +7,7 @@ uses a closed set of types, which pages can also read.
 from __future__ import annotations
 
 import collections
+import types
 from typing import Any, Callable
 
 from lull._calls.effects import WITH_EFFECTS
@@ -54,13 +55,22 @@ class WorkerEncoder(Encoder):
 
     def __init__(self, loader: Loader, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
         super().__init__(loader.numbers)
-        self._reduce_foreign = reduce_foreign
+        self._loader, self._reduce_foreign = loader, reduce_foreign
 
     def reduce(self, value: Any) -> Reduced | None:
         return self._reduce_foreign(value) or super().reduce(value)
 
 
 class ResultEncoder(WorkerEncoder):
+    def attributes(self, value: Any) -> dict[str, Any]:
+        """The client never calls `__setstate__`, so a class that has one keeps all attributes."""
+        get_state = getattr(type(value), "__getstate__", None)
+        is_own = self._loader.runs_calls and isinstance(get_state, types.FunctionType)
+        state = (
+            value.__getstate__() if is_own and not hasattr(type(value), "__setstate__") else None
+        )
+        return state if type(state) is dict else super().attributes(value)
+
     def encode(self, value: Any) -> bytes:
         if type(value) is not ResultWithEffects:
             return super().encode(value)

@@ -1,6 +1,7 @@
 """What lull.Pool does where a network differs from local processes."""
 
 import itertools
+import multiprocessing
 import subprocess
 import sys
 
@@ -68,3 +69,26 @@ def test_output_is_exact_except_in_a_terminal(manual, capsys, monkeypatch, is_te
         effects = {"stdout": b"\x1b[1ma\x1b]0;b\r\n"}
         manual.deliver(sent(manual, 1), encoded(0, {WITH_EFFECTS: (1, effects)}))
         assert (result.get(), capsys.readouterr().out) == (1, shown)
+
+
+def test_what_donors_lack_is_named(open_gateway, script):
+    main = script("""
+        import os, signal, sys
+        def convert(): os.system("convert a b")
+        def deadline(): signal.alarm(1)
+        def seed(): return os.getpid() % sys.maxsize
+    """)
+    with lull.Pool() as pool, multiprocessing.get_context("spawn").Manager() as manager:
+        with pytest.warns(lull.LullWarning) as caught:
+            pool.apply_async(main.seed)
+        assert [str(one.message).split()[2] for one in caught] == ["sys.maxsize,", "getpid(),"]
+        refused = {
+            "cannot start programs": pool.apply_async(main.convert),
+            "no signal.alarm": pool.apply_async(main.deadline),
+            "is shared memory": pool.apply_async(len, [multiprocessing.RawArray("d", 3)]),
+            "is a manager's object": pool.apply_async(len, [manager.list()]),
+            "is a queue": pool.apply_async(len, [multiprocessing.Queue()]),
+        }
+        for message, result in refused.items():
+            with pytest.raises(Exception, match=message):
+                result.get()

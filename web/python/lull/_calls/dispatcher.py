@@ -290,9 +290,11 @@ class Dispatcher:
             bundle.update_code()
             workspace = self._files.workspace
             spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
-            prelude = call_prelude(workspace.layout if self._has_effects else None)
+            prelude = call_prelude(workspace.layout if self._has_effects else None, self._is_strict)
             spec["code"] = prelude + spec["code"]
-            return JobKey(self._gateway, self._owner, spec, bundle.libraries, workspace.versions)
+            # Otherwise the contents are in the spec.
+            versions = workspace.versions if self._is_strict else None
+            return JobKey(self._gateway, self._owner, spec, bundle.libraries, versions)
 
 
 def _is_exiting_after_interrupt() -> bool:

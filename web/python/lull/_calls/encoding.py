@@ -19,6 +19,7 @@ from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.standard import reduce_standard
+from lull._warning_filters import export_filters
 
 _CALLS_REVISION = 4
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
@@ -68,10 +69,13 @@ class _CallEncoder(ItemEncoder):
         pass
 
 
-def call_prelude(layout: dict[str, Any] | None) -> str:
+def call_prelude(layout: dict[str, Any] | None, is_strict: bool) -> str:
     """Precedes a bundle's code. Without a `layout`, donors do not record effects."""
     recorder = f'__import__("lull_worker").record_effects(**{layout!a})'
-    return f"{revision_check(_CALLS_REVISION)}_effects = {None if layout is None else recorder}\n"
+    checks = revision_check(_CALLS_REVISION)
+    if is_strict:
+        checks += '__import__("lull_worker").refuse_programs()\n'
+    return f"{checks}_effects = {None if layout is None else recorder}\n"
 
 
 class CallBundle(Bundle):
@@ -85,7 +89,7 @@ class CallBundle(Bundle):
         paths: PathOrigins,
         has_effects: bool,
     ) -> None:
-        self._has_effects = has_effects
+        self._has_effects, self._filters = has_effects, export_filters()
         self.name = first.name
         self.is_damaged = False
         self._first, self._initializer, self._paths = first, initializer, paths
@@ -137,7 +141,10 @@ class CallBundle(Bundle):
 
     def _module(self, job: JobPickler, function: Any) -> str:
         runner = f'__import__("lull_worker").call_runner({self._initializer_number}, _effects)'
-        return f"{super()._module(job, function)}run = {runner}\n"
+        code = super()._module(job, function)
+        if self._filters:
+            code += f'__import__("lull_worker").import_filters({self._filters!a})\n'
+        return f"{code}run = {runner}\n"
 
     def _encode(self, call: Invocation) -> bytes:
         try:

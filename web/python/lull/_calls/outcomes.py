@@ -76,8 +76,11 @@ class OutcomeDecoder(Decoder):
     def _item_error(self, index: int, error: dict[str, Any], name: str) -> ItemError:
         texts = {key: printable(error.get(key, "")) for key in ("name", "message", "stack")}
         failure = ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
+        remedy = (
+            ' Allow more with limits={"itemMs": ...}.' if texts["name"] == "TimeoutError" else ""
+        )
         # Its index in the job means nothing to the caller.
-        failure.args = (f"{name}() failed: {texts['name']}: {texts['message']}",)
+        failure.args = (f"{name}() failed: {texts['name']}: {texts['message']}{remedy}",)
         return failure
 
     def _traceback(self, text: str) -> str:

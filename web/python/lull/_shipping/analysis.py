@@ -88,6 +88,10 @@ class Usage:
             yield f"calls {name}(), but donors have other arguments, variables and folders"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
+        if ("sys", "maxsize") in self.chains:
+            yield "reads sys.maxsize, which is 2**31 - 1 on donors. For a bound, use math.inf"
+        for name in sorted(self.called & {"getpid", "current_process"}):
+            yield f"calls {name}(), which is the same on all donors. For seeds and names, use uuid4"
         if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
         if time.timezone or time.daylight:

@@ -31,6 +31,7 @@ from lull._shipping.mutations import accumulated_objects, lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements
+from lull._shipping.shared_state import refuse_shared_state
 from lull._shipping.source import find_definition
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.wrappers import reduce_wrapper
@@ -135,6 +136,7 @@ class JobPickler(pickle.Pickler):
     def reduce_data(self, value: Any) -> Any:
         """For everything but functions, classes and modules."""
         module = str(type(value).__module__)
+        refuse_shared_state(value)
         if is_lull_module(module) and isinstance(value, list):
             # The results of an earlier job, without its connection.
             return list, (list(value),)

@@ -56,6 +56,9 @@ class Encoder:
     def reference(self, value: Any) -> int | None:
         return self._references.get(id(value))
 
+    def attributes(self, value: Any) -> dict[str, Any]:
+        return attributes_of(value)
+
     def reduce(self, value: Any) -> Reduced | None:
         """None if the value is to be encoded by its attributes."""
         if reduced := reduce_library_value(value):
@@ -121,7 +124,7 @@ class Encoder:
             del self._nodes[id(value)]
 
     def _add_attributes(self, node: list[Any], value: Any, depth: int) -> None:
-        attributes, aliased = attributes_of(value), aliased_dict(value)
+        attributes, aliased = self.attributes(value), aliased_dict(value)
         if aliased is not None:
             attributes = {k: v for k, v in attributes.items() if isinstance(k, str)}
         if not is_own_module(type(value).__module__):

@@ -1,6 +1,21 @@
 import queue
 import sys
+import warnings
 from multiprocessing import Pool
+
+warnings.simplefilter("error", RuntimeWarning)
+
+
+class Account:
+    def __init__(self):
+        self.scratch = iter(())
+        try:
+            warnings.warn("did not converge", RuntimeWarning, stacklevel=1)
+        except RuntimeWarning:
+            self.is_rejected = True
+
+    def __getstate__(self):
+        return {**vars(self), "scratch": None}
 
 
 def set_scale(value):
@@ -31,6 +46,7 @@ if __name__ == "__main__":
     with Pool(2, set_scale, (10,)) as pool:
         pool.apply(scaled, ["print"])
         print(sum(pool.map(scaled, range(5000))), pool.map(scaled, []), len(pool._pool))
+        print(vars(pool.apply(Account)))
         seen = []
         failing = pool.starmap_async(scaled, [(1, 2), [1, 0]], error_callback=seen.append)
         keywords = pool.apply_async(scaled, (6,), {"by": 4}, seen.append)
