@@ -105,6 +105,27 @@ test("a script's files may be as large as the job's memory allows", async ({ clu
   expect((await run('python3', 'large.py')).stdout).toBe('True');
 });
 
+const pooled = `
+import lull, os, pathlib
+
+def double(path):
+    pathlib.Path("out", os.path.basename(path)).write_text(2 * pathlib.Path(path).read_text())
+    print("doubled")
+
+os.mkdir("data"), os.mkdir("out")
+for n in range(600):
+    pathlib.Path(f"data/{n}").write_text(str(n))
+with lull.Pool(shared=["data"], outputs=["out"]) as pool:
+    pool.map(double, ["data/7", os.path.abspath("data/599")])
+print(sorted(path.read_text() for path in pathlib.Path("out").iterdir()))
+`;
+
+test('a pool reads a packed folder, and its files and output come back', async ({ cluster }) => {
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'pooled.py': pooled });
+  expect((await run('python3', 'pooled.py')).stdout).toBe("doubled\ndoubled\n['599599', '77']\n");
+});
+
 const audited = `
 import lull
 results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)

@@ -38,6 +38,7 @@ class LullWarning(UserWarning):
 
 
 PACKAGE = __name__.removesuffix("._errors")
+_thread_warnings: dict[Any, Any] = {}
 
 
 def is_lull_module(name: str) -> bool:
@@ -49,4 +50,8 @@ def warn(message: str) -> None:
     frame, level = sys._getframe(), 1
     while frame.f_back is not None and is_lull_module(frame.f_globals.get("__name__", "")):
         frame, level = frame.f_back, level + 1
-    warnings.warn(message, LullWarning, stacklevel=level)
+    if frame.f_globals.get("__name__") == "threading":
+        # One of this package's threads has no such caller.
+        warnings.warn_explicit(message, LullWarning, PACKAGE, 0, registry=_thread_warnings)
+    else:
+        warnings.warn(message, LullWarning, stacklevel=level)
