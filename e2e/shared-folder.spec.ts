@@ -89,6 +89,7 @@ const pythonJob = (keyword: string) => `
 import random, time, helper
 ${keyword} run(n, task):
     print("opening")
+    time.sleep(0)
     began = time.time_ns()
     text = open(f"data/{n}").read().strip()
     return [text + helper.unit, time.time_ns() - began, random.random()]`;
