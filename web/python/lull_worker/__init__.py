@@ -60,12 +60,14 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
     return _loader.entry_point
 
 
-def record_effects(outputs: Iterable[str] = (), **layout: Any) -> EffectRecorder:
+def record_effects(
+    outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any
+) -> EffectRecorder:
     """Called before `load`, so that modules find their files in place."""
     if _open_file_journal is None:
         return EffectRecorder(None)
     mirror_folders(**layout)
-    return EffectRecorder(CallFiles(_open_file_journal(), list(outputs)))
+    return EffectRecorder(CallFiles(_open_file_journal(), list(outputs), reports_reads))
 
 
 def call_runner(initializer: int | None, recorder: EffectRecorder | None = None) -> Any:

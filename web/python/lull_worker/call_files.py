@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import builtins
 import contextlib
 import importlib.machinery
+import io
 import json
 import os
 import sys
 import tempfile
+import weakref
 from typing import Any
 
 from lull._calls.effects import Effects
@@ -22,14 +25,16 @@ def _is_within(path: str, folder: str) -> bool:
 
 
 class CallFiles:
-    def __init__(self, journal: Any, outputs: list[str]) -> None:
-        self._journal = journal
+    def __init__(self, journal: Any, outputs: list[str], reports_reads: bool) -> None:
+        self._journal, self._reports_reads = journal, reports_reads
         self._cwd = os.getcwd()
         self._outputs = [os.path.realpath(path) for path in outputs]
         os.makedirs(_SCRATCH, exist_ok=True)
         os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
         tempfile.tempdir, sys.dont_write_bytecode = _SCRATCH, True
         self._ignore_imports()
+        if outputs:
+            vars(builtins)["open"] = vars(io)["open"] = staticmethod(_open_watching_position)
 
     def begin(self) -> None:
         self._journal.isRecording = True
@@ -54,7 +59,13 @@ class CallFiles:
             missing=self._reported(missing),
             unwritable=self._reported(entries["unwritable"]),
             listed=self._reported(entries["listed"]),
-            read=self._reported([p for p in entries["read"] if self._output_of(p) is not None]),
+            read=self._reported(
+                [
+                    p
+                    for p in entries["read"]
+                    if self._reports_reads or self._output_of(p) is not None
+                ]
+            ),
             left_behind=self._reported(left_behind),
             removed=self._reported(removed),
         )
@@ -85,6 +96,26 @@ class CallFiles:
                 journal.isRecording = was_recording
 
         finder.find_spec = unrecorded
+
+
+_plain_open: Any = open
+
+
+def _open_watching_position(*args: Any, **kwargs: Any) -> Any:
+    """`tell` reveals the size of an appended file. Below Python it looks like any flush."""
+    file = _plain_open(*args, **kwargs)
+    if "a" in file.mode:
+        # A cycle would keep a dropped file from being flushed.
+        reference, name = weakref.ref(file), file.name
+
+        def tell() -> Any:
+            if (alive := reference()) is None:
+                return os.stat(name).st_size
+            os.fstat(alive.fileno())
+            return type(alive).tell(alive)
+
+        file.tell = tell
+    return file
 
 
 def _take(path: str, offset: int | None, is_open: bool) -> bytes | None:

@@ -47,7 +47,7 @@ def files_in(folder):
     return {str(p): p.read_bytes() for p in pathlib.Path(folder).rglob("*") if p.is_file()}
 
 
-@pytest.mark.filterwarnings("error::lull.LullWarning")
+@pytest.mark.filterwarnings("error::lull.LullWarning", "ignore:Donors do not log")
 def test_files_are_read_by_their_usual_paths_and_outputs_come_back(open_gateway, main):
     with lull.Pool(shared=["data", "../far"], outputs=["out", "log"]) as pool:
         pool.map(main.convert, [pathlib.Path("data/a"), os.path.abspath("data/b"), "../far/c"])
@@ -65,6 +65,9 @@ def test_what_would_differ_from_a_local_run_is_an_error(open_gateway, main):
         "list(os.walk('../far'))": "far.*shared=",
         "os.path.exists('data/.key')": "key.*shared=",
         "os.path.exists('out/list') or open('out/list', 'w').close()": "do not see the files in",
+        "open('out/list', 'a').close() or open('out/list').read()": "do not see the files in",
+        "[file.tell() for file in [open('out/list', 'a')]]": "do not see the files in",
+        "os.listdir('out')": "do not see the files in",
         "sqlite3.connect('out/list').close()": "do not see the files in",
         "shutil.copy('data/a', 'copy')": "copy.*outputs=",
         "open('../far/d', 'w')": "far/d.*outputs=",
@@ -73,8 +76,8 @@ def test_what_would_differ_from_a_local_run_is_an_error(open_gateway, main):
     }
     before = files_in("..")
     with lull.Pool(shared="data", outputs="out") as pool:
-        results = pool.imap(main.run, ["os.path.exists('nowhere')", *cases])
-        assert next(results) is False
+        assert pool.apply(main.run, ["os.path.exists('nowhere')"]) is False
+        results = pool.imap(main.run, cases)
         for message in cases.values():
             with pytest.raises(lull.LullError, match=message):
                 next(results)
@@ -109,12 +112,26 @@ def deliver_effects(gateway, pool, *effects):
     return results
 
 
-def test_calls_that_race_for_a_file_are_reported(manual, main):
+def test_calls_that_replace_one_file_are_reported(manual, main):
     write = {"written": [(0, "list", b"new", False)]}
-    with lull.Pool(shared="out", outputs="out") as pool, pytest.warns(match="Several calls wrote"):
-        *_, reader = deliver_effects(manual, pool, write, write, {"read": ["out/list"]})
-        with pytest.raises(lull.LullError, match="another call has changed"):
-            reader.get()
+    with lull.Pool(outputs="out") as pool, pytest.warns(match="Several calls wrote"):
+        deliver_effects(manual, pool, write, write)[1].get()
+
+
+def test_a_call_whose_files_have_changed_runs_again(open_gateway, main):
+    increment = "(p := pathlib.Path('out/list')).write_text(p.read_text() + '+')"
+    with lull.Pool(shared="out", outputs="out") as pool:
+        pool.map(main.run, [increment] * 3)
+    assert files_in("out") == {"out/list": b"out/list\n+++"}
+
+
+def test_an_unshared_file_fails_later_calls_and_is_reported_unasked(manual, main, capsys):
+    with lull.Pool() as pool:
+        results = deliver_effects(manual, pool, {"missing": ["run.ini"]}, {})
+        pool.close()
+        pool.join()
+    assert [result.successful() for result in results] == [False, False]
+    assert capsys.readouterr().err.count("looked for run.ini") == 1
 
 
 def test_a_hostile_donor_can_write_nothing_else(manual, main):

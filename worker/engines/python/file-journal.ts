@@ -17,7 +17,8 @@ interface FileSystem {
   getPath(node: FileNode): string;
   isFile(mode: number): boolean;
   analyzePath(path: string, keepsLink?: boolean): { readonly object: FileNode | null };
-  lookupPath(path: string, options?: object): unknown;
+  lookupPath(path: string, options?: object): { readonly node?: FileNode };
+  fstat(fd: number): unknown;
   open(path: string, flags: number, mode?: number): Stream;
   write(stream: Stream, ...rest: unknown[]): number;
   msync(stream: Stream, ...rest: unknown[]): number;
@@ -46,6 +47,8 @@ const newEntries = () => ({
 export class FileJournal {
   isRecording = false;
   readonly #fs: FileSystem;
+  /** Files that an append has created. The submitter's file may have more before it. */
+  readonly #tails = new WeakSet<FileNode>();
   #entries = newEntries();
 
   constructor(python: PyodideAPI) {
@@ -73,11 +76,22 @@ export class FileJournal {
     this.#hook('analyzePath', (call) => call());
     this.#hook('lookupPath', (call, path) => {
       try {
-        return call();
+        const found = call();
+        if (found.node !== undefined) this.#markSeen(found.node);
+        return found;
       } catch (error) {
         this.#entries.missing.add(path);
         throw error;
       }
+    });
+    const opened = new WeakSet<Stream>();
+    this.#hook('fstat', (call, fd) => {
+      const status = call();
+      const stream = this.#fs.streams[fd]!;
+      // The first is part of Python's `open`.
+      if (opened.has(stream)) this.#markSeen(stream.node);
+      opened.add(stream);
+      return status;
     });
     this.#hook('readdir', (call, path) => {
       this.#entries.listed.add(path);
@@ -87,16 +101,17 @@ export class FileJournal {
 
   #watchContents(): void {
     this.#hook('open', (call, path, flags) => {
-      const { missing, unwritable, read, created } = this.#entries;
+      const { missing, unwritable, created } = this.#entries;
       const before = this.#find(path);
       const onlyAppends = (flags & append) !== 0 && (flags & accessMode) === writeOnly;
       const ignoresContent = (flags & create) !== 0 && ((flags & truncate) !== 0 || onlyAppends);
       if (!ignoresContent && before === null) missing.add(path);
-      if (!ignoresContent && before !== null && !created.has(before))
-        read.add(this.#fs.getPath(before));
+      if (!ignoresContent && before !== null) this.#markSeen(before);
       try {
         const stream = call();
         if (before === null) created.add(stream.node);
+        if (flags & truncate) this.#tails.delete(stream.node);
+        else if (before === null && onlyAppends) this.#tails.add(stream.node);
         if (before === null || flags & truncate) this.#markChanged(stream.node, flags);
         return stream;
       } catch (error) {
@@ -105,11 +120,12 @@ export class FileJournal {
       }
     });
     for (const name of ['write', 'msync'] as const)
-      this.#hook(name, (call, { node, flags }) => {
+      this.#hook(name, (call, ...[{ node, flags }]) => {
         this.#markChanged(node, flags);
         return call();
       });
     this.#hook('doTruncate', (call, _stream, node) => {
+      this.#markSeen(node);
       this.#markChanged(node, truncate);
       return call();
     });
@@ -117,7 +133,7 @@ export class FileJournal {
 
   #watchNames(): void {
     for (const name of ['mkdir', 'symlink'] as const)
-      this.#hook(name, (call) => {
+      this.#hook(name, (...[call]) => {
         const node = call();
         this.#entries.created.add(node);
         this.#entries.changed.set(node, null);
@@ -127,11 +143,19 @@ export class FileJournal {
       this.#hook(name, (call, ...[path]) => {
         const { missing, created, removed, changed } = this.#entries;
         const node = this.#find(path, true);
-        if (node === null) missing.add(path);
+        if (node === null || created.has(node)) missing.add(path);
+        else this.#markSeen(node);
         call();
         if (!created.has(node!)) removed.add(path);
         changed.set(node!, null);
       });
+  }
+
+  /** The call may depend on this file's size or content. */
+  #markSeen(node: FileNode): void {
+    const { missing, read, created } = this.#entries;
+    if (this.#tails.has(node)) missing.add(this.#fs.getPath(node));
+    else if (this.#fs.isFile(node.mode) && !created.has(node)) read.add(this.#fs.getPath(node));
   }
 
   #markChanged(node: FileNode, flags: number): void {

@@ -9,6 +9,7 @@ from typing import Any, Callable
 
 from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle
+from lull._files.workspace import Workspace
 
 
 class CallFuture(concurrent.futures.Future[Any]):
@@ -41,20 +42,19 @@ class Call:
     bundle: CallBundle
     item: bytes
     chunk_size: int | None
-    on_effects: Callable[[Effects, str], None]
+    on_result: Callable[[Call, Any, BaseException | None, Effects], None]
     on_settled: Callable[[CallFuture], None]
     on_logs: Callable[[int, list[str]], None]
+    workspace: Workspace
+    """The files that it was sent with."""
+    runs: int = 1
 
-    def settle(
-        self, value: Any = None, error: BaseException | None = None, effects: Effects | None = None
-    ) -> None:
-        if not self.future.claim():
-            return
-        try:
-            if effects is not None:
-                self.on_effects(effects, self.name)
-        except Exception as failure:
-            failure.__cause__, error = error, failure
+    def fail(self, error: BaseException) -> None:
+        if self.future.claim():
+            self.resolve(None, error)
+
+    def resolve(self, value: Any, error: BaseException | None) -> None:
+        """The future must have been claimed."""
         try:
             if error is None:
                 self.future.set_result(value)

@@ -20,8 +20,8 @@ from lull._calls.encoding import CallBundle, Invocation, PathOrigins, call_prelu
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
 from lull._calls.upload_meter import UploadMeter
-from lull._errors import LullError
-from lull._files.file_effects import FileEffects
+from lull._errors import ItemError, LullError
+from lull._files.file_effects import FileEffects, is_outdated
 from lull._files.workspace import Workspace
 from lull._gateway import current_gateway
 from lull._submit import function_spec, wheel_names
@@ -31,6 +31,7 @@ _LINGER_SECONDS = 0.002
 _LINGER_SECONDS_MAX = 0.5
 # Every job accepts an item of this size. A larger call travels alone, so only it can be refused.
 _BATCH_BYTES_MAX = 16 * 2**20 - 1024
+_RUNS_MAX = 5
 _INTERRUPT_POLL_SECONDS = 0.5
 
 
@@ -54,10 +55,14 @@ class Dispatcher:
         self._is_strict = "outputs" in options
         # Output such as an object's address would make their donors disagree.
         self._has_effects = self._is_strict or options.get("redundancy", 1) == 1
-        self._file_options = self._options.pop("shared", ()), self._options.pop("outputs", ())
-        self._files = self._scan_files()
-        if self._is_strict and self._files.workspace.files:
-            print(f"lull: {self._files.workspace.describe()}", file=sys.stderr)
+        shared, outputs = self._options.pop("shared", ()), self._options.pop("outputs", ())
+        self._workspace = Workspace(shared, outputs, self._is_strict)
+        self._files = FileEffects(self._is_strict)
+        self._needs_scan = self._has_reported_failure = False
+        # Makes checking a call's files and writing its outputs one step.
+        self._applying = threading.Lock()
+        if self._is_strict and self._workspace.files:
+            print(f"lull: {self._workspace.describe()}", file=sys.stderr)
         self._has_bar = bool(self._options.pop("progress", False))
         self._initializer = initializer
         self._owner = None if shares_jobs else object()
@@ -87,6 +92,7 @@ class Dispatcher:
                 bundle, item = self._encode(invocation)
             except LullError as error:
                 future.set_exception(error)
+                self._on_done(future)
                 return future
             future.add_done_callback(self._on_done)
             with self._changed:
@@ -96,12 +102,9 @@ class Dispatcher:
                 activity.submitted += 1
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
-                on_effects = functools.partial(self._apply_effects, activity)
-                handlers = on_effects, self._on_settled, activity.log
-                self._queue.append(
-                    Call(invocation.name, future, bundle, item, chunk_size, *handlers)
-                )
-                self._queued_bytes += len(item)
+                on_result = functools.partial(self._on_result, activity)
+                context = on_result, self._on_settled, activity.log, self._workspace
+                self._enqueue(Call(invocation.name, future, bundle, item, chunk_size, *context))
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:
@@ -113,7 +116,8 @@ class Dispatcher:
         """If no call is unfinished, later ones see the files as they are now."""
         with self._changed:
             if self._is_strict and all(future.done() for future in self._unsettled):
-                self._files = self._scan_files()
+                self._needs_scan = True
+                self._files.writer.written.clear()
 
     def wait_for_room(self) -> None:
         """Bounds the memory that calls take before they are sent."""
@@ -155,16 +159,45 @@ class Dispatcher:
             self._is_closed = True
         self._close_idle_jobs()
 
-    def _scan_files(self) -> FileEffects:
-        return FileEffects(Workspace(*self._file_options, self._is_strict), self._is_strict)
+    def _enqueue(self, call: Call) -> None:
+        with self._changed:
+            self._queue.append(call)
+            self._queued_bytes += len(call.item)
 
     def _is_shared(self, path: pathlib.Path) -> bool:
-        workspace = self._files.workspace
-        return self._is_strict and os.path.abspath(path) in workspace.versions
+        return self._workspace.would_include(os.path.abspath(path))
 
-    def _apply_effects(self, activity: Activity, effects: Effects, name: str) -> None:
-        activity.display.write_output(effects.stdout)
-        self._files.apply(effects, name)
+    def _on_result(
+        self,
+        activity: Activity,
+        call: Call,
+        value: Any,
+        error: BaseException | None,
+        effects: Effects,
+    ) -> None:
+        """Optimistic concurrency control: a call whose files have changed is run again."""
+        with self._applying:
+            if self._should_run_again(call, effects):
+                call.runs, self._needs_scan = call.runs + 1, True
+                with self.batching():
+                    return self._enqueue(call)
+            if not call.future.claim():
+                return
+            try:
+                activity.display.write_output(effects.stdout)
+                self._files.apply(effects, call.workspace, call.name)
+            except Exception as failure:
+                failure.__cause__, error = error, failure
+        call.resolve(value, error)
+
+    def _should_run_again(self, call: Call, effects: Effects) -> bool:
+        if not self._is_strict or not call.item or call.runs == _RUNS_MAX or call.future.done():
+            return False
+        try:
+            return is_outdated(effects, call.workspace)
+        except Exception:
+            # Applying such effects fails too, and reports why.
+            return False
 
     def _close_idle_jobs(self) -> None:
         if self._is_closed and self._owner is not None:
@@ -176,7 +209,12 @@ class Dispatcher:
                 return self._bundle, item
             wheels = wheel_names(self._options)
             self._bundle = CallBundle(
-                invocation, self._initializer, wheels, self._paths, self._has_effects
+                invocation,
+                self._initializer,
+                wheels,
+                self._paths,
+                self._has_effects,
+                self._is_strict,
             )
             return self._bundle, self._bundle.items.pop()
 
@@ -184,6 +222,11 @@ class Dispatcher:
         if future.cancelled():
             future.claim()
             self._on_settled(future)
+        elif self._is_strict and isinstance(future.exception(), (LullError, ItemError)):
+            # A local run would have succeeded, so the script may never ask for the result.
+            if not self._has_reported_failure:
+                print(f"lull: {future.exception()}", file=sys.stderr)
+            self._has_reported_failure = True
 
     def _on_settled(self, future: CallFuture) -> None:
         with self._changed:
@@ -262,6 +305,11 @@ class Dispatcher:
             return
         self._upload.begin(sum(len(call.item) for call in batch), time.monotonic())
         try:
+            if self._needs_scan:
+                self._needs_scan = False
+                self._workspace = self._workspace.rescanned()
+            for call in batch:
+                call.workspace = self._workspace
             key = self._key(batch[0].bundle)
             job, activity.current = activity.current or job_registry.take(key), None
             if job is None or job.key != key or not job.append(batch):
@@ -272,7 +320,7 @@ class Dispatcher:
             activity.jobs = [*(other for other in activity.jobs if other is not job), job]
         except Exception as error:
             for call in batch:
-                call.settle(error=error)
+                call.fail(error)
         finally:
             self._upload.end(time.monotonic())
 
@@ -288,9 +336,12 @@ class Dispatcher:
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:
             bundle.update_code()
-            workspace = self._files.workspace
+            workspace = self._workspace
             spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
-            prelude = call_prelude(workspace.layout if self._has_effects else None, self._is_strict)
+            # What a call reads depends on its interpreter's caches, so donors would disagree.
+            reports_reads = self._is_strict and self._options.get("redundancy", 1) == 1
+            layout = {**workspace.layout, "reports_reads": reports_reads}
+            prelude = call_prelude(layout if self._has_effects else None, self._is_strict)
             spec["code"] = prelude + spec["code"]
             # Otherwise the contents are in the spec.
             versions = workspace.versions if self._is_strict else None

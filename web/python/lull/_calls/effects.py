@@ -20,6 +20,5 @@ class Effects(NamedTuple):
     """Files that could not be created."""
     listed: Sequence[str] = ()
     read: Sequence[str] = ()
-    """Only those in outputs, which another call may have changed."""
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()

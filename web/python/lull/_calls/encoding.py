@@ -10,6 +10,7 @@ from typing import Any, Callable, NamedTuple
 
 from lull._calls.outcomes import OutcomeDecoder
 from lull._errors import LullError, warn
+from lull._logging_config import export_logging
 from lull._revision import revision_check
 from lull._shipping.analysis import global_names
 from lull._shipping.bundle import Bundle, interpreter_settings
@@ -88,7 +89,9 @@ class CallBundle(Bundle):
         wheels: Sequence[str],
         paths: PathOrigins,
         has_effects: bool,
+        is_strict: bool,
     ) -> None:
+        self._is_strict = is_strict
         self._has_effects, self._filters = has_effects, export_filters()
         self.name = first.name
         self.is_damaged = False
@@ -142,6 +145,8 @@ class CallBundle(Bundle):
     def _module(self, job: JobPickler, function: Any) -> str:
         runner = f'__import__("lull_worker").call_runner({self._initializer_number}, _effects)'
         code = super()._module(job, function)
+        if self._is_strict and b"logging" in job.output.getvalue():
+            code += f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
         if self._filters:
             code += f'__import__("lull_worker").import_filters({self._filters!a})\n'
         return f"{code}run = {runner}\n"

@@ -24,6 +24,8 @@ _APPENDS_MAX = 500
 # Well before the job expires.
 _OPEN_SECONDS_MAX = 24 * 3600
 _IDLE_JOBS_MAX = 4
+# A smaller call can be sent again if its files change.
+_KEPT_ITEM_BYTES_MAX = 16 * 1024
 
 
 class JobKey(NamedTuple):
@@ -100,7 +102,9 @@ class OpenJob:
 
     def _expect(self, first: int, calls: list[Call]) -> None:
         for index, call in enumerate(calls, first):
-            self._pending[index], call.item = call, b""
+            self._pending[index] = call
+            if len(call.item) > _KEPT_ITEM_BYTES_MAX:
+                call.item = b""
             call.future.mark_sent()
         self._size = first + len(calls)
 
@@ -115,7 +119,7 @@ class OpenJob:
             unfinished, self._pending = self._pending, {}
         job_registry.discard(self)
         for call in unfinished.values():
-            call.settle(error=failure)
+            call.fail(failure)
 
     def _follow(self) -> None:
         """After a reconnection, results that have been delivered come again."""
@@ -146,7 +150,7 @@ class OpenJob:
         call = self._pending.pop(line["index"], None)
         if call is not None:
             call.on_logs(line["index"], line.get("logs", []))
-            call.settle(*call.bundle.decoder.outcome(line, call.name, call.chunk_size))
+            call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
         return call is not None
 
 

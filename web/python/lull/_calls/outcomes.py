@@ -39,12 +39,12 @@ class OutcomeDecoder(Decoder):
 
     def outcome(
         self, line: dict[str, Any], name: str, chunk_size: int | None
-    ) -> tuple[Any, Exception | None, Effects | None]:
+    ) -> tuple[Any, Exception | None, Effects]:
         try:
             if "error" in line:
-                return None, self._item_error(line["index"], line["error"], name), None
+                return None, self._item_error(line["index"], line["error"], name), Effects()
             value: Any = line.get("value")
-            effects = None
+            effects = Effects()
             if isinstance(value, dict) and ENCODED_VALUE in value:
                 value = self.decode(value[ENCODED_VALUE])
             if _has_only(value, WITH_EFFECTS):
@@ -57,7 +57,7 @@ class OutcomeDecoder(Decoder):
             return value, None, effects
         except Exception as error:
             message = f"The result of {name}() cannot be received. {error}"
-            return None, LullError(printable(message), "unreadable"), None
+            return None, LullError(printable(message), "unreadable"), Effects()
 
     def permits(self, cls: type) -> bool:
         return super().permits(cls) or class_kind(cls) == "exception"

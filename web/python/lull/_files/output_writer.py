@@ -21,18 +21,19 @@ _PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
 
 
 class OutputWriter:
-    """`outputs` are absolute, and contain no links."""
-
-    def __init__(self, outputs: list[str]) -> None:
-        self._outputs = outputs
+    def __init__(self) -> None:
         self.written: set[str] = set()
 
-    def write(self, files: Sequence[Any]) -> None:
-        """Writes nothing if any name is refused."""
+    def write(self, files: Sequence[Any], outputs: list[str]) -> None:
+        """Writes nothing if any name is refused. `outputs` are absolute, and contain no links."""
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked = [
-            (self._checked_path(index, below), data and require_type(data, bytes), is_appended)
+            (
+                self._checked_path(outputs[index], below),
+                data and require_type(data, bytes),
+                is_appended,
+            )
             for index, below, data, is_appended in files
         ]
         for path, data, is_appended in checked:
@@ -41,8 +42,7 @@ class OutputWriter:
             except OSError as error:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
 
-    def _checked_path(self, index: int, below: str) -> str:
-        path = self._outputs[index]
+    def _checked_path(self, path: str, below: str) -> str:
         for name in below.split("/") if require_type(below, str) else ():
             path = os.path.join(path, name)
             is_long = len(os.fsencode(below)) > _PATH_BYTES_MAX

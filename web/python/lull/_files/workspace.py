@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import os
 import pathlib
 import posixpath
@@ -17,28 +18,55 @@ class Workspace:
 
     def __init__(self, shared: Any, outputs: Any, is_strict: bool) -> None:
         self.cwd = os.getcwd()
-        self._roots = _shared_roots(shared, is_strict)
+        self._roots = {
+            name: source if isinstance(source, bytes) else os.path.abspath(source)
+            for name, source in _shared_roots(shared, is_strict).items()
+        }
         self._given_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
         self.outputs = [os.path.realpath(path) for path in self._given_outputs]
+        # Files that the user has given other names are known only by those.
+        self._places: dict[str, Any] = {} if isinstance(shared, dict) else self._roots
+        self._scan(is_strict)
+
+    def rescanned(self) -> Workspace:
+        """Keeps the working folder, as a local worker does."""
+        later = copy.copy(self)
+        later._scan(is_strict=True)
+        return later
+
+    def _scan(self, is_strict: bool) -> None:
         self.files: dict[str, Any] = {}
-        self.versions: dict[str, tuple[int, int]] = {}
-        """The size and the time of change of each shared file, by its real path."""
+        self.versions: dict[str, tuple[int, ...]] = {}
+        """By the real path of each shared file."""
         for name, source in self._roots.items():
             self._add(name, source, is_strict)
-        # Files that the user has given other names are known only by those.
-        self._places = {} if isinstance(shared, dict) else self._roots
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self.folders = {self.resolve(folder) for folder in self._folders}
+        self._rescanned = [self.resolve(top) for top in self._places.values() if is_strict]
         self.layout = self._layout(is_strict) if tops else {}
         """The arguments of `lull_worker.record_effects`."""
 
     def describe(self) -> str:
-        megabytes = sum(size for size, _ in self.versions.values()) / 2**20
+        megabytes = sum(size for size, *_ in self.versions.values()) / 2**20
         return f"files shared with donors: {len(self.files):,} ({megabytes:,.1f} MB)"
 
     def resolve(self, path: str | os.PathLike[str]) -> str:
         return os.path.realpath(os.path.join(self.cwd, path))
+
+    def is_output(self, path: str) -> bool:
+        return any(_path_below(top, path) is not None for top in self.outputs)
+
+    def has_changed(self, path: str) -> bool:
+        """A file that has vanished may as well have done so after the call."""
+        is_known = path in self.versions and os.path.exists(path)
+        return is_known and _version_of(path) != self.versions[path]
+
+    def would_include(self, path: str) -> bool:
+        """Whether donors would see this existing path after another scan."""
+        tops = [*self._rescanned, *(self.outputs if os.path.isdir(path) else ())]
+        rests = [rest for top in tops if (rest := _path_below(top, path)) is not None]
+        return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
 
     def _layout(self, is_strict: bool) -> dict[str, Any]:
         layout = {
@@ -47,25 +75,39 @@ class Workspace:
         }
         if os.name == "nt":
             return layout
-        places = [(name, os.path.abspath(source)) for name, source in self._places.items()]
-        elsewhere = [(name, path) for name, path in places if os.path.abspath(name) != path]
+        elsewhere = [
+            (name, path)
+            for name, path in self._places.items()
+            if pathlib.Path(self.cwd, name) != pathlib.Path(path)
+        ]
         # Otherwise an absolute path is known by its last name too, and must stay there.
         return {**layout, "cwd": self.cwd, "moves" if is_strict else "links": elsewhere}
 
     def _on_donors(self, path: Any) -> str:
         absolute = pathlib.Path(os.path.abspath(path))
         is_relative = os.name == "nt" and absolute.drive == pathlib.Path(self.cwd).drive
-        return (pathlib.Path(os.path.relpath(absolute)) if is_relative else absolute).as_posix()
+        return (
+            pathlib.Path(os.path.relpath(absolute, self.cwd)) if is_relative else absolute
+        ).as_posix()
 
     def _add(self, root: str, source: Any, is_strict: bool) -> None:
         for name, file in expand_folders({root: source}, with_hidden=not is_strict).items():
             if not isinstance(file, bytes):
-                found = os.stat(file)
-                self.versions[self.resolve(file)] = found.st_size, found.st_mtime_ns
-                file = os.path.abspath(file) if is_strict else pathlib.Path(file).read_bytes()
+                self.versions[self.resolve(file)] = _version_of(file)
+                file = file if is_strict else pathlib.Path(file).read_bytes()
             if name != root and "/." in f"/{posixpath.relpath(name, root)}":
                 warn(f"The shared folder {root} has hidden files, which donors can read too.")
             self.files[name] = file
+
+
+def _version_of(path: Any) -> tuple[int, ...]:
+    found = os.stat(path)
+    return found.st_size, found.st_mtime_ns, found.st_ino
+
+
+def _path_below(top: str, path: str) -> str | None:
+    top = top.rstrip(os.sep)
+    return path[len(top) :] if f"{path}{os.sep}".startswith(f"{top}{os.sep}") else None
 
 
 def _as_paths(paths: Any) -> list[Any]:

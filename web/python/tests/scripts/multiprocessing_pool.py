@@ -1,8 +1,10 @@
+import logging
 import queue
 import sys
 import warnings
 from multiprocessing import Pool
 
+logging.basicConfig(stream=sys.stdout, level="INFO", format="{levelname} {message}", style="{")
 warnings.simplefilter("error", RuntimeWarning)
 
 
@@ -25,6 +27,7 @@ def set_scale(value):
 
 def scaled(n, by=1):
     if n == "print":
+        logging.info("logged")
         print("line ü\n" * 50, end="no newline", flush=True)
         return sys.stdout.buffer.write(b"")
     return SCALE * n // by
