@@ -5,8 +5,6 @@ from __future__ import annotations
 import collections
 import contextlib
 import functools
-import os
-import pathlib
 import sys
 import threading
 import time
@@ -21,8 +19,7 @@ from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registr
 from lull._calls.options import checked_options
 from lull._calls.upload_meter import UploadMeter
 from lull._errors import ItemError, LullError
-from lull._files.file_effects import FileEffects, is_outdated
-from lull._files.workspace import Workspace
+from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._submit import function_spec, wheel_names
 
@@ -51,23 +48,16 @@ class Dispatcher:
     ) -> None:
         self._options = checked_options(options)
         self._is_daemon = is_daemon
-        # Scripts that predate outputs= must keep running, so they only get warnings.
-        self._is_strict = "outputs" in options
-        # Output such as an object's address would make their donors disagree.
-        self._has_effects = self._is_strict or options.get("redundancy", 1) == 1
-        shared, outputs = self._options.pop("shared", ()), self._options.pop("outputs", ())
-        self._workspace = Workspace(shared, outputs, self._is_strict)
-        self._files = FileEffects(self._is_strict)
-        self._needs_scan = self._has_reported_failure = False
+        self._files = FileSession(self._options)
+        self._options.pop("outputs", None)
+        self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
-        if self._is_strict and self._workspace.files:
-            print(f"lull: {self._workspace.describe()}", file=sys.stderr)
         self._has_bar = bool(self._options.pop("progress", False))
         self._initializer = initializer
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
-        self._paths = PathOrigins(self._is_shared)
+        self._paths = PathOrigins(self._files.is_shared)
         self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()
@@ -103,7 +93,7 @@ class Dispatcher:
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
-                context = on_result, self._on_settled, activity.log, self._workspace
+                context = on_result, self._on_settled, activity.log, self._files.workspace
                 self._enqueue(Call(invocation.name, future, bundle, item, chunk_size, *context))
         return future
 
@@ -115,9 +105,8 @@ class Dispatcher:
     def refresh_files(self) -> None:
         """If no call is unfinished, later ones see the files as they are now."""
         with self._changed:
-            if self._is_strict and all(future.done() for future in self._unsettled):
-                self._needs_scan = True
-                self._files.writer.written.clear()
+            if all(future.done() for future in self._unsettled):
+                self._files.begin_stage()
 
     def wait_for_room(self) -> None:
         """Bounds the memory that calls take before they are sent."""
@@ -164,9 +153,6 @@ class Dispatcher:
             self._queue.append(call)
             self._queued_bytes += len(call.item)
 
-    def _is_shared(self, path: pathlib.Path) -> bool:
-        return self._workspace.would_include(os.path.abspath(path))
-
     def _on_result(
         self,
         activity: Activity,
@@ -175,29 +161,20 @@ class Dispatcher:
         error: BaseException | None,
         effects: Effects,
     ) -> None:
-        """Optimistic concurrency control: a call whose files have changed is run again."""
         with self._applying:
-            if self._should_run_again(call, effects):
-                call.runs, self._needs_scan = call.runs + 1, True
+            can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()
+            if can_repeat and self._files.detect_conflict(effects, call.workspace):
+                call.runs += 1
                 with self.batching():
                     return self._enqueue(call)
             if not call.future.claim():
                 return
             try:
                 activity.display.write_output(effects.stdout)
-                self._files.apply(effects, call.workspace, call.name)
+                self._files.effects.apply(effects, call.workspace, call.name)
             except Exception as failure:
                 failure.__cause__, error = error, failure
         call.resolve(value, error)
-
-    def _should_run_again(self, call: Call, effects: Effects) -> bool:
-        if not self._is_strict or not call.item or call.runs == _RUNS_MAX or call.future.done():
-            return False
-        try:
-            return is_outdated(effects, call.workspace)
-        except Exception:
-            # Applying such effects fails too, and reports why.
-            return False
 
     def _close_idle_jobs(self) -> None:
         if self._is_closed and self._owner is not None:
@@ -213,8 +190,8 @@ class Dispatcher:
                 self._initializer,
                 wheels,
                 self._paths,
-                self._has_effects,
-                self._is_strict,
+                self._files.has_effects,
+                self._files.is_strict,
             )
             return self._bundle, self._bundle.items.pop()
 
@@ -222,7 +199,7 @@ class Dispatcher:
         if future.cancelled():
             future.claim()
             self._on_settled(future)
-        elif self._is_strict and isinstance(future.exception(), (LullError, ItemError)):
+        elif self._files.is_strict and isinstance(future.exception(), (LullError, ItemError)):
             # A local run would have succeeded, so the script may never ask for the result.
             if not self._has_reported_failure:
                 print(f"lull: {future.exception()}", file=sys.stderr)
@@ -305,11 +282,9 @@ class Dispatcher:
             return
         self._upload.begin(sum(len(call.item) for call in batch), time.monotonic())
         try:
-            if self._needs_scan:
-                self._needs_scan = False
-                self._workspace = self._workspace.rescanned()
+            workspace = self._files.current_workspace()
             for call in batch:
-                call.workspace = self._workspace
+                call.workspace = workspace
             key = self._key(batch[0].bundle)
             job, activity.current = activity.current or job_registry.take(key), None
             if job is None or job.key != key or not job.append(batch):
@@ -336,15 +311,12 @@ class Dispatcher:
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:
             bundle.update_code()
-            workspace = self._workspace
+            workspace = self._files.workspace
             spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
-            # What a call reads depends on its interpreter's caches, so donors would disagree.
-            reports_reads = self._is_strict and self._options.get("redundancy", 1) == 1
-            layout = {**workspace.layout, "reports_reads": reports_reads}
-            prelude = call_prelude(layout if self._has_effects else None, self._is_strict)
+            prelude = call_prelude(self._files.recorder_settings(), self._files.is_strict)
             spec["code"] = prelude + spec["code"]
             # Otherwise the contents are in the spec.
-            versions = workspace.versions if self._is_strict else None
+            versions = workspace.versions if self._files.is_strict else None
             return JobKey(self._gateway, self._owner, spec, bundle.libraries, versions)
 
 

@@ -70,13 +70,13 @@ class _CallEncoder(ItemEncoder):
         pass
 
 
-def call_prelude(layout: dict[str, Any] | None, is_strict: bool) -> str:
-    """Precedes a bundle's code. Without a `layout`, donors do not record effects."""
-    recorder = f'__import__("lull_worker").record_effects(**{layout!a})'
+def call_prelude(settings: dict[str, Any] | None, is_strict: bool) -> str:
+    """Precedes a bundle's code. Without `settings`, donors do not record effects."""
+    recorder = f'__import__("lull_worker").record_effects(**{settings!a})'
     checks = revision_check(_CALLS_REVISION)
     if is_strict:
         checks += '__import__("lull_worker").refuse_programs()\n'
-    return f"{checks}_effects = {None if layout is None else recorder}\n"
+    return f"{checks}_effects = {None if settings is None else recorder}\n"
 
 
 class CallBundle(Bundle):

@@ -1,0 +1,63 @@
+"""Keeps the files of one pool in step with its calls, by optimistic concurrency control.
+
+A call runs against a snapshot. Its outputs are written only if what it used has not changed since.
+"""
+
+from __future__ import annotations
+
+import os
+import pathlib
+import sys
+from typing import Any
+
+from lull._calls.effects import Effects
+from lull._files.file_effects import FileEffects, is_outdated
+from lull._files.workspace import Workspace
+
+
+class FileSession:
+    def __init__(self, options: dict[str, Any]) -> None:
+        # Scripts that predate outputs= must keep running, so they only get warnings.
+        self.is_strict = "outputs" in options
+        self._is_checked = options.get("redundancy", 1) > 1
+        # Output such as an object's address would make their donors disagree.
+        self.has_effects = self.is_strict or not self._is_checked
+        self.workspace = Workspace(
+            options.get("shared", ()), options.get("outputs", ()), self.is_strict
+        )
+        self.effects = FileEffects(self.is_strict)
+        self._needs_scan = False
+        if self.is_strict and self.workspace.files:
+            print(f"lull: {self.workspace.describe()}", file=sys.stderr)
+
+    def is_shared(self, path: pathlib.Path) -> bool:
+        return self.workspace.would_include(os.path.abspath(path))
+
+    def begin_stage(self) -> None:
+        """Later calls see the files as they are now, and may replace earlier outputs."""
+        self._needs_scan = self.is_strict
+        self.effects.writer.written.clear()
+
+    def current_workspace(self) -> Workspace:
+        if self._needs_scan:
+            self._needs_scan = False
+            self.workspace = self.workspace.rescanned()
+        return self.workspace
+
+    def detect_conflict(self, effects: Effects, workspace: Workspace) -> bool:
+        """If so, the call should run again, and the next workspace is a new one."""
+        try:
+            has_conflict = self.is_strict and is_outdated(effects, workspace)
+        except Exception:
+            # Applying malformed effects fails too, and reports why.
+            return False
+        if has_conflict:
+            self._needs_scan = True
+        return has_conflict
+
+    def recorder_settings(self) -> dict[str, Any] | None:
+        # What a call reads depends on its interpreter's caches, so donors would disagree on it.
+        reports_reads = self.is_strict and not self._is_checked
+        return (
+            {**self.workspace.layout, "reports_reads": reports_reads} if self.has_effects else None
+        )
