@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import sys
 import threading
@@ -46,12 +47,13 @@ class Display:
 
     def write_output(self, data: bytes) -> None:
         """Passes on what a call printed: unchanged, unless a terminal would obey it."""
-        if not data or sys.stdout is None:
+        if not data:
             return
-        with self._lock:
+        # Standard output may be closed, or an object that can only write.
+        with self._lock, contextlib.suppress(AttributeError, ValueError, BrokenPipeError):
             if self._bar:
                 self._bar.clear()
-            if sys.stdout.isatty():
+            if getattr(sys.stdout, "isatty", lambda: True)():
                 lines = _COLOUR.sub("", data.decode(errors="replace")).split("\r")
                 sys.stdout.write("\r".join(printable(line) for line in lines))
             else:

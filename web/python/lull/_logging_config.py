@@ -43,9 +43,19 @@ def _add_handler(config: dict[str, Any], handler: logging.Handler) -> str | None
 
 def _target_of(handler: logging.Handler) -> dict[str, Any] | None:
     if type(handler) is logging.FileHandler:
+        _switch_to_appending(handler)
         file = {"filename": handler.baseFilename, "encoding": handler.encoding}
         return {"class": "logging.FileHandler", "delay": True, **file}
     for name in ("stdout", "stderr"):
         if type(handler) is logging.StreamHandler and handler.stream is getattr(sys, name):
             return {"class": "logging.StreamHandler", "stream": f"ext://sys.{name}"}
     return None
+
+
+def _switch_to_appending(handler: logging.FileHandler) -> None:
+    """At its own offset it would overwrite the lines that calls append."""
+    if "a" not in handler.mode:
+        truncated = handler.stream or handler._open()
+        handler.mode = "a"
+        handler.setStream(handler._open())
+        truncated.close()

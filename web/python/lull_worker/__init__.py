@@ -72,7 +72,7 @@ def record_effects(
 
 def call_runner(initializer: int | None, recorder: EffectRecorder | None = None) -> Any:
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
-    _loader.runs_calls = True
+    _loader.uses_getstate = recorder is not None
     start = None if initializer is None else _loader.objects[initializer]
     runner = CallRunner(_loader, start, recorder)
     return lambda call, _task: runner.run(call)

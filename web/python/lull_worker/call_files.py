@@ -13,7 +13,7 @@ import tempfile
 import weakref
 from typing import Any
 
-from lull._calls.effects import Effects
+from lull._calls.effects import PATH_CHARS_MAX, Effects
 
 _SCRATCH = "/tmp/lull-scratch"
 # Libraries look for optional settings here.
@@ -80,7 +80,8 @@ class CallFiles:
         return sorted(
             os.path.normpath(f"{path}/".removeprefix(f"{self._cwd}/"))
             for path in paths
-            if path and not any(_is_within(path, folder) for folder in ignored)
+            if 0 < len(path) <= PATH_CHARS_MAX
+            and not any(_is_within(path, folder) for folder in ignored)
         )
 
     def _ignore_imports(self) -> None:

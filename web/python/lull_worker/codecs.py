@@ -65,7 +65,7 @@ class ResultEncoder(WorkerEncoder):
     def attributes(self, value: Any) -> dict[str, Any]:
         """The client never calls `__setstate__`, so a class that has one keeps all attributes."""
         get_state = getattr(type(value), "__getstate__", None)
-        is_own = self._loader.runs_calls and isinstance(get_state, types.FunctionType)
+        is_own = self._loader.uses_getstate and isinstance(get_state, types.FunctionType)
         state = (
             value.__getstate__() if is_own and not hasattr(type(value), "__setstate__") else None
         )

@@ -10,10 +10,9 @@ from collections.abc import Iterable
 def mirror_folders(
     cwd: str | None = None,
     moves: Iterable[tuple[str, str]] = (),
-    links: Iterable[tuple[str, str]] = (),
     folders: Iterable[str] = (),
 ) -> None:
-    """`moves` and `links` pair the name under which something arrives with its absolute path."""
+    """`moves` pairs the name under which something arrives with its absolute path."""
     home = os.getcwd()
     if cwd is not None and not f"{cwd}/".startswith(f"{home}/"):
         os.chdir("/")
@@ -26,10 +25,6 @@ def mirror_folders(
     with contextlib.suppress(OSError):
         os.removedirs(".lull/outside")
     # If a place is taken, a call that needs it reports the path as missing.
-    for name, path in links:
-        with contextlib.suppress(OSError):
-            os.makedirs(os.path.dirname(path), exist_ok=True)
-            os.symlink(os.path.abspath(name), path)
     for folder in folders:
         with contextlib.suppress(OSError):
             os.makedirs(folder)

@@ -48,7 +48,7 @@ class Loader(ClassLoader):
         super().__init__()
         self.sources: list[str] = []
         self.entry_point: Any = None
-        self.runs_calls = False
+        self.uses_getstate = False
         """A local pool pickles its results, whereas a loop does not."""
         self.default_seeds: dict[str, int] = {}
         self.salt: int | None = 0

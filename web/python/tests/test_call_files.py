@@ -92,11 +92,28 @@ def test_a_script_without_outputs_still_runs_with_warnings(open_gateway, main):
     assert os.getcwd() not in open_gateway.jobs[0].spec["code"]
 
 
-def test_without_outputs_an_absolute_path_also_has_its_last_name(open_gateway, main):
+def test_without_outputs_an_absolute_path_has_only_its_last_name(open_gateway, main):
     far = os.path.abspath("../far")
-    with lull.Executor(shared=[far]) as pool:
-        reads = [f"open('{folder}/c').read()" for folder in (far, "far")]
-        assert list(pool.map(main.run, reads)) == ["three", "three"]
+    with lull.Executor(shared=[far]) as pool, pytest.warns(match="know by another path"):
+        checks = [f"os.path.exists('{folder}/c')" for folder in (far, "far")]
+        assert list(pool.map(main.run, checks)) == [False, True]
+
+
+def test_an_output_does_not_travel_as_an_argument(open_gateway, main):
+    with lull.Pool(outputs="out") as pool, pytest.raises(lull.LullError, match="do not see"):
+        pool.apply(os.path.getsize, [pathlib.Path("out/list")])
+
+
+def test_the_script_and_its_calls_share_a_log_file(open_gateway, main, script, monkeypatch):
+    logger, handler = main.logging.getLogger("common"), main.logging.FileHandler("log", "w")
+    monkeypatch.setattr(main.logging.root, "handlers", [])
+    monkeypatch.setattr(logger, "handlers", [handler])
+    source = "import logging\ndef log(): logging.getLogger('common').error('donor')"
+    with lull.Pool(outputs="log") as pool:
+        pool.apply(script(source).log)
+    logger.error("script")
+    handler.close()
+    assert pathlib.Path("log").read_text() == "donor\nscript\n"
 
 
 def test_a_later_call_sees_shared_output_once_the_pool_was_idle(open_gateway, main):
@@ -145,12 +162,13 @@ def test_a_hostile_donor_can_write_nothing_else(manual, main):
     names += ["folder/a", "link", "dangling", "hard", "pipe", "tool", ".git/config", "random.PY"]
     names += ["a/" * 600 + "b", b"x", None]
     attacks = [[(0, name, b"x", appends)] for name in names for appends in (False, True)]
-    attacks += [[(1, "x", b"", False)], [(0, "x", 2**40, False)], [(0, "x", b"", False)] * 100_000]
+    attacks += [[(2, "x", b"", False)], [(0, "x", 2**40, False)], [(0, "x", b"", False)] * 100_000]
+    attacks += [[(1, "", b"x", True)], [[0, "aliased", bytes(10_000), True]] * 300]
     before = files_in("..")
-    with lull.Pool(outputs="out") as pool:
+    with lull.Pool(outputs=["out", "out/hard"]) as pool:
         harmless = (0, "first", b"x", False)
         effects = ({"written": [harmless, *attack]} for attack in attacks)
-        for result in deliver_effects(manual, pool, *effects):
+        for result in deliver_effects(manual, pool, *effects, {"missing": ["a/" * 10**6]}):
             result.wait()
             assert not result.successful()
     assert files_in("..") == before

@@ -4,6 +4,7 @@ import itertools
 import multiprocessing
 import subprocess
 import sys
+import types
 
 import pytest
 from open_gateway import encoded, sent
@@ -92,3 +93,12 @@ def test_what_donors_lack_is_named(open_gateway, script):
         for message, result in refused.items():
             with pytest.raises(Exception, match=message):
                 result.get()
+
+
+def test_standard_output_may_be_any_object_that_writes(manual, monkeypatch):
+    written = []
+    monkeypatch.setattr(sys, "stdout", types.SimpleNamespace(write=written.append))
+    with lull.Executor() as pool:
+        future = pool.submit(abs, 1)
+        manual.deliver(sent(manual, 1), encoded(0, {WITH_EFFECTS: (1, {"stdout": b"a"})}))
+    assert (future.result(), written) == (1, ["a"])

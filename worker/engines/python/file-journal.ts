@@ -31,7 +31,7 @@ interface FileSystem {
   readdir(path: string): string[];
 }
 
-const [writeOnly, accessMode, create, truncate, append] = [1, 3, 64, 512, 1_024];
+const [writeOnly, accessMode, create, exclusive, truncate, append] = [1, 3, 64, 128, 512, 1_024];
 
 const newEntries = () => ({
   missing: new Set<string>(),
@@ -104,7 +104,8 @@ export class FileJournal {
       const { missing, unwritable, created } = this.#entries;
       const before = this.#find(path);
       const onlyAppends = (flags & append) !== 0 && (flags & accessMode) === writeOnly;
-      const ignoresContent = (flags & create) !== 0 && ((flags & truncate) !== 0 || onlyAppends);
+      const ignoresContent =
+        (flags & (create | exclusive)) === create && ((flags & truncate) !== 0 || onlyAppends);
       if (!ignoresContent && before === null) missing.add(path);
       if (!ignoresContent && before !== null) this.#markSeen(before);
       try {

@@ -57,7 +57,7 @@ class Dispatcher:
         self._initializer = initializer
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
-        self._paths = PathOrigins(self._files.is_shared)
+        self._paths = PathOrigins(self._files.covers)
         self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from lull._values.registry import require_type
+
+PATH_CHARS_MAX = 1024
 WITH_EFFECTS = "lull:effects"
 """The only key of such a result. Its value is the result, and its `Effects` as a dict."""
 
@@ -22,3 +25,14 @@ class Effects(NamedTuple):
     read: Sequence[str] = ()
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
+
+
+def parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
+    """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
+    effects = Effects(**fields)
+    paths = [path for kind in fields.keys() - {"stdout", "written"} for path in fields[kind]]
+    lengths = [len(require_type(path, str)) for path in paths]
+    written = sum(len(below) + len(data or b"") for _, below, data, _ in effects.written)
+    if max(lengths, default=0) > PATH_CHARS_MAX or written > encoded_bytes:
+        raise ValueError("Its list of files is malformed.")
+    return effects

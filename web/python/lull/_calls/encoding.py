@@ -40,15 +40,15 @@ class Invocation(NamedTuple):
 class PathOrigins:
     """A path travels with its file, so a donor must not be able to choose one."""
 
-    def __init__(self, is_shared: Callable[[pathlib.Path], bool]) -> None:
-        self._is_shared = is_shared
+    def __init__(self, is_in_workspace: Callable[[pathlib.Path], bool]) -> None:
+        self._is_in_workspace = is_in_workspace
         self.received: dict[int, pathlib.PurePath] = {}
         self._given: set[pathlib.PurePath] = set()
 
     def may_send_file(self, path: pathlib.Path) -> bool:
         if id(path) not in self.received:
             self._given.add(path)
-        return path in self._given and not path.is_dir() and not self._is_shared(path)
+        return path in self._given and not path.is_dir() and not self._is_in_workspace(path)
 
 
 class _CallEncoder(ItemEncoder):

@@ -8,7 +8,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from lull._calls.effects import WITH_EFFECTS, Effects
+from lull._calls.effects import WITH_EFFECTS, Effects, parse_effects
 from lull._calls.report import RAISED, Report
 from lull._display import printable
 from lull._errors import ItemError, LullError, RemoteTraceback
@@ -49,7 +49,7 @@ class OutcomeDecoder(Decoder):
                 value = self.decode(value[ENCODED_VALUE])
             if _has_only(value, WITH_EFFECTS):
                 value, fields = value[WITH_EFFECTS]
-                effects = Effects(**fields)
+                effects = parse_effects(fields, len(line["value"][ENCODED_VALUE]))
             if _has_only(value, RAISED):
                 return None, self._exception(Report(*value[RAISED])), effects
             if chunk_size is not None and len(require_type(value, list)) != chunk_size:

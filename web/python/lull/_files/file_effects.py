@@ -15,11 +15,12 @@ from lull._errors import LullError, warn
 from lull._files.output_writer import OutputWriter
 from lull._files.workspace import Workspace
 
-_NOT_SHARED = "looked for {}, which exists here but not on donors. Add it to shared=."
+_NOT_SHARED = "looked for {}, which exists here but not on donors. If it needs it, use shared=."
 _OUTPUT_NOT_SHARED = (
     "depends on {}, but donors do not see the files in outputs=. "
     "Delete it, or add its folder to shared= too."
 )
+_OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass outputs=[]."
 _OUTDATED = "depends on {}, which changed while it ran. Submit it once that file is final."
 _NOT_AN_OUTPUT = "writes {}, which would stay on the donor. Add it or its folder to outputs=."
 _LINK = "creates the link {}, but donors can return only files and folders."
@@ -61,7 +62,8 @@ def is_outdated(effects: Effects, workspace: Workspace) -> bool:
 def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, str]]:
     for path, real in _resolved(effects.missing, workspace):
         if os.path.exists(real):
-            yield _why_unseen(real, workspace) or _NOT_SHARED, path
+            is_known = real in workspace.versions and not workspace.layout
+            yield _why_unseen(real, workspace) or (_OTHER_PATH if is_known else _NOT_SHARED), path
     for path, real in _resolved(effects.read, workspace):
         if workspace.has_changed(real):
             yield _OUTDATED, path
@@ -73,7 +75,7 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
     for path, real in _resolved(effects.removed, workspace):
         if os.path.exists(real):
             yield _REMOVED, path
-    for path, real in _resolved(effects.listed, workspace):
+    for real, path in {real: path for path, real in _resolved(effects.listed, workspace)}.items():
         with contextlib.suppress(OSError):
             for name in os.listdir(real):
                 entry = os.path.join(real, name)

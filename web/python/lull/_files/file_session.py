@@ -30,8 +30,12 @@ class FileSession:
         if self.is_strict and self.workspace.files:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
 
-    def is_shared(self, path: pathlib.Path) -> bool:
-        return self.workspace.would_include(os.path.abspath(path))
+    def covers(self, path: pathlib.Path) -> bool:
+        """Such a file does not travel with a call's arguments, where changes would go unnoticed."""
+        workspace = self.workspace
+        return workspace.would_include(os.path.abspath(path)) or workspace.is_output(
+            workspace.resolve(path)
+        )
 
     def begin_stage(self) -> None:
         """Later calls see the files as they are now, and may replace earlier outputs."""

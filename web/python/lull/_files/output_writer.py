@@ -43,6 +43,8 @@ class OutputWriter:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
 
     def _checked_path(self, path: str, below: str) -> str:
+        if fault := _file_fault(path):
+            raise LullError(f"A call wrote {path}, which is refused: {fault}.")
         for name in below.split("/") if require_type(below, str) else ():
             path = os.path.join(path, name)
             is_long = len(os.fsencode(below)) > _PATH_BYTES_MAX

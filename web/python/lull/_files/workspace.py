@@ -26,6 +26,10 @@ class Workspace:
         self.outputs = [os.path.realpath(path) for path in self._given_outputs]
         # Files that the user has given other names are known only by those.
         self._places: dict[str, Any] = {} if isinstance(shared, dict) else self._roots
+        for source in self._roots.values():
+            if not isinstance(source, bytes):
+                # A mistyped path raises here. Scans skip what has vanished since.
+                os.stat(source)
         self._scan(is_strict)
 
     def rescanned(self) -> Workspace:
@@ -44,7 +48,7 @@ class Workspace:
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self.folders = {self.resolve(folder) for folder in self._folders}
         self._rescanned = [self.resolve(top) for top in self._places.values() if is_strict]
-        self.layout = self._layout(is_strict) if tops else {}
+        self.layout = self._layout() if tops and is_strict else {}
         """The arguments of `lull_worker.record_effects`."""
 
     def describe(self) -> str:
@@ -68,7 +72,7 @@ class Workspace:
         rests = [rest for top in tops if (rest := _path_below(top, path)) is not None]
         return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
 
-    def _layout(self, is_strict: bool) -> dict[str, Any]:
+    def _layout(self) -> dict[str, Any]:
         layout = {
             "folders": [self._on_donors(path) for path in self._folders],
             "outputs": [self._on_donors(path) for path in self._given_outputs],
@@ -80,8 +84,7 @@ class Workspace:
             for name, path in self._places.items()
             if pathlib.Path(self.cwd, name) != pathlib.Path(path)
         ]
-        # Otherwise an absolute path is known by its last name too, and must stay there.
-        return {**layout, "cwd": self.cwd, "moves" if is_strict else "links": elsewhere}
+        return {**layout, "cwd": self.cwd, "moves": elsewhere}
 
     def _on_donors(self, path: Any) -> str:
         absolute = pathlib.Path(os.path.abspath(path))
@@ -93,7 +96,10 @@ class Workspace:
     def _add(self, root: str, source: Any, is_strict: bool) -> None:
         for name, file in expand_folders({root: source}, with_hidden=not is_strict).items():
             if not isinstance(file, bytes):
-                self.versions[self.resolve(file)] = _version_of(file)
+                try:
+                    self.versions[self.resolve(file)] = _version_of(file)
+                except FileNotFoundError:
+                    continue
                 file = file if is_strict else pathlib.Path(file).read_bytes()
             if name != root and "/." in f"/{posixpath.relpath(name, root)}":
                 warn(f"The shared folder {root} has hidden files, which donors can read too.")
