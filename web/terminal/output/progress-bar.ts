@@ -1,6 +1,5 @@
 // A single-line progress bar for a terminal.
 import { bytes } from '../../text/format.ts';
-import { isStallReason } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 import type { Download } from './download-meter.ts';
 import type { JobStatusReport } from './job-status.ts';
@@ -22,6 +21,7 @@ export function progressLine(
     download ? secondsLeft(download, items) : 0,
   );
   const share = items === 0 ? 0 : (committed + failed) / items;
+  const isStalled = reason.startsWith('Waiting for ');
   const parts = [
     `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${integerFormat.format(committed)} of ${integerFormat.format(items)}`,
     ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
@@ -31,7 +31,7 @@ export function progressLine(
     ...(download
       ? [`${bytes(download.bytes)} at ${bytes(Math.round(download.bytesPerSecond))}/s`]
       : []),
-    ...(etaSeconds > 0 && !isStallReason(reason) ? [`${formatRemaining(etaSeconds)} left`] : []),
+    ...(etaSeconds > 0 && !isStalled ? [`${formatRemaining(etaSeconds)} left`] : []),
     ...activityOf({ state, progress, others }),
     ...(state === 'paused' ? ['paused'] : []),
     ...(reason === '' ? [] : [reason]),
