@@ -11,10 +11,13 @@ from array import array
 from datetime import date, datetime, time, timezone
 
 from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, run_blocking
+from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
 
 WebLoop.run_until_complete = run_blocking
+# In a browser with JSPI, time.sleep would try to suspend, which the snapshot has disabled.
+webloop.can_run_sync = lambda: False
 
 FILE = "job.py"
 PLAIN = frozenset((int, float, str, bool))

@@ -18,8 +18,8 @@ method_def = (ctypes.c_void_p * 4)(ctypes.addressof(name), address, METH_O, None
 new_function = ctypes.pythonapi["PyCFunction_NewEx"]
 new_function.restype = ctypes.py_object
 run_sync = new_function(method_def, None, None)
-# Otherwise `time.sleep` would call the disabled one.
-pyodide.ffi.can_run_sync = pyodide.webloop.can_run_sync = lambda: False
+# Otherwise libraries would call the disabled one.
+pyodide.ffi.can_run_sync = lambda: False
 
 
 def has_concurrent_tasks() -> bool:
