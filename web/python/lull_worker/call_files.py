@@ -14,14 +14,12 @@ import weakref
 from typing import Any
 
 from lull._calls.effects import PATH_CHARS_MAX, Effects
+from lull._files.paths import is_within
 
+# In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
 # Libraries look for optional settings here.
 _SYSTEM_FOLDERS = ("/bin", "/dev", "/etc", "/lib", "/proc", "/sbin", "/sys", "/usr")
-
-
-def _is_within(path: str, folder: str) -> bool:
-    return f"{path}/".startswith(f"{folder.rstrip('/')}/")
 
 
 class CallFiles:
@@ -71,17 +69,17 @@ class CallFiles:
         )
 
     def _output_of(self, path: str) -> int | None:
-        found = (at for at, output in enumerate(self._outputs) if _is_within(path, output))
-        return None if _is_within(path, _SCRATCH) else next(found, None)
+        found = (at for at, output in enumerate(self._outputs) if is_within(path, output))
+        return None if is_within(path, _SCRATCH) else next(found, None)
 
     def _reported(self, paths: list[str]) -> list[str]:
         """System calls put the working folder before a relative path, and keep its `..`."""
-        ignored = [f for f in (_SCRATCH, *_SYSTEM_FOLDERS) if not _is_within(self._cwd, f)]
+        ignored = [f for f in (_SCRATCH, *_SYSTEM_FOLDERS) if not is_within(self._cwd, f)]
         return sorted(
             os.path.normpath(f"{path}/".removeprefix(f"{self._cwd}/"))
             for path in paths
             if 0 < len(path) <= PATH_CHARS_MAX
-            and not any(_is_within(path, folder) for folder in ignored)
+            and not any(is_within(path, folder) for folder in ignored)
         )
 
     def _ignore_imports(self) -> None:

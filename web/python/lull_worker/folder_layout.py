@@ -6,6 +6,8 @@ import contextlib
 import os
 from collections.abc import Iterable
 
+from lull._files.paths import is_within
+
 
 def mirror_folders(
     cwd: str | None = None,
@@ -14,7 +16,7 @@ def mirror_folders(
 ) -> None:
     """`moves` pairs the name under which something arrives with its absolute path."""
     home = os.getcwd()
-    if cwd is not None and not f"{cwd}/".startswith(f"{home}/"):
+    if cwd is not None and not is_within(cwd, home):
         os.chdir("/")
         _move(home, cwd)
         os.symlink(cwd, home)

@@ -9,6 +9,7 @@ import posixpath
 from typing import Any
 
 from lull._errors import LullError, warn
+from lull._files.paths import is_within
 from lull._shared_files import expand_folders
 from lull._submit import files_by_name
 
@@ -47,7 +48,7 @@ class Workspace:
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self.folders = {self.resolve(folder) for folder in self._folders}
-        self._rescanned = [self.resolve(top) for top in self._places.values() if is_strict]
+        self._watched_roots = [self.resolve(top) for top in self._places.values() if is_strict]
         self.layout = self._layout() if tops and is_strict else {}
         """The arguments of `lull_worker.record_effects`."""
 
@@ -59,7 +60,7 @@ class Workspace:
         return os.path.realpath(os.path.join(self.cwd, path))
 
     def is_output(self, path: str) -> bool:
-        return any(_path_below(top, path) is not None for top in self.outputs)
+        return any(is_within(path, top) for top in self.outputs)
 
     def has_changed(self, path: str) -> bool:
         """A file that has vanished may as well have done so after the call."""
@@ -68,8 +69,8 @@ class Workspace:
 
     def would_include(self, path: str) -> bool:
         """Whether donors would see this existing path after another scan."""
-        tops = [*self._rescanned, *(self.outputs if os.path.isdir(path) else ())]
-        rests = [rest for top in tops if (rest := _path_below(top, path)) is not None]
+        tops = [*self._watched_roots, *(self.outputs if os.path.isdir(path) else ())]
+        rests = [path.removeprefix(top.rstrip(os.sep)) for top in tops if is_within(path, top)]
         return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
 
     def _layout(self) -> dict[str, Any]:
@@ -109,11 +110,6 @@ class Workspace:
 def _version_of(path: Any) -> tuple[int, ...]:
     found = os.stat(path)
     return found.st_size, found.st_mtime_ns, found.st_ino
-
-
-def _path_below(top: str, path: str) -> str | None:
-    top = top.rstrip(os.sep)
-    return path[len(top) :] if f"{path}{os.sep}".startswith(f"{top}{os.sep}") else None
 
 
 def _as_paths(paths: Any) -> list[Any]:
