@@ -476,3 +476,18 @@ describe('the fold of a job', () => {
     console.log(`  folded ${count} events over ${10 * count} items in ${took.toFixed(0)} ms`);
   });
 });
+
+it('names the time limit after the first attempt that reaches it, until the item is decided', () => {
+  const manifest = manifestOf(items);
+  const fold = new JobFold(manifest);
+  const attempts: Partial<Computed>[] = [
+    { failed: [[3, 4]], tookMs: 5 },
+    { failed: [[3, 4]], tookMs: manifest.itemMs },
+    { tookMs: manifest.itemMs },
+  ];
+  const reasons = attempts.map((attempt, n) => {
+    fold.add(someEvent(n), eventOf(computed([3, 4], attempt), someIdentity(n)));
+    return fold.reason;
+  });
+  expect(reasons).toEqual(['', expect.stringMatching(/^Item 3 .* time limit .*limits=/), '']);
+});

@@ -3,8 +3,8 @@
 // job.
 import type { EventId, GroupId, IdentityId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
-import { subtract } from '../../../lib/collections/range-list.ts';
-import type { RangeSet } from '../../../lib/collections/range-map.ts';
+import { countItems, subtract } from '../../../lib/collections/range-list.ts';
+import { RangeSet } from '../../../lib/collections/range-map.ts';
 import { unreachable } from '../../../lib/unreachable.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
 import type { DecidedSpan, LongItem } from '../../../protocol/contracts/ledger.ts';
@@ -46,6 +46,8 @@ import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.t
 import { WorkMeter } from './work-meter.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
 
+/** By then, the submitter has seen items fail. */
+const timeoutsScannedMax = 16;
 const unchanged: DecisionChanges = { decided: [], reopened: [] };
 
 export class JobFold {
@@ -72,6 +74,8 @@ export class JobFold {
     EventId,
     { readonly identity: IdentityId; readonly message: string }
   >();
+  /** Items that failed in a part that lasted the time limit. Events do not give the cause. */
+  readonly #timedOut = new RangeSet();
   readonly #interruptions = new Interruptions();
   /** Undefined for a job whose results are not voted on. */
   readonly votes: Votes | undefined;
@@ -450,8 +454,10 @@ export class JobFold {
 
   #addComputed(row: number, event: ComputedEvent, changes: ChangeCollector): void {
     const acceptances = this.#acceptances.ofNew(row);
-    const { batch, range, shard } = event.body;
+    const { batch, range, shard, failed, tookMs } = event.body;
     this.work.add(event.body);
+    if (shard === undefined && tookMs >= this.manifest.itemMs * countItems(failed))
+      for (const [first, end] of failed) this.#timedOut.add(first, end);
     if (shard === undefined) this.#credit(event, changes);
     else this.leases.close(shard.lease, subtract([range], shard.gaps));
     if (shard?.unsteady !== undefined) this.#nondeterministic?.report(shard.unsteady);
@@ -613,7 +619,17 @@ export class JobFold {
       nondeterministicPrefix: this.#nondeterministic?.prefix(this.failed, this.#live, this.votes!),
       longItem: () =>
         this.#interruptions.first((item) => this.undecided(item, item + 1, 1).length > 0),
+      timedOutItem: () => this.#firstTimedOut(),
     });
+  }
+
+  #firstTimedOut(): number | undefined {
+    let scanned = 0;
+    for (const [first, end] of this.#timedOut.spans()) {
+      const [span] = this.undecided(first, end, 1);
+      if (span !== undefined || ++scanned === timeoutsScannedMax) return span?.range[0];
+    }
+    return undefined;
   }
 }
 

@@ -33,6 +33,8 @@ interface StatusFacts {
   readonly nondeterministicPrefix: number | undefined;
   /** An undecided item that is repeatedly interrupted. */
   longItem(): LongItem | undefined;
+  /** An undecided item that a donor has probably stopped at the time limit. */
+  timedOutItem(): number | undefined;
 }
 
 const nondeterministicCause =
@@ -60,6 +62,12 @@ export function jobStatusOf(fold: FoldState, manifest: JobManifest, facts: Statu
     return { state, reason: 'The last results are waiting for another donor to check them.' };
   if (auditing) return { state, reason: auditReason };
   if (isAllDecided) return { state, reason: 'Waits for more input.' };
+  const timedOut = facts.timedOutItem();
+  if (timedOut !== undefined)
+    return {
+      state,
+      reason: `Item ${timedOut} seems to need more than its time limit of ${manifest.itemMs / 1_000} s, and is being retried. To allow more, submit it with a higher limit: limits={"itemMs": ...} or --item-seconds.`,
+    };
   const long = facts.longItem();
   return { state, reason: long === undefined ? (fold.votes?.reason ?? '') : formatLongItem(long) };
 }
