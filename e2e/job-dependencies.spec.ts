@@ -77,6 +77,26 @@ test("--cross-check finds an overflow that the user's own Python does not have",
   ]);
 });
 
+test('--outputs saves what a Python job writes there, and nothing else', async ({ shell }) => {
+  await shell.write({
+    'job.py': `TEXT = open("data/text").read()
+def run(name):
+    with open(name, "a") as file:
+        return file.write(TEXT)`,
+    'data/text': 'tide\n',
+    'out/all': 'old\n',
+    names: 'out/all\nout/.profile\nstray\nout/all\n',
+  });
+  const { code, stdout, stderr } = await shell.run(
+    lull('map', 'job.py', '--lines', 'names', '--shared', 'data', '--outputs', 'out'),
+  );
+  expect([code, stdout]).toEqual([1, '5\nnull\nnull\n5\n']);
+  expect(stderr).toMatch(/Item 1.*hidden files.*\n.*Item 2.*writes stray.*--outputs/);
+  expect((await shell.run(['sh', '-c', 'ls -A out; cat out/all'])).stdout).toBe(
+    'all\nold\ntide\ntide\n',
+  );
+});
+
 test('sql.js works as its README shows', async ({ shell }) => {
   await shell.write({
     'job.mjs': `import initSqlJs from 'sql.js';

@@ -29,11 +29,13 @@ from lull._calls.joblib_backend import register_with_joblib
 from lull._calls.pool import Pool
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
+from lull._files.job_outputs import JobOutputs
 from lull._gateway import DefaultSite, current_gateway
 from lull._inputs import Inputs
 from lull._job import Job
 from lull._results import Results
 from lull._submit import submit_command, submit_function
+from lull._unpickling import take_unpickle_option
 from lull._upload_display import showing_uploads
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
@@ -60,8 +62,10 @@ def map(
     table      instead of rows: a CSV, TSV or .xlsx file, whose rows arrive as dicts
     args       becomes task.args
     shared     files or folders that the function opens by name: paths, or {name: path}
+    outputs    folders or files that the function writes, which come back with its results
     packages   paths of wheels that the site does not have
     seed       makes the job's random numbers repeatable
+    unpickle   accepts any picklable result; only on your own cores or in a private network
 
     Other options are those of the SDK, such as name, priority and limits. The first failed item
     raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job.
@@ -107,9 +111,13 @@ def _wait(submitted: Job, return_exceptions: bool, progress: bool) -> Results:
         raise
 
 
-def job(id: str) -> Job:
-    """Finds a job that was submitted earlier."""
-    found = Job(id)
+def job(id: str, *, outputs: Any = None, unpickle: bool = False) -> Job:
+    """Finds a job that was submitted earlier. Pass the `outputs` and `unpickle` that it had."""
+    found = Job(
+        id,
+        outputs=None if outputs is None else JobOutputs({"outputs": outputs}),
+        trusts_donors=take_unpickle_option({"unpickle": unpickle}, current_gateway()),
+    )
     found.status()
     if not current_gateway().reads_encoded_values:
         warn("The gateway is too old to keep the types of this job's results. Update Lull.")

@@ -10,7 +10,8 @@ import time
 from typing import Any, Callable
 
 from lull._download_meter import Download, DownloadMeter
-from lull._errors import LullError
+from lull._errors import LullError, warn
+from lull._files.notices import FILE_NOTICES, applies_here
 from lull._progress_bars import progress_bar
 
 _LOG_LINES_MAX = 20
@@ -32,11 +33,17 @@ class Display:
         self._closed = threading.Event()
         self._lock = threading.RLock()
         self._shown: set[str] = set()
+        self._warned: set[str] = set()
         threading.Thread(target=self._watch, daemon=True).start()
 
     def log(self, index: int, lines: list[str]) -> None:
         """Shows each distinct line once."""
         for line in lines:
+            if kind := next(filter(line.startswith, FILE_NOTICES), None):
+                if kind not in self._warned and applies_here(line):
+                    self._warned.add(kind)
+                    warn(printable(line.removeprefix("Lull: ")))
+                continue
             if line in self._shown or len(self._shown) > _LOG_LINES_MAX:
                 continue
             self._shown.add(line)

@@ -6,6 +6,8 @@ import sys
 import warnings
 from typing import Any
 
+UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
+
 
 class LullError(Exception):
     """A request was refused or could not be completed. `code` identifies the cause."""
@@ -21,11 +23,20 @@ class ItemError(Exception):
     """An item failed for good. `results` has all results, with an ItemError for each failure."""
 
     def __init__(self, index: int, error: dict[str, Any]) -> None:
-        super().__init__(f"Item {index}: {error['name']}: {error['message']}")
+        super().__init__(f"Item {index}: {describe_failure(error)}")
         self.index = index
         self.input = error.get("input")
         self.results: list[Any] | None = None
         self.__cause__ = RemoteTraceback(error["stack"])
+
+
+def describe_failure(error: dict[str, Any]) -> str:
+    name, message = error["name"], error["message"]
+    if name == "TimeoutError" and message.startswith("The item took"):
+        message += ' Allow more with limits={"itemMs": ...}.'
+    elif name == "ResultError" and " is a" in message and not message.endswith(")."):
+        message += f" {UNPICKLE_REMEDY}"
+    return f"{name}: {message}"
 
 
 class RemoteTraceback(Exception):

@@ -60,6 +60,11 @@ class Gateway:
         self._connect()
         return bool(self._info.get("attachedItems"))
 
+    def is_private(self) -> bool:
+        """Whether the donors are the user's own cores, or were invited."""
+        self._connect()
+        return bool(self._info.get("embedded") or self._info.get("network"))
+
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
     ) -> Any:
@@ -116,7 +121,7 @@ class Gateway:
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
         address = start_gateway(self._site, is_named=not isinstance(self._site, DefaultSite))
-        return address, {**_probe(address), "network": _network_digest(self._site)}
+        return address, {"network": _network_digest(self._site), **_probe(address)}
 
     def _is_served_by(self, info: dict[str, Any]) -> bool:
         return isinstance(self._site, DefaultSite) or _serves(info, self._site, exactly=False)

@@ -5,11 +5,13 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, Callable
 
+from lull._calls.effects import RESULT_BYTES_MAX, split_effects
 from lull._display import Display, printable
 from lull._download_meter import DownloadMeter
 from lull._errors import ItemError, LullError, warn
+from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._lines import read_lines
 from lull._results import Results
@@ -31,6 +33,8 @@ class Job:
         items: Any = None,
         labelled: Any = None,
         bundle: Bundle | None = None,
+        outputs: JobOutputs | None = None,
+        trusts_donors: Callable[[], bool] | None = None,
     ) -> None:
         self.id = id
         self._labelled = labelled
@@ -38,6 +42,8 @@ class Job:
         self._items = items
         self.bundle = bundle
         self._decoder = Decoder(bundle.objects if bundle else {})
+        self._result_decoder = Decoder(bundle.objects if bundle else {}, trusts_donors)
+        self._outputs = outputs
         self._file_aliases = bundle.file_aliases if bundle else {}
         self._encoded_items = bundle.items if bundle else []
 
@@ -149,9 +155,23 @@ class Job:
         if "error" in line:
             return self._error(line["index"], **line["error"])
         try:
-            return self._decode(line.get("value"))
+            return self._result(line["index"], line.get("value"))
+        except LullError as error:
+            return self._error(line["index"], "FileError", str(error))
         except ValueError as error:
             return self._error(line["index"], "UnreadableResult", str(error))
+
+    def _result(self, index: int, value: Any) -> Any:
+        size = RESULT_BYTES_MAX
+        if isinstance(value, dict) and ENCODED_VALUE in value:
+            size = len(value[ENCODED_VALUE])
+            value = self._result_decoder.decode(value[ENCODED_VALUE])
+        value, effects = split_effects(value, size)
+        if self._outputs is not None:
+            self._outputs.apply(index, effects)
+        elif effects.written:
+            warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
+        return value
 
     def _decode(self, value: Any) -> Any:
         if isinstance(value, dict) and ENCODED_VALUE in value:

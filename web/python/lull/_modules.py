@@ -6,6 +6,7 @@ import functools
 import importlib.util
 import os
 import pathlib
+import re
 import sys
 
 from lull._errors import is_lull_module
@@ -45,7 +46,20 @@ def is_standard_module(name: str) -> bool:
 
 
 def _is_package_path(path: str) -> bool:
-    return not _LIBRARY_FOLDERS.isdisjoint(pathlib.PurePath(path).parts)
+    file = pathlib.Path(path)
+    return not _LIBRARY_FOLDERS.isdisjoint(file.parts) or any(
+        file.relative_to(folder).parts[0] in _installed_in(folder)
+        for folder in file.parents
+        if str(folder) in sys.path
+    )
+
+
+@functools.cache
+def _installed_in(folder: pathlib.Path) -> set[str]:
+    """The top-level names from `pip install --target`, which may stand beside the user's own."""
+    files = [*folder.glob("*.dist-info/RECORD"), *folder.glob("*.dist-info/top_level.txt")]
+    records = (file.read_text("utf-8") for file in files)
+    return {name for record in records for name in re.findall(r"(?m)^[^/,\n]+", record)}
 
 
 @functools.cache

@@ -1,13 +1,14 @@
-"""Lists the files of shared folders."""
+"""Names the files that a job shares."""
 
 from __future__ import annotations
 
 import os
+import pathlib
 import posixpath
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Callable
 
-from lull._errors import LullError
+from lull._errors import LullError, warn
 
 _SHARED_FILES_MAX = 100_000
 
@@ -36,3 +37,22 @@ def _files_below(folder: str, name: str, with_hidden: bool) -> Iterator[tuple[st
             yield from _files_below(entry.path, path, with_hidden)
         elif entry.is_file(follow_symlinks=False):
             yield path, entry.path
+        elif entry.is_symlink():
+            warn(f"The links in {folder} are not shared. To share one, name it in shared=.")
+
+
+def _shared_name(path: pathlib.Path) -> str:
+    return path.name if path.is_absolute() else path.as_posix()
+
+
+def files_by_name(
+    files: Any, name_of: Callable[[pathlib.Path], str] = _shared_name
+) -> dict[str, Any]:
+    if isinstance(files, dict):
+        return files
+    named: dict[str, pathlib.Path] = {}
+    for file in [files] if isinstance(files, (str, os.PathLike)) else files:
+        path = pathlib.Path(file)
+        if named.setdefault(name_of(path), path) != path:
+            raise LullError(f"Two files are called {name_of(path)}. Pass {{name: path}} instead.")
+    return named

@@ -5,33 +5,44 @@ from __future__ import annotations
 import datetime
 import os
 import pathlib
-from typing import Any, Callable
+from typing import Any
 
 from lull._errors import LullError, warn
+from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
 from lull._job import ENCODED_VALUE, Job
 from lull._request_body import post_fields
-from lull._shared_files import expand_folders
+from lull._shared_files import expand_folders, files_by_name
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_packages import local_wheels
+from lull._unpickling import PICKLING_CODE, take_unpickle_option
 
 
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
-    wheels = wheel_names(options)
+    gateway = current_gateway()
+    trusts_donors = take_unpickle_option(options, gateway)
+    outputs = JobOutputs(options) if "outputs" in options else None
     items = [] if inputs.description else inputs.items
-    bundle = Bundle(function, items, options.get("args"), wheels, options.get("seed") is not None)
+    is_seeded = options.get("seed") is not None
+    covers = outputs.session.covers if outputs else None
+    bundle = Bundle(function, items, options.get("args"), wheel_names(options), is_seeded, covers)
+    if outputs:
+        del options["outputs"]
+        options["shared"] = outputs.shared_files()
+        bundle.code += outputs.CODE
+    if trusts_donors:
+        bundle.code += f"\n{PICKLING_CODE}"
     spec = function_spec(getattr(function, "__name__", "map").strip("<>"), bundle, options)
     spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}
-    gateway = current_gateway()
     spec = with_local_packages(gateway, spec, bundle.libraries)
     if not gateway.reads_encoded_values:
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
     id = post_job(gateway, spec)
-    return Job(id, gateway, inputs.items, inputs.labelled, bundle)
+    return Job(id, gateway, inputs.items, inputs.labelled, bundle, outputs, trusts_donors)
 
 
 def with_local_packages(
@@ -121,20 +132,3 @@ def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:
     if "packages" in spec:
         spec["packages"] = list(upload(files_by_name(spec["packages"])).values())
     return spec
-
-
-def _shared_name(path: pathlib.Path) -> str:
-    return path.name if path.is_absolute() else path.as_posix()
-
-
-def files_by_name(
-    files: Any, name_of: Callable[[pathlib.Path], str] = _shared_name
-) -> dict[str, Any]:
-    if isinstance(files, dict):
-        return files
-    named: dict[str, pathlib.Path] = {}
-    for file in [files] if isinstance(files, (str, os.PathLike)) else files:
-        path = pathlib.Path(file)
-        if named.setdefault(name_of(path), path) != path:
-            raise LullError(f"Two files are called {name_of(path)}. Pass {{name: path}} instead.")
-    return named

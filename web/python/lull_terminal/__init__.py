@@ -1,6 +1,6 @@
 """What `lull map job.py` asks of the user's own Python (web/terminal/submission/local-python.ts).
 
-The request is one line of JSON on standard input. Each line of standard output is a message.
+Each request is one line of JSON on standard input. Each line of standard output is a message.
 """
 
 from __future__ import annotations
@@ -8,12 +8,15 @@ from __future__ import annotations
 import json
 import os
 import pathlib
+import signal
 import sys
 import warnings
 from typing import Any, Callable
 
+from lull._calls.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
 from lull._cross_check import mismatches, run_of_module
-from lull._errors import LullWarning
+from lull._errors import LullError, LullWarning
+from lull._files.job_outputs import JobOutputs
 from lull._shipping.local_packages import local_wheels
 from lull._typed_json import load_typed
 from lull._values.decoder import Decoder
@@ -39,10 +42,29 @@ def _cross_check(_: Send, file: str, source: str, args: str, cases: list[Any]) -
         is_encoded = isinstance(value, dict) and "lull:python" in value
         return Decoder({}).decode(value["lull:python"]) if is_encoded else value
 
+    # The job's code must not wait for input.
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     sys.path[:0] = [os.path.dirname(os.path.abspath(file)), os.getcwd()]
     run = run_of_module(source, file)
     by_index = {index: (decoded(item), decoded(value)) for index, item, value in cases}
     return mismatches(run, json.loads(args), by_index)
+
+
+class _Outputs:
+    def open(self, _: Send, options: dict[str, Any]) -> None:
+        # After these, the command still has files to write. It then closes standard input.
+        for name in {"SIGINT", "SIGTERM", "SIGHUP"} & vars(signal).keys():
+            signal.signal(getattr(signal, name), signal.SIG_IGN)
+        self._outputs = JobOutputs(options)
+
+    def share(self, _: Send, folder: str) -> dict[str, Any]:
+        files = self._outputs.shared_files()
+        settings = pathlib.Path(folder, "workspace.json")
+        settings.write_bytes(files[WORKSPACE_FILE])
+        return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": JobOutputs.CODE}
+
+    def apply(self, _: Send, index: int, effects: Any) -> None:
+        self._outputs.apply(index, split_effects({WITH_EFFECTS: (None, effects)})[1])
 
 
 def _serve() -> None:
@@ -57,9 +79,20 @@ def _serve() -> None:
         return f"{'lull' if category is LullWarning else category.__name__}: {message}\n"
 
     vars(warnings)["formatwarning"] = format_warning
-    request = load_typed(sys.stdin.buffer.readline())
-    commands: dict[str, Callable[..., Any]] = {"pack": _pack, "cross-check": _cross_check}
-    send({"answer": commands[request.pop("command")](send, **request)})
+    outputs = _Outputs()
+    commands: dict[str, Callable[..., Any]] = {
+        "pack": _pack,
+        "cross-check": _cross_check,
+        "open-outputs": outputs.open,
+        "share": outputs.share,
+        "apply-effects": outputs.apply,
+    }
+    while line := sys.stdin.buffer.readline():
+        try:
+            request = load_typed(line)
+            send({"answer": commands[request.pop("command")](send, **request)})
+        except (LullError, OSError, ValueError) as error:
+            send({"refusal": str(error)})
 
 
 if __name__ == "__main__":

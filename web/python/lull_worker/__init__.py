@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import importlib
+import json
 import os
 import pathlib
 import random
@@ -14,6 +15,7 @@ from collections.abc import Iterable
 from types import FrameType
 from typing import Any, Callable
 
+from lull._calls.effects import WORKSPACE_FILE
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
@@ -22,22 +24,29 @@ from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
-from lull_worker.effect_recorder import EffectRecorder
+from lull_worker.effect_recorder import EffectLogger, EffectRecorder, OutputRecorder
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
-from lull_worker.missing_features import name_missing_features, refuse_programs
+from lull_worker.missing_features import (
+    explain_missing_feature,
+    name_missing_features,
+    refuse_programs,
+)
 from lull_worker.missing_imports import MissingImports
+from lull_worker.notices import log_once
 from lull_worker.one_time_seeds import OneTimeSeeds
+from lull_worker.process_traits import assign_process_id, watch_maxsize
+from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
-__all__ += ["import_filters", "refuse_programs"]
+__all__ += ["import_filters", "pickle_results", "refuse_programs"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
@@ -48,9 +57,13 @@ _STREAMS_NOTICE = (
     "Lull: a random generator created outside the function has a separate stream for each item, "
     "so its numbers differ from those of a loop."
 )
+_CHECKPOINT_NOTICE = (
+    "Lull: checkpoints are skipped once an item has written an output, which they would lose. "
+    "Write files at the end."
+)
 
 _loader = Loader()
-_open_file_journal: Callable[[], Any] | None = None
+_call_files: CallFiles | None = None
 
 
 def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
@@ -60,22 +73,43 @@ def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
     return _loader.entry_point
 
 
-def record_effects(
-    outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any
-) -> EffectRecorder:
+def record_effects(**settings: Any) -> EffectRecorder:
     """Called before `load`, so that modules find their files in place."""
-    if _open_file_journal is None:
-        return EffectRecorder(None)
-    mirror_folders(**layout)
-    return EffectRecorder(CallFiles(_open_file_journal(), list(outputs), reports_reads))
+    _arrange_files(**settings)
+    return OutputRecorder(_call_files)
 
 
-def call_runner(initializer: int | None, recorder: EffectRecorder | None = None) -> Any:
+def pickle_results() -> None:
+    _loader.pickles_results = True
+
+
+def call_runner(
+    initializer: int | None, recorder: EffectRecorder | None = None, watches_arguments: bool = False
+) -> Any:
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
     _loader.uses_getstate = recorder is not None
     start = None if initializer is None else _loader.objects[initializer]
-    runner = CallRunner(_loader, start, recorder)
+    runner = CallRunner(_loader, start, recorder, watches_arguments)
     return lambda call, _task: runner.run(call)
+
+
+def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
+    if _call_files is not None:
+        _call_files.end()
+        mirror_folders(**layout)
+        _call_files.configure(list(outputs), reports_reads)
+
+
+def _item_recorder(inputs: InputFiles) -> EffectRecorder:
+    if not os.path.exists(WORKSPACE_FILE):
+        return EffectLogger(_call_files, inputs.folders)
+    settings = json.loads(pathlib.Path(WORKSPACE_FILE).read_bytes())
+    os.unlink(WORKSPACE_FILE)
+    with contextlib.suppress(OSError):
+        os.rmdir(".lull")
+    _arrange_files(**settings)
+    refuse_programs()
+    return EffectRecorder(_call_files)
 
 
 class Worker:
@@ -88,10 +122,10 @@ class Worker:
         checked: bool,
         open_file_journal: Callable[[], Any] | None = None,
     ) -> None:
-        global _open_file_journal
-        _open_file_journal = open_file_journal
+        global _call_files
+        _call_files = CallFiles(open_file_journal()) if open_file_journal else None
         self._seeded, self._checked = seeded, checked
-        self._files = InputFiles()
+        self._files = InputFiles(_call_files)
         self.decode_input = InputDecoder(_loader, self._files).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
@@ -100,6 +134,9 @@ class Worker:
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
         vars(time)["strftime"] = portable_strftime
         name_missing_features()
+        allow_recursive_caches()
+        watch_maxsize()
+        assign_process_id(is_repeatable=seeded or checked)
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         random.seed()
@@ -110,9 +147,12 @@ class Worker:
                 with contextlib.suppress(ImportError, AttributeError):
                     raise_linalg_errors()
         self._seedings = Seedings()
+        self._recorder = _item_recorder(self._files)
+        self._recorder.begin()
 
     def prepare(self, module: Any, args: Any) -> None:
         self._files.keep()
+        self._recorder.end_initializer()
         sys.meta_path.append(MissingImports(vars(module).get("_installed_locally", ())))
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, _loader.salt, self._is_overridden)
@@ -130,6 +170,9 @@ class Worker:
     def checkpoint(self, state: Any, callers: Iterable[FrameType]) -> list[bytes] | None:
         """None if resuming from this state could change the item's result."""
         encoded = self._encode_checkpoint(state)
+        if _call_files is not None and _call_files.has_written_outputs:
+            log_once(_CHECKPOINT_NOTICE)
+            return None
         if not self._local_generators.can_resume_from(encoded, callers):
             return None
         return [encoded, self._encode_checkpoint(self.streams.snapshot())]
@@ -146,13 +189,20 @@ class Worker:
             print(_STREAMS_NOTICE, file=sys.stderr)
         parts = [self.decode_untrusted(part) for part in checkpoint or ()]
         state, self._saved_generators = parts or (None, None)
+        self._recorder.begin()
         return state
 
-    def end_item(self, index: int) -> None:
+    def abandon_item(self, error: BaseException) -> None:
+        self._recorder.abandon_call()
+        explain_missing_feature(error)
+
+    def end_item(self, index: int, value: Any) -> Any:
+        """Returns the item's result."""
         self._local_generators.report_draws()
         self.streams.end_item(index)
         self._one_time_seeds.end_item()
         self._kept_generators.end_item()
+        return self._recorder.end_call(value)
 
     def resume_generators(self) -> None:
         if self._saved_generators is not None:

@@ -7,42 +7,65 @@ import contextlib
 import importlib.machinery
 import io
 import json
+import linecache
 import os
 import sys
 import tempfile
+import types
 import weakref
-from typing import Any
+from typing import Any, Callable
 
-from lull._calls.effects import PATH_CHARS_MAX, Effects
+from lull._calls.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._files.paths import is_within
+from lull_worker.notices import log_once
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
 _SCRATCH = "/tmp/lull-scratch"
 # Libraries look for optional settings here.
 _SYSTEM_FOLDERS = ("/bin", "/dev", "/etc", "/lib", "/proc", "/sbin", "/sys", "/usr")
+_EMPTY_FOLDER_NOTICE = "Lull: an empty folder stays on the donor, unless it is in outputs=."
+_EXECUTABLE_NOTICE = "Lull: outputs are never executable. Call os.chmod in your script instead."
 
 
 class CallFiles:
-    def __init__(self, journal: Any, outputs: list[str], reports_reads: bool) -> None:
-        self._journal, self._reports_reads = journal, reports_reads
-        self._cwd = os.getcwd()
-        self._outputs = [os.path.realpath(path) for path in outputs]
+    def __init__(self, journal: Any) -> None:
+        self._journal, self._take_entries = journal, journal.take
+        self.configure([], reports_reads=False)
         os.makedirs(_SCRATCH, exist_ok=True)
         os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
         tempfile.tempdir, sys.dont_write_bytecode = _SCRATCH, True
-        self._ignore_imports()
+        self._ignore_own_lookups()
+
+    def configure(self, outputs: list[str], reports_reads: bool) -> None:
+        self._cwd, self._reports_reads = os.getcwd(), reports_reads
+        self._outputs = [os.path.realpath(path) for path in outputs]
         if outputs:
             vars(builtins)["open"] = vars(io)["open"] = staticmethod(_open_watching_position)
+
+    @property
+    def has_written_outputs(self) -> bool:
+        return bool(self._outputs) and any(
+            self._output_of(path) is not None for path in self._journal.changedFiles()
+        )
+
+    def unrecorded(self, function: Callable[..., Any]) -> Callable[..., Any]:
+        def call(*args: Any, **kwargs: Any) -> Any:
+            was_recording, self._journal.isRecording = self._journal.isRecording, False
+            try:
+                return function(*args, **kwargs)
+            finally:
+                self._journal.isRecording = was_recording
+
+        return call
 
     def begin(self) -> None:
         self._journal.isRecording = True
 
     def end(self) -> Effects:
-        self._journal.isRecording = False
-        if not (text := self._journal.take()):
-            return Effects()
+        if not (text := self._take_entries()):
+            return NO_EFFECTS
         entries = json.loads(text)
-        missing = [path for path in entries["missing"] if not os.path.isdir(path)]
+        missing = [path for path in entries["missing"] if not _is_present(path)]
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
         for path, offset, is_open in sorted(entries["changes"]):
@@ -52,6 +75,8 @@ class CallFiles:
                 written.append((index, below, _take(path, offset, is_open), offset is not None))
             elif not os.path.isdir(path):
                 left_behind.append(path)
+            elif not os.listdir(path) and self._reported([path]):
+                log_once(_EMPTY_FOLDER_NOTICE)
         return Effects(
             written=written,
             missing=self._reported(missing),
@@ -68,13 +93,26 @@ class CallFiles:
             removed=self._reported(removed),
         )
 
+    def _ignore_own_lookups(self) -> None:
+        """Python searches the working folder for modules, their versions and their sources."""
+        machinery: Any = importlib.machinery
+        machinery.FileFinder.find_spec = self.unrecorded(machinery.FileFinder.find_spec)
+        find = machinery.PathFinder.find_distributions
+        machinery.PathFinder.find_distributions = self.unrecorded(
+            lambda *args, **kwargs: iter([*find(*args, **kwargs)])
+        )
+        vars(linecache)["updatecache"] = self.unrecorded(linecache.updatecache)
+        # sysconfig resolves this, which would be a path on the machine that built the site.
+        sys.executable = "/bin/python"
+
     def _output_of(self, path: str) -> int | None:
         found = (at for at, output in enumerate(self._outputs) if is_within(path, output))
         return None if is_within(path, _SCRATCH) else next(found, None)
 
     def _reported(self, paths: list[str]) -> list[str]:
         """System calls put the working folder before a relative path, and keep its `..`."""
-        ignored = [f for f in (_SCRATCH, *_SYSTEM_FOLDERS) if not is_within(self._cwd, f)]
+        own = (_SCRATCH, f"{self._cwd}/.lull")
+        ignored = [f for f in (*own, *_SYSTEM_FOLDERS) if not is_within(self._cwd, f)]
         return sorted(
             os.path.normpath(f"{path}/".removeprefix(f"{self._cwd}/"))
             for path in paths
@@ -82,19 +120,13 @@ class CallFiles:
             and not any(is_within(path, folder) for folder in ignored)
         )
 
-    def _ignore_imports(self) -> None:
-        """Every import lists the working folder."""
-        finder: Any = importlib.machinery.FileFinder
-        journal, find_spec = self._journal, finder.find_spec
 
-        def unrecorded(*args: Any, **kwargs: Any) -> Any:
-            was_recording, journal.isRecording = journal.isRecording, False
-            try:
-                return find_spec(*args, **kwargs)
-            finally:
-                journal.isRecording = was_recording
-
-        finder.find_spec = unrecorded
+def _is_present(path: str) -> bool:
+    """The user's modules are loaded without their files, whose paths code may still resolve."""
+    if not path.endswith(".py"):
+        return os.path.isdir(path)
+    modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
+    return any(vars(module).get("__file__") == path for module in modules)
 
 
 _plain_open: Any = open
@@ -121,6 +153,8 @@ def _take(path: str, offset: int | None, is_open: bool) -> bytes | None:
     """Removes the file, so that what a later call sees does not depend on where it runs."""
     if os.path.isdir(path):
         return None
+    if os.stat(path).st_mode & 0o111:
+        log_once(_EXECUTABLE_NOTICE)
     with open(path, "rb") as file:
         file.seek(offset or 0)
         content = file.read()

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import errno
 import inspect
+import io
+import pickle
 import random
 import sys
 import traceback
+import types
 from typing import Any, Callable
 
 from lull._calls.report import RAISED, Report
@@ -16,6 +19,8 @@ from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.loader import Loader
+from lull_worker.missing_features import explain_missing_feature
+from lull_worker.notices import log_once
 from lull_worker.streams import same_state
 
 _TRACEBACK_FRAMES_MAX = 50
@@ -24,14 +29,23 @@ _INITIALIZER_SEED_NOTICE = (
     "Lull: the initializer's seed has no effect, because each call has its own random stream. "
     "Seed inside the function for repeatable numbers."
 )
+_CHANGED_ARGUMENT_NOTICE = (
+    "Lull: {} changed its object or an argument, but that is a copy, unlike in Dask's threads. "
+    "Return it, and pass it to the tasks that need it."
+)
 
 
 class CallRunner:
     """Created once all of the job has loaded, since the initializer may replace its globals."""
 
     def __init__(
-        self, loader: Loader, initializer: Callable[[], Any] | None, recorder: EffectRecorder | None
+        self,
+        loader: Loader,
+        initializer: Callable[[], Any] | None,
+        recorder: EffectRecorder | None,
+        watches_arguments: bool,
     ) -> None:
+        self._watches_arguments = watches_arguments
         self._loader, self._recorder = loader, recorder
         self._failure: dict[str, Any] | None = None
         self._notice = ""
@@ -68,9 +82,21 @@ class CallRunner:
         try:
             if kwargs is None:
                 return [function(*row) for row in args]
+            if self._watches_arguments:
+                return self._call_watching_arguments(function, args, kwargs)
             return function(*args, **kwargs)
         except Exception as error:
             return self._report(error, in_initializer=False)
+
+    def _call_watching_arguments(
+        self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]
+    ) -> Any:
+        given = [getattr(function, "__self__", function), *args, *kwargs.values()]
+        before = [_fingerprint(one) for one in given]
+        value = function(*args, **kwargs)
+        if any(one is not value and _fingerprint(one) != was for one, was in zip(given, before)):
+            log_once(_CHANGED_ARGUMENT_NOTICE.format(getattr(function, "__name__", "a task")))
+        return value
 
     def _initialize(self, initializer: Callable[[], Any]) -> None:
         defaults = [vars(random)["_inst"]]
@@ -86,6 +112,7 @@ class CallRunner:
 
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
         assert error.__traceback__ is not None
+        explain_missing_feature(error)
         frames = error.__traceback__.tb_next
         lines = traceback.format_exception(type(error), error, frames, -_TRACEBACK_FRAMES_MAX)
         report = Report(
@@ -108,6 +135,22 @@ class CallRunner:
         except UnsupportedValue:
             return repr(value)
         return value
+
+
+class _StatePickler(pickle.Pickler):
+    def reducer_override(self, value: Any) -> Any:
+        """The job's functions and classes cannot all be found by name."""
+        is_definition = isinstance(value, (type, types.FunctionType))
+        return (int, (id(value),)) if is_definition and value is not int else NotImplemented
+
+
+def _fingerprint(value: Any) -> int | None:
+    output = io.BytesIO()
+    try:
+        _StatePickler(output).dump(value)
+    except Exception:
+        return None
+    return hash(output.getvalue())
 
 
 async def _ended_later(pending: Any, recorder: EffectRecorder) -> Any:

@@ -8,15 +8,16 @@ from __future__ import annotations
 
 import collections
 import types
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 from lull._calls.effects import WITH_EFFECTS
 from lull._errors import warn
 from lull._modules import is_own_module
 from lull._values.decoder import Decoder
-from lull._values.encoder import Encoder
+from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
 from lull._values.registry import Reduced, UnsupportedValue
+from lull._values.result_pickles import dump_result
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath
@@ -25,6 +26,11 @@ from lull_worker.loader import Loader
 
 def _is_restorable(cls: type) -> bool:
     return is_own_module(cls.__module__) or is_record_class(cls)
+
+
+class _Pickled(NamedTuple):
+    data: bytes
+    label: str
 
 
 class PeerDecoder(Decoder):
@@ -73,14 +79,24 @@ class ResultEncoder(WorkerEncoder):
 
     def encode(self, value: Any) -> bytes:
         if type(value) is not ResultWithEffects:
-            return super().encode(value)
+            return super().encode(self._pickled(value))
         try:
-            return super().encode({WITH_EFFECTS: tuple(value)})
+            return super().encode({WITH_EFFECTS: (self._pickled(value.value), value.effects)})
         except UnsupportedValue as error:
             del error.path[-2:]
             raise
 
+    def _pickled(self, value: Any) -> Any:
+        if not self._loader.pickles_results:
+            return value
+        return _Pickled(dump_result(value, self._loader.numbers), label_of(value))
+
     def reduce(self, value: Any) -> Reduced | None:
+        if type(value) is _Pickled:
+            return "pickle", *value
+        is_new_method = type(value) is types.MethodType and self.reference(value) is None
+        if is_new_method and self.reference(value.__func__) is not None:
+            return "method", value.__func__, value.__self__
         if isinstance(value, OSError) and value.errno is not None:
             warn("A result has an OSError, whose errno and subclass follow the donor's numbering.")
         if type(value) is collections.defaultdict:

@@ -1,13 +1,18 @@
-"""Collects what calls print, and what they do with files."""
+"""Collects what calls and items do with files, and what calls print."""
 
 from __future__ import annotations
 
 import io
 import sys
+from collections.abc import Container
 from typing import Any, NamedTuple
 
-from lull._calls.effects import Effects
+from lull._calls.effects import NO_EFFECTS, Effects
+from lull._files.notices import LEFT_NOTICE, LISTED_NOTICE, MISSING_NOTICE
 from lull_worker.call_files import CallFiles
+
+# For each interpreter, since a part's log has room for only so much.
+_NOTICES_MAX = {MISSING_NOTICE: 20, LISTED_NOTICE: 1, LEFT_NOTICE: 1}
 
 
 class ResultWithEffects(NamedTuple):
@@ -21,13 +26,12 @@ class _Printed(io.BytesIO):
 
 
 class EffectRecorder:
-    """`files` is None outside the sandbox."""
+    """`files` is None outside the sandbox. `input_folders` have only the current item's files."""
 
-    def __init__(self, files: CallFiles | None) -> None:
-        self._files = files
-        self._printed = _Printed()
-        self._stdout = sys.stdout = io.TextIOWrapper(self._printed, "utf-8", "surrogateescape")
-        self._of_initializer = Effects()
+    def __init__(self, files: CallFiles | None, input_folders: Container[str] = ()) -> None:
+        self._files, self._input_folders = files, input_folders
+        self._of_initializer = NO_EFFECTS
+        self._noticed: dict[str, set[str]] = {notice: set() for notice in _NOTICES_MAX}
 
     def begin(self) -> None:
         if self._files is not None:
@@ -45,8 +49,49 @@ class EffectRecorder:
         return ResultWithEffects(value, effects) if effects else value
 
     def abandon_call(self) -> None:
-        """It has no result to carry its output, so that goes to the log."""
-        sys.stderr.write(self._take().stdout.decode(errors="replace"))
+        """It has no result to carry its effects."""
+        self._log(self._take())
+
+    def _take(self) -> Effects:
+        return self._files.end() if self._files else NO_EFFECTS
+
+    def _log(self, effects: Effects) -> None:
+        if effects is NO_EFFECTS:
+            return
+        sys.stderr.write(effects.stdout.decode(errors="replace"))
+        found = {
+            MISSING_NOTICE: effects.missing,
+            # Any other folder that exists was shared.
+            LISTED_NOTICE: [
+                f"{p}/" for p in effects.listed if p == "." or p in self._input_folders
+            ],
+            LEFT_NOTICE: [*effects.left_behind, *effects.unwritable],
+        }
+        for notice, noticed in self._noticed.items():
+            for path in found[notice]:
+                if path not in noticed and len(noticed) < _NOTICES_MAX[notice]:
+                    noticed.add(path)
+                    print(notice + path, file=sys.stderr)
+
+
+class EffectLogger(EffectRecorder):
+    """Leaves results as they are, for pages, reduce steps and donors that compare them."""
+
+    def end_initializer(self) -> None:
+        """The first item's log reports it."""
+
+    def end_call(self, value: Any) -> Any:
+        self._log(self._take())
+        return value
+
+
+class OutputRecorder(EffectRecorder):
+    """Also collects standard output."""
+
+    def __init__(self, files: CallFiles | None) -> None:
+        super().__init__(files)
+        self._printed = _Printed()
+        self._stdout = sys.stdout = io.TextIOWrapper(self._printed, "utf-8", "surrogateescape")
 
     def _take(self) -> Effects:
         for stream in (self._stdout, sys.stdout):
@@ -55,4 +100,4 @@ class EffectRecorder:
         printed = self._printed.getvalue()
         self._printed.seek(0)
         self._printed.truncate()
-        return (self._files.end() if self._files else Effects())._replace(stdout=printed)
+        return super()._take()._replace(stdout=printed)

@@ -6,6 +6,7 @@ import builtins
 import pathlib
 
 from lull._file import File
+from lull_worker.call_files import CallFiles
 
 
 class InputPath(pathlib.PosixPath, File):  # type: ignore[override]
@@ -28,15 +29,18 @@ class InputPath(pathlib.PosixPath, File):  # type: ignore[override]
 
 
 class InputFiles:
-    def __init__(self) -> None:
+    def __init__(self, watched: CallFiles | None) -> None:
         self._created: list[InputPath] = []
+        self.folders: set[str] = set()
+        self.add = watched.unrecorded(self._add) if watched else self._add
 
-    def add(self, text: str, data: bytes) -> InputPath:
+    def _add(self, text: str, data: bytes) -> InputPath:
         path = InputPath(text)
         if not path.exists():
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data)
             self._created.append(path)
+            self.folders.add(str(path.parent))
         elif path.read_bytes() != data:
             raise FileExistsError(f"{text} is also a shared file, with other content")
         return path

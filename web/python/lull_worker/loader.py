@@ -6,6 +6,7 @@ Copies of lull.py and stored jobs name these methods, so their names and argumen
 from __future__ import annotations
 
 import builtins
+import contextlib
 import decimal
 import functools
 import importlib
@@ -14,11 +15,12 @@ import io
 import linecache
 import os
 import pickle
+import pkgutil
 import sys
 import types
 from typing import Any
 
-from lull._errors import ItemError, LullError, LullWarning
+from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._shipping.definition import Definition, compile_definition
 from lull._values.instances import set_attribute
@@ -50,6 +52,7 @@ class Loader(ClassLoader):
         self.entry_point: Any = None
         self.uses_getstate = False
         """A local pool pickles its results, whereas a loop does not."""
+        self.pickles_results = False
         self.default_seeds: dict[str, int] = {}
         self.salt: int | None = 0
         self._modules: dict[str, types.ModuleType] = {}
@@ -109,6 +112,21 @@ class Loader(ClassLoader):
 
     def library_attribute(self, module: str, name: str) -> Any:
         return getattr(self.library(module), name)
+
+    def library_setting(self, target: str, value: Any) -> None:
+        owner, _, name = target.rpartition(".")
+        try:
+            setattr(pkgutil.resolve_name(owner), name, value)
+        except Exception as error:
+            # The library may be optional, or have another version.
+            warn(f"{target} cannot be set on donors: {error!r}")
+
+    def library_alias(self, target: str, source: str) -> None:
+        with contextlib.suppress(ImportError):
+            self.library_setting(target, pkgutil.resolve_name(source))
+
+    def csv_field_limit(self, limit: int) -> None:
+        self.library("csv").field_size_limit(min(limit, sys.maxsize))
 
     def client_module(self, name: str) -> types.ModuleType:
         """The part of `lull` that makes sense inside a job."""

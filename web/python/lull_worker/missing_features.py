@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import errno
+import hashlib
+import hmac
 import os
 import signal
 import sys
@@ -10,11 +12,26 @@ from typing import Any
 
 _NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
 _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
+# By the class of an exception and a part of its message.
+_EXPLANATIONS = {
+    (OverflowError, "convert to C "): "Donors run a 32-bit Python, so sizes must be below 2**31.",
+    (OSError, "does not support processes"): "Donors cannot start subprocesses. See lull.run.",
+    (RuntimeError, "start new thread"): "Donors cannot start threads. Use a loop in the function.",
+    (ImportError, "_multiprocessing"): "Donors have no processes, managers or shared memory.",
+    (ImportError, "_posixshmem"): "Donors have no shared memory. Pass and return plain values.",
+}
 
 
 def name_missing_features() -> None:
     _replace_system(_system_with_notice)
     vars(signal)["__getattr__"] = _missing_signal_attribute
+    vars(hashlib).setdefault("pbkdf2_hmac", _pbkdf2_hmac)
+
+
+def explain_missing_feature(error: BaseException) -> None:
+    for (cls, text), explanation in _EXPLANATIONS.items():
+        if isinstance(error, cls) and any(type(a) is str and text in a for a in error.args):
+            vars(error).setdefault("__notes__", []).append(explanation)
 
 
 def refuse_programs() -> None:
@@ -40,3 +57,21 @@ def _missing_signal_attribute(name: str) -> Any:
     if name in _TIMERS:
         raise AttributeError(f"Donors have no signal.{name}. For a time limit, pass limits=.")
     raise AttributeError(f"module 'signal' has no attribute {name!r}")
+
+
+def _pbkdf2_hmac(
+    hash_name: str, password: bytes, salt: bytes, iterations: int, dklen: int | None = None
+) -> bytes:
+    """RFC 8018, section 5.2. Python takes it from OpenSSL, which Pyodide lacks."""
+    size = hashlib.new(hash_name).digest_size
+    length = size if dklen is None else dklen
+    if min(iterations, length) < 1:
+        raise ValueError("iterations and dklen must be greater than 0.")
+    key = b""
+    while len(key) < length:
+        digest, block = salt + (len(key) // size + 1).to_bytes(4, "big"), 0
+        for _ in range(iterations):
+            digest = hmac.digest(password, digest, hash_name)
+            block ^= int.from_bytes(digest, "big")
+        key += block.to_bytes(size, "big")
+    return key[:length]

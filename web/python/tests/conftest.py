@@ -53,6 +53,9 @@ class Network:
         self.donor, self.workers, self.jobs = donor, 1, []
         self.site_packages = set()
 
+    def is_private(self):
+        return True
+
     def put(self, data, name):
         return {"name": name, "data": data}
 

@@ -35,7 +35,7 @@ with tempfile.TemporaryDirectory() as folder:
         item = worker.decode_input(item["lull:python"]) if isinstance(item, dict) else item
         value = module.run(item, task)
         try:
-            worker.end_item(index)
+            value = worker.end_item(index, value)
         except RuntimeError as error:
             results.append(
                 {"index": index, "error": {"name": "RuntimeError", "message": str(error)}}

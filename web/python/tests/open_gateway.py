@@ -33,7 +33,7 @@ class OpenGateway(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), _Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.donor, self.jobs, self.objects = donor, [], []
-        self.refusal, self.reason = None, ""
+        self.refusal, self.reason, self.network = None, "", None
         self.changed = threading.Condition()
         self._computing = threading.Lock()
 
@@ -73,7 +73,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         if self.path == "/":
-            self.respond({"site": "http://localhost", "network": None, "encodedValues": True})
+            self.respond(
+                {"site": "http://localhost", "network": self.server.network, "encodedValues": True}
+            )
         elif self.path == "/uploads":
             self.respond([])
         elif self.path.startswith("/python-packages/"):

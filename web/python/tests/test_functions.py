@@ -376,7 +376,7 @@ def test_files_of_items_are_removed_and_those_of_args_stay(network, script):
     """
     main = script(source, {"d/a": "1", "d/b": "22", "d/c": ""})
     a, b, c = sorted(pathlib.Path("d").iterdir())
-    with pytest.warns(lull.LullWarning, match="listdir"):
+    with pytest.warns(lull.LullWarning, match="listed d/"):
         results = lull.map(main.fn, [a, c, b], args=c)
     assert results == [(["a", "c"], 1, True), (["c"], 0, True), (["b", "c"], 2, True)]
 
@@ -420,7 +420,6 @@ def test_refusals_name_the_cause(network, script, source, message):
     [
         ("total = 0\ndef fn(x):\n global total\n total += x", "fn updates total"),
         ("import functools\nfn = functools.cache(lambda x: {})\nfn(1)['a'] = 5", "cache of"),
-        ("import os\ndef fn(x): return os.path.exists(x)", "only the files in shared="),
         ("import os\ndef fn(x): return os.environ.get(x, 1)", "reads your environment"),
         ("def fn(x): return OSError(2, 'no')", "uses error numbers"),
         ("def fn(x): return x.errno == 2", "uses error numbers"),
@@ -431,7 +430,6 @@ def test_refusals_name_the_cause(network, script, source, message):
         ("counts = {}\ndef fn(x): counts[x] += 1", "fn updates counts"),
         ("class C:\n def add(self, x): self.t += x\nfn = C().add", "add updates self.t"),
         ("def fn(x): return x.parse_args()", "donors have other arguments"),
-        ("def fn(x): open(x, 'w').write('1')", "would stay on the donor"),
         ("def fn(x): return x.timestamp()", "time zone of donors is UTC"),
     ],
 )

@@ -74,17 +74,17 @@ def test_output_is_exact_except_in_a_terminal(manual, capsys, monkeypatch, is_te
 
 def test_what_donors_lack_is_named(open_gateway, script):
     main = script("""
-        import os, signal, sys
+        import os, random, signal, subprocess
         def convert(): os.system("convert a b")
         def deadline(): signal.alarm(1)
-        def seed(): return os.getpid() % sys.maxsize
+        def start(): subprocess.run("ls")
+        def pick(): random.sample(range(10**10), 3)
     """)
     with lull.Pool() as pool, multiprocessing.get_context("spawn").Manager() as manager:
-        with pytest.warns(lull.LullWarning) as caught:
-            pool.apply_async(main.seed)
-        assert [str(one.message).split()[2] for one in caught] == ["sys.maxsize,", "getpid(),"]
         refused = {
             "cannot start programs": pool.apply_async(main.convert),
+            "cannot start subprocesses": pool.apply_async(main.start),
+            "32-bit Python": pool.apply_async(main.pick),
             "no signal.alarm": pool.apply_async(main.deadline),
             "is shared memory": pool.apply_async(len, [multiprocessing.RawArray("d", 3)]),
             "is a manager's object": pool.apply_async(len, [manager.list()]),

@@ -16,8 +16,9 @@ def folder(tmp_path):
 
 
 def test_a_folder_is_expanded_without_its_links(folder):
-    assert list(expand_folders({"d": folder, "x": b""})) == ["d/b", "d/inner/a", "x"]
-    assert list(expand_folders({".": folder})) == ["b", "inner/a"]
+    with pytest.warns(match="links in .*data are not shared"):
+        assert list(expand_folders({"d": folder, "x": b""})) == ["d/b", "d/inner/a", "x"]
+        assert list(expand_folders({".": folder})) == ["b", "inner/a"]
 
 
 def test_too_many_files_are_refused(folder, monkeypatch):

@@ -10,6 +10,8 @@ export interface OutputOptions {
   readonly formulaGuard: boolean;
   /** The folder for the programs' output files. */
   readonly out: string | undefined;
+  /** The folders and files that a Python job may write. */
+  readonly outputs: readonly string[];
 }
 
 export const outputFlags = {
@@ -21,6 +23,8 @@ export const outputFlags = {
   '--stdout': 'Print the raw output of compiled programs.',
   '--out <folder>':
     'Save the files that programs write to their "out" folder, in one subfolder per item.',
+  '--outputs <path>':
+    'Save what a Python job writes in this folder or file, under the same path. Repeatable.',
 };
 
 /** @throws UsageError */
@@ -34,4 +38,5 @@ export const parseOutputFlags = (flags: Flags, defaultFormat: OutputFormat): Out
   form: parseOutputFormat(flags, defaultFormat),
   formulaGuard: !flags.has('no-formula-guard'),
   out: flags.last('out'),
+  outputs: flags.all('outputs'),
 });

@@ -1,5 +1,6 @@
 // Defines `lull map` and `lull run`.
 import { jobOptions, type JobSpec } from '../../api/job-spec.ts';
+import { runtimeOfFile } from '../../api/runtimes.ts';
 import {
   flagHelpOf,
   parseOptionFlags,
@@ -91,6 +92,14 @@ function parseCommonFlags(
     throw new UsageError('--cross-check must be a number of items, such as 3.');
   if (crossCheck !== undefined && detach)
     throw new UsageError('--cross-check needs the results, so it cannot be used with --detach.');
+  if (flags.has('outputs')) {
+    if (runtimeOfFile(invocation.words[0]!) !== 'python')
+      throw new UsageError(
+        '--outputs works only with Python jobs. For a compiled program, use --out.',
+      );
+    const other = ['reduce', 'cross-check'].find((name) => flags.has(name));
+    if (other !== undefined) throw new UsageError(`--outputs cannot be used with --${other}.`);
+  }
   return {
     ...parseSiteFlags(invocation),
     ...parseOutputFlags(flags, form),

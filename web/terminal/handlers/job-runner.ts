@@ -19,6 +19,7 @@ import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { LocalPythonError } from '../submission/local-python.ts';
+import { PythonOutputs } from '../submission/python-outputs.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import type { JobProgram } from '../submission/load-program.ts';
 import { ProgressBar } from '../output/progress-bar.ts';
@@ -66,21 +67,30 @@ export async function runJobCommand(
   context: CommandContext,
 ): Promise<number> {
   const files = new InputFiles();
+  let outputs: PythonOutputs | undefined;
   try {
+    if (command.outputs.length > 0) {
+      const reads = 'input' in command && {
+        shared: command.shared,
+        redundancy: command.options.redundancy ?? 1,
+      };
+      outputs = await PythonOutputs.open({ outputs: command.outputs, ...reads }, files, context);
+    }
     if (!('input' in command))
-      return await withRunner(command, context, {}, (runner) => runner.control(command));
+      return await withRunner(command, context, {}, outputs, (runner) => runner.control(command));
     const submission = await Promise.race([
-      prepareSubmission(command, context, files),
+      prepareSubmission(command, context, files, await outputs?.workspace()),
       untilInterrupted(context.signal),
     ]);
     if (typeof submission === 'number') return submission;
     if (submission.first.isEmpty) return exitCodes.success;
     // A detached job must outlive this process, which an embedded site does not.
     const options = { embed: !command.detach, local: command.local };
-    return await withRunner(command, context, options, (runner) =>
+    return await withRunner(command, context, options, outputs, (runner) =>
       runner.submit(command, submission),
     );
   } finally {
+    await outputs?.close();
     await files.close();
   }
 }
@@ -89,11 +99,12 @@ async function withRunner(
   command: SubmitCommand | JobCommand,
   context: CommandContext,
   options: Parameters<typeof connectFor>[2],
+  outputs: PythonOutputs | undefined,
   use: (runner: JobRunner) => Promise<number>,
 ): Promise<number> {
   const net = await connectFor(command, context, options);
   try {
-    return await use(new JobRunner(net, command, context));
+    return await use(new JobRunner(net, command, context, outputs));
   } finally {
     await net.close();
   }
@@ -152,6 +163,7 @@ class JobRunner {
     private readonly net: NodeNet,
     private readonly command: SubmitCommand | JobCommand,
     private readonly context: CommandContext,
+    private readonly outputs: PythonOutputs | undefined,
   ) {
     this.#bar = new ProgressBar(context.stderr, context.stderr.isTTY && !command.quiet);
   }
@@ -351,6 +363,7 @@ class JobRunner {
     const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
+      saveOutputs: this.outputs?.save,
       formulaGuard,
       columns,
       stopWaiting: this.#stopWaiting.signal,
@@ -435,8 +448,9 @@ class JobRunner {
 
   /** The command that writes what this one would have. */
   #resultsCommand({ id }: Job): string {
-    const { form, out } = this.command;
-    return `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}"`;
+    const { form, out, outputs } = this.command;
+    const saved = outputs.map((path) => ` --outputs ${path}`).join('');
+    return `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}${saved}"`;
   }
 
   #howToContinue(job: Job, isPaused: boolean): string {

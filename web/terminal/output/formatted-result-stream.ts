@@ -12,6 +12,7 @@ import { inputsWithCells, resultsTable } from '../../text/csv/results-table.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
+import { splitEffects } from './python-effects.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;
@@ -19,6 +20,7 @@ const charsMax = 4 * 1024 * 1024;
 const inputLost =
   'The CSV lacks input columns, because no online donor holds the input. It has one row per item, in input order.';
 const filesNotSaved = 'The program wrote files. Add --out <folder> to save them.';
+const outputsNotSaved = 'The results contain files. To save them, repeat the --outputs of the job.';
 
 export interface FailedItem {
   readonly index: number;
@@ -63,6 +65,8 @@ export interface FormattedResultStreamOptions extends CsvOptions {
   readonly withAttachments?: boolean;
   /** Also collects the files that programs wrote. */
   readonly withFiles?: boolean;
+  /** Writes the files of a Python item, and takes them out of its result. */
+  readonly saveOutputs?: ((result: Result) => Promise<Result>) | undefined;
   /**
    * Once aborted, the stream stops waiting and ends with the results that exist. For input order
    * only.
@@ -153,7 +157,7 @@ export class FormattedResultStream {
 
   async #read(job: Job): Promise<void> {
     const results: Result[] = [];
-    const { asCompleted = false, withFiles = false, stopWaiting } = this.options;
+    const { asCompleted = false, withFiles = false, saveOutputs, stopWaiting } = this.options;
     let next = 0;
     const order = asCompleted ? 'completed' : 'input';
     const source =
@@ -162,7 +166,10 @@ export class FormattedResultStream {
         : asCompleted
           ? job.asCompleted()
           : inInputOrder(job, stopWaiting);
-    for await (const result of source) {
+    for await (const received of source) {
+      const result = saveOutputs ? await saveOutputs(received) : received;
+      if ('value' in result && splitEffects(result.value).length > 1)
+        this.#omissions.add(outputsNotSaved);
       // Only its position ties a bare value to its item, so items without a result keep their
       // lines.
       if (this.form === 'json' && !asCompleted) this.#push('null\n'.repeat(result.index - next));

@@ -1,6 +1,7 @@
 // Reports on individual items on standard error: failures, logs, renamed folders and missing
 // results. Each kind is bounded.
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
+import { appliesHere } from './python-effects.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
 import type { JobProgram } from '../submission/load-program.ts';
 import { sanitizeForTerminal } from './sanitize.ts';
@@ -89,7 +90,7 @@ export class ItemReport {
   }
 
   #showLogs(item: ItemLogs): void {
-    const lines = logLinesOf(item).filter((line) => !this.#notices.has(line));
+    const lines = logLinesOf(item).filter((line) => !this.#notices.has(line) && appliesHere(line));
     const shown = lines.slice(0, Math.min(logLinesPerItemMax, logLinesMax - this.#logLines));
     this.#logLines += shown.length;
     this.#hasOmittedLogs ||=

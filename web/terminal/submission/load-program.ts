@@ -22,6 +22,7 @@ import {
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
+import type { Workspace } from './python-outputs.ts';
 import { pythonImportsOf } from './python-job-dependencies.ts';
 import {
   throwReadError,
@@ -55,12 +56,18 @@ export interface StackMapper {
 
 /** @throws UsageError for every problem that can be detected before submitting */
 export async function loadProgram(
-  command: Pick<SubmitCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'>,
+  command: Pick<SubmitCommand, 'kind' | 'code' | 'reduce' | 'shared' | 'packages' | 'programs'> & {
+    readonly workspace?: Workspace | undefined;
+  },
   files: InputFiles,
   env: Readonly<Record<string, string | undefined>>,
   isApp = false,
 ): Promise<JobProgram> {
-  const shared = await loadSharedFiles(command.shared, files);
+  const { workspace } = command;
+  const shared = await openSharedFiles(
+    workspace ? Object.entries(workspace.files) : await listSharedFiles(command.shared),
+    files,
+  );
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
   if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
     throw new UsageError(
@@ -101,7 +108,12 @@ export async function loadProgram(
     shared,
     files,
   );
-  return { ...program, shared: { ...shared, ...modules }, libraries };
+  return {
+    ...program,
+    code: code + (workspace?.code ?? ''),
+    shared: { ...shared, ...modules },
+    libraries,
+  };
 }
 
 type Reader = (
@@ -158,10 +170,7 @@ export const loadModule = async (file: string): Promise<BundledModule> =>
  * Files keep their paths relative to the working folder, so that a program finds them as it does
  * locally.
  */
-async function loadSharedFiles(
-  raw: readonly string[],
-  files: InputFiles,
-): Promise<Record<string, File>> {
+async function listSharedFiles(raw: readonly string[]): Promise<[name: string, file: string][]> {
   const sources = new Map<string, string>();
   for (const text of raw) {
     const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
@@ -182,9 +191,16 @@ async function loadSharedFiles(
     throw new UsageError(
       `A job may share at most ${sharedFilesMax} files; this one has ${sources.size}.`,
     );
+  return [...sources];
+}
+
+async function openSharedFiles(
+  sources: readonly [name: string, file: string][],
+  files: InputFiles,
+): Promise<Record<string, File>> {
   const shared: [string, File][] = [];
   await forEachConcurrently(
-    [...[...sources].entries()],
+    [...sources.entries()],
     concurrentOpensMax,
     async ([index, [name, file]]) => {
       shared[index] = [name, await files.add(file)];

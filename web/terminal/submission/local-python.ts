@@ -1,9 +1,10 @@
-// Runs a request in the user's own Python. web/python/lull_terminal is the other half.
+// Runs requests in the user's own Python. web/python/lull_terminal is the other half.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
@@ -12,7 +13,46 @@ import type { CommandContext } from '../command-context.ts';
 
 export class LocalPythonError extends Error {}
 
-type Message = { readonly siteHas: string } | { readonly answer: string[] };
+/** Python has rejected one request, and takes further ones. */
+export class PythonRefusal extends LocalPythonError {}
+
+type Message<Answer> =
+  | { readonly siteHas: string }
+  | { readonly refusal: string }
+  | { readonly answer: Answer };
+
+/** One process, which answers one request at a time. */
+export class PythonSession {
+  readonly #lines: AsyncIterator<string, undefined>;
+  readonly #closed: Promise<unknown>;
+
+  constructor(private readonly child: ChildProcessWithoutNullStreams) {
+    this.#lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    this.#closed = once(child, 'close').catch(() => undefined);
+  }
+
+  /** @throws LocalPythonError */
+  async request<Answer>(
+    request: object,
+    siteHas?: (name: string) => Promise<boolean>,
+  ): Promise<Answer> {
+    const { stdin, spawnfile } = this.child;
+    stdin.write(await toJsonLine(request, typedJsonReplacer));
+    for (;;) {
+      const { value: line } = await this.#lines.next();
+      if (line === undefined) throw new LocalPythonError(`${spawnfile} exited without a response.`);
+      const message = JSON.parse(line) as Message<Answer>;
+      if ('answer' in message) return message.answer;
+      if ('refusal' in message) throw new PythonRefusal(message.refusal);
+      stdin.write(`${await siteHas!(message.siteHas)}\n`);
+    }
+  }
+
+  async close(): Promise<void> {
+    this.child.stdin.end();
+    await this.#closed;
+  }
+}
 
 export class LocalPython {
   private constructor(
@@ -39,6 +79,19 @@ export class LocalPython {
       if (code === 0) return new LocalPython(command, files, context);
     }
     return undefined;
+  }
+
+  /** @throws UsageError that names `flag` */
+  static async require(
+    flag: string,
+    files: InputFiles,
+    context: CommandContext,
+  ): Promise<LocalPython> {
+    const python = await LocalPython.find(files, context);
+    if (python !== undefined) return python;
+    throw new UsageError(
+      `${flag} needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.`,
+    );
   }
 
   /**
@@ -70,27 +123,16 @@ export class LocalPython {
 
   /** @throws LocalPythonError */
   async #request(request: object, siteHas?: (name: string) => Promise<boolean>): Promise<string[]> {
-    const line = await toJsonLine(request, typedJsonReplacer);
-    const child = await this.#start();
-    const closed = once(child, 'close').catch(() => undefined);
+    const session = await this.start(this.context.signal);
     try {
-      child.stdin.write(line);
-      // The job's code must not wait for input.
-      if (siteHas === undefined) child.stdin.end();
-      for await (const text of createInterface(child.stdout)) {
-        const message = JSON.parse(text) as Message;
-        if ('answer' in message) return message.answer;
-        child.stdin.write(`${await siteHas!(message.siteHas)}\n`);
-      }
-      throw new LocalPythonError(`${this.command} exited without a response.`);
+      return await session.request(request, siteHas);
     } finally {
-      child.stdin.end();
-      await closed;
+      await session.close();
     }
   }
 
-  async #start(): Promise<ChildProcessWithoutNullStreams> {
-    const { env, stderr, signal } = this.context;
+  async start(signal?: AbortSignal): Promise<PythonSession> {
+    const { env, stderr } = this.context;
     const script = join(await this.files.folder(), 'lull_terminal.py');
     await writeFile(script, (await import('virtual:lull-terminal')).source);
     const child = spawn(this.command, [script], { env, signal });
@@ -99,6 +141,6 @@ export class LocalPython {
     child.stderr
       .setEncoding('utf8')
       .on('data', (text: string) => stderr.write(sanitizeForTerminal(text)));
-    return child;
+    return new PythonSession(child);
   }
 }

@@ -12,6 +12,7 @@ import type { SubmitCommand } from '../commands/submit.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { LocalPython } from './local-python.ts';
+import type { Workspace } from './python-outputs.ts';
 import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
 import {
   openItemSource,
@@ -39,13 +40,14 @@ export async function prepareSubmission(
   command: SubmitCommand,
   context: CommandContext,
   files: InputFiles,
+  workspace?: Workspace,
 ): Promise<PreparedSubmission> {
   const { stdin, env } = context;
   if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
     throw new UsageError(
       `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
     );
-  const program = await loadProgram(command, files, env);
+  const program = await loadProgram({ ...command, workspace }, files, env);
   if (
     descriptorOf(program.runtime).reducesIn !== 'js' &&
     program.reduce !== undefined &&
@@ -84,12 +86,7 @@ async function pythonFor(
   if (crossCheck === undefined)
     return libraries?.length ? LocalPython.find(files, context) : undefined;
   if (libraries === undefined) throw new UsageError('--cross-check works only with Python jobs.');
-  const python = await LocalPython.find(files, context);
-  if (python === undefined)
-    throw new UsageError(
-      '--cross-check needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.',
-    );
-  return python;
+  return LocalPython.require('--cross-check', files, context);
 }
 
 async function specOf(

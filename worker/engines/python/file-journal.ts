@@ -58,8 +58,15 @@ export class FileJournal {
     this.#watchNames();
   }
 
-  /** The entries since the last call as JSON, or '' if there are none. See call_files.py. */
+  changedFiles(): string[] {
+    return [...this.#entries.changed.keys()]
+      .filter(({ mode }) => this.#fs.isFile(mode))
+      .map((node) => this.#fs.getPath(node));
+  }
+
+  /** Stops recording. Returns the entries as JSON, or '' if there are none. See call_files.py. */
   take(): string {
+    this.isRecording = false;
     if (Object.values(this.#entries).every(({ size }) => size === 0)) return '';
     const { changed, created: _, ...paths } = this.#entries;
     this.#entries = newEntries();

@@ -127,10 +127,24 @@ def restore(saved):
     task.restored, drawn = (None, None) if saved is None else arrived(saved)
 
 
+class LogBytes(io.RawIOBase):
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: bytes) -> int:
+        printed.write(bytes(data).decode(errors="replace"))
+        return len(data)
+
+
 class Lines(io.TextIOBase):
     """What the code prints goes to the item's log, line by line."""
 
     rest = ""
+    encoding = "utf-8"
+
+    @property
+    def buffer(self) -> LogBytes:
+        return LogBytes()
 
     def writable(self):
         return True
@@ -229,7 +243,7 @@ def result(value: object) -> object:
     """What program.ts gets for an item's return value."""
     if not worker:
         return sent(value)
-    worker.end_item(task.index)
+    value = worker.end_item(task.index, value)
     kind = type(value)
     if kind is bool or (kind is int and abs(value) < SAFE_INTEGER_MAX) or (kind is str and value.isascii()):
         return value
@@ -380,6 +394,8 @@ def words_for(value):
 
 def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
+    if worker:
+        worker.abandon_item(error)
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")
     if isinstance(error, UnsupportedValue):

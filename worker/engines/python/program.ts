@@ -59,6 +59,13 @@ interface Installer {
 /** About how long an interpreter takes to start. */
 const startMs = 2_000;
 
+const stackOverflow = {
+  name: 'RecursionError',
+  message:
+    "The browser's stack is full. Recursion through built-ins such as sum() or map() ends after a few hundred levels: use a for loop there.",
+  stack: '',
+};
+
 /** The task of the running item. */
 let task: Task | undefined;
 
@@ -196,6 +203,7 @@ async function programIn(
   // Python exceptions arrive through `fail`, so whatever is thrown is a crash.
   const crash = (thrown: unknown): never => {
     onCrash();
+    if (/call stack|too much recursion/i.test((thrown as Error).message)) throw stackOverflow;
     throw {
       name: 'PythonCrash',
       message: `Python itself crashed: ${(thrown as Error).message}`,

@@ -31,7 +31,7 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
         raise LullError("The scheduler needs Dask 2025.1 or later.")
     options = {name: given.pop(name) for name in CALL_OPTIONS if name in given}
     settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
-    dispatcher = Dispatcher(options, None, shares_jobs=True)
+    dispatcher = Dispatcher(options, None, shares_jobs=True, watches_arguments=True)
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
         graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
     )

@@ -14,7 +14,7 @@ from typing import Any, Callable
 from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread
 from lull._calls.effects import Effects
-from lull._calls.encoding import CallBundle, Invocation, PathOrigins, call_prelude
+from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
 from lull._calls.upload_meter import UploadMeter
@@ -22,6 +22,7 @@ from lull._errors import ItemError, LullError
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._submit import function_spec, wheel_names
+from lull._unpickling import take_unpickle_option
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
 _LINGER_SECONDS = 0.002
@@ -45,6 +46,7 @@ class Dispatcher:
         initializer: Invocation | None,
         shares_jobs: bool,
         is_daemon: bool = False,
+        watches_arguments: bool = False,
     ) -> None:
         self._options = checked_options(options)
         self._is_daemon = is_daemon
@@ -54,10 +56,16 @@ class Dispatcher:
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
         self._has_bar = bool(self._options.pop("progress", False))
-        self._initializer = initializer
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
-        self._paths = PathOrigins(self._files.covers)
+        self._settings = CallSettings(
+            initializer,
+            wheel_names(self._options),
+            self._files,
+            PathOrigins(self._files.covers),
+            take_unpickle_option(self._options, self._gateway),
+            watches_arguments,
+        )
         self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()
@@ -171,7 +179,7 @@ class Dispatcher:
                 return
             try:
                 activity.display.write_output(effects.stdout)
-                self._files.effects.apply(effects, call.workspace, call.name)
+                self._files.effects.apply(effects, call.workspace, f"{call.name}()")
             except Exception as failure:
                 failure.__cause__, error = error, failure
         call.resolve(value, error)
@@ -184,15 +192,7 @@ class Dispatcher:
         with self._encoding:
             if self._bundle is not None and (item := self._bundle.add(invocation)) is not None:
                 return self._bundle, item
-            wheels = wheel_names(self._options)
-            self._bundle = CallBundle(
-                invocation,
-                self._initializer,
-                wheels,
-                self._paths,
-                self._files.has_effects,
-                self._files.is_strict,
-            )
+            self._bundle = CallBundle(invocation, self._settings)
             return self._bundle, self._bundle.items.pop()
 
     def _on_done(self, future: Any) -> None:
@@ -313,8 +313,7 @@ class Dispatcher:
             bundle.update_code()
             workspace = self._files.workspace
             spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
-            prelude = call_prelude(self._files.recorder_settings(), self._files.is_strict)
-            spec["code"] = prelude + spec["code"]
+            spec["code"] = self._settings.prelude() + spec["code"]
             # Otherwise the contents are in the spec.
             versions = workspace.versions if self._files.is_strict else None
             return JobKey(self._gateway, self._owner, spec, bundle.libraries, versions)

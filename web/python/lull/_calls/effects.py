@@ -8,8 +8,11 @@ from typing import Any, NamedTuple
 from lull._values.registry import require_type
 
 PATH_CHARS_MAX = 1024
+RESULT_BYTES_MAX = 256 * 2**20
 WITH_EFFECTS = "lull:effects"
 """The only key of such a result. Its value is the result, and its `Effects` as a dict."""
+WORKSPACE_FILE = ".lull/workspace.json"
+"""If a job shares this, its items return their effects. It has the settings of the recorder."""
 
 
 class Effects(NamedTuple):
@@ -27,7 +30,24 @@ class Effects(NamedTuple):
     removed: Sequence[str] = ()
 
 
-def parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
+NO_EFFECTS = Effects()
+
+
+def has_only(value: Any, key: str) -> bool:
+    return type(value) is dict and len(value) == 1 and key in value
+
+
+def split_effects(result: Any, encoded_bytes: int = RESULT_BYTES_MAX) -> tuple[Any, Effects]:
+    if not has_only(result, WITH_EFFECTS):
+        return result, NO_EFFECTS
+    try:
+        value, fields = result[WITH_EFFECTS]
+        return value, _parse_effects(fields, encoded_bytes)
+    except TypeError:
+        raise ValueError("Its list of files is malformed.") from None
+
+
+def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
     effects = Effects(**fields)
     paths = [path for kind in fields.keys() - {"stdout", "written"} for path in fields[kind]]

@@ -10,6 +10,7 @@ from typing import Any, Callable, NamedTuple
 
 from lull._calls.outcomes import OutcomeDecoder
 from lull._errors import LullError, warn
+from lull._files.file_session import FileSession
 from lull._logging_config import export_logging
 from lull._revision import revision_check
 from lull._shipping.analysis import global_names
@@ -18,11 +19,11 @@ from lull._shipping.items import ItemEncoder
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
-from lull._values.registry import Reduced, UnsupportedValue
-from lull._values.standard import reduce_standard
+from lull._unpickling import PICKLING_CODE
+from lull._values.registry import UnsupportedValue
 from lull._warning_filters import export_filters
 
-_CALLS_REVISION = 4
+_CALLS_REVISION = 5
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
 
 
@@ -54,15 +55,6 @@ class PathOrigins:
 class _CallEncoder(ItemEncoder):
     """Each call gets copies of its arguments, as in a process pool."""
 
-    def __init__(self, job: JobPickler, paths: PathOrigins) -> None:
-        super().__init__(job)
-        self._paths = paths
-
-    def reduce(self, value: Any) -> Reduced | None:
-        if isinstance(value, pathlib.Path) and not self._paths.may_send_file(value):
-            return reduce_standard(value)
-        return super().reduce(value)
-
     def has_identity(self, value: Any) -> bool:
         return isinstance(value, DEFINITION_TYPES) or type(value) is object
 
@@ -70,34 +62,41 @@ class _CallEncoder(ItemEncoder):
         pass
 
 
-def call_prelude(settings: dict[str, Any] | None, is_strict: bool) -> str:
-    """Precedes a bundle's code. Without `settings`, donors do not record effects."""
-    recorder = f'__import__("lull_worker").record_effects(**{settings!a})'
-    checks = revision_check(_CALLS_REVISION)
-    if is_strict:
-        checks += '__import__("lull_worker").refuse_programs()\n'
-    return f"{checks}_effects = {None if settings is None else recorder}\n"
+class CallSettings(NamedTuple):
+    """What all calls of a pool have in common."""
+
+    initializer: Invocation | None
+    wheels: Sequence[str]
+    files: FileSession
+    paths: PathOrigins
+    trusts_donors: Callable[[], bool] | None
+    watches_arguments: bool
+    """The script may expect threads, which share their arguments with it."""
+
+    def prelude(self) -> str:
+        """Precedes a bundle's code."""
+        code = revision_check(_CALLS_REVISION)
+        if self.files.is_strict:
+            code += '__import__("lull_worker").refuse_programs()\n'
+        if self.trusts_donors:
+            code += PICKLING_CODE
+        settings = self.files.recorder_settings()
+        recorder = f'__import__("lull_worker").record_effects(**{settings!a})'
+        return f"{code}_effects = {None if settings is None else recorder}\n"
 
 
 class CallBundle(Bundle):
     """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
 
-    def __init__(
-        self,
-        first: Invocation,
-        initializer: Invocation | None,
-        wheels: Sequence[str],
-        paths: PathOrigins,
-        has_effects: bool,
-        is_strict: bool,
-    ) -> None:
-        self._is_strict = is_strict
-        self._has_effects, self._filters = has_effects, export_filters()
+    def __init__(self, first: Invocation, settings: CallSettings) -> None:
+        self._first, self._settings, self._filters = first, settings, export_filters()
         self.name = first.name
         self.is_damaged = False
-        self._first, self._initializer, self._paths = first, initializer, paths
-        super().__init__("", [], wheels=wheels)
-        self.decoder = OutcomeDecoder(self.objects, self.file_aliases, paths.received)
+        covers = settings.files.covers if settings.files.is_strict else None
+        super().__init__("", [], wheels=settings.wheels, is_in_workspace=covers)
+        self.decoder = OutcomeDecoder(
+            self.objects, self.file_aliases, settings.paths.received, settings.trusts_donors
+        )
         self._built_for = self._contents()
         del self._first
 
@@ -128,24 +127,25 @@ class CallBundle(Bundle):
         return self._job.output.tell(), self._job.requirements.declaration()
 
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
-        self._job, job.observes_files = job, self._has_effects
-        self._encoder = _CallEncoder(job, self._paths)
+        self._job = job
+        self._encoder = _CallEncoder(job, self._settings.paths.may_send_file)
         self._functions: set[int] = set()
-        self._scanned = 0
+        self._scanned, self._modules_seen = 0, -1
         self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}
         # Streams follow from the job's own seed. Drawing one here would advance the user's numbers.
         job.dump([interpreter_settings(), Step("randomness", {}, None)])
         self._initializer_number = None
-        if (start := self._initializer) is not None:
+        if (start := self._settings.initializer) is not None:
             self._initializer_number = job.number(functools.partial(start.function, *start.args))
             self._define(start)
         self.items = [self._encode(self._first)]
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: Any) -> str:
-        runner = f'__import__("lull_worker").call_runner({self._initializer_number}, _effects)'
+        arguments = f"{self._initializer_number}, _effects, {self._settings.watches_arguments}"
+        runner = f'__import__("lull_worker").call_runner({arguments})'
         code = super()._module(job, function)
-        if self._is_strict and b"logging" in job.output.getvalue():
+        if self._settings.files.is_strict and b"logging" in job.output.getvalue():
             code += f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
         if self._filters:
             code += f'__import__("lull_worker").import_filters({self._filters!a})\n'
@@ -165,6 +165,9 @@ class CallBundle(Bundle):
             job.number(function)
             job.dump(job.entry_variable(function))
         job.finish([call])
+        if self._modules_seen != len(job.requirements.modules):
+            self._modules_seen = len(job.requirements.modules)
+            self._add_library_settings(job)
         for number in range(self._scanned, len(job.objects)):
             if isinstance(defined := job.objects[number], types.FunctionType):
                 self._watch_globals(defined)

@@ -6,12 +6,11 @@ import pathlib
 from typing import Any
 
 from lull._errors import LullError
-from lull._shared_files import expand_folders
-from lull._submit import files_by_name
+from lull._shared_files import expand_folders, files_by_name
 
 CALL_OPTIONS = (
     *("compare", "expiresAt", "limits", "name", "outputs", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "shared"),
+    *("priority", "progress", "purpose", "redundancy", "shared", "unpickle"),
 )
 
 

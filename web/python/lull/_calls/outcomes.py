@@ -6,12 +6,12 @@ import errno
 import pathlib
 import re
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Callable
 
-from lull._calls.effects import WITH_EFFECTS, Effects, parse_effects
+from lull._calls.effects import NO_EFFECTS, Effects, has_only, split_effects
 from lull._calls.report import RAISED, Report
 from lull._display import printable
-from lull._errors import ItemError, LullError, RemoteTraceback
+from lull._errors import UNPICKLE_REMEDY, ItemError, LullError, RemoteTraceback, describe_failure
 from lull._job import ENCODED_VALUE, with_local_paths
 from lull._values.decoder import Decoder
 from lull._values.instances import class_kind, find_class, new_instance, set_attribute
@@ -19,10 +19,6 @@ from lull._values.registry import require_type
 
 # Donors run a newer Python.
 _RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
-
-
-def _has_only(value: Any, key: str) -> bool:
-    return type(value) is dict and len(value) == 1 and key in value
 
 
 class OutcomeDecoder(Decoder):
@@ -33,8 +29,9 @@ class OutcomeDecoder(Decoder):
         objects: Mapping[int, Any],
         file_aliases: Mapping[str, str],
         paths: dict[int, pathlib.PurePath],
+        trusts_donors: Callable[[], bool] | None,
     ) -> None:
-        super().__init__(objects)
+        super().__init__(objects, trusts_donors)
         self._file_aliases, self._paths = file_aliases, paths
 
     def outcome(
@@ -42,22 +39,20 @@ class OutcomeDecoder(Decoder):
     ) -> tuple[Any, Exception | None, Effects]:
         try:
             if "error" in line:
-                return None, self._item_error(line["index"], line["error"], name), Effects()
+                return None, self._item_error(line["index"], line["error"], name), NO_EFFECTS
             value: Any = line.get("value")
-            effects = Effects()
+            effects = NO_EFFECTS
             if isinstance(value, dict) and ENCODED_VALUE in value:
-                value = self.decode(value[ENCODED_VALUE])
-            if _has_only(value, WITH_EFFECTS):
-                value, fields = value[WITH_EFFECTS]
-                effects = parse_effects(fields, len(line["value"][ENCODED_VALUE]))
-            if _has_only(value, RAISED):
+                data = value[ENCODED_VALUE]
+                value, effects = split_effects(self.decode(data), len(data))
+            if has_only(value, RAISED):
                 return None, self._exception(Report(*value[RAISED])), effects
             if chunk_size is not None and len(require_type(value, list)) != chunk_size:
                 raise ValueError("It has the wrong number of values.")
             return value, None, effects
         except Exception as error:
             message = f"The result of {name}() cannot be received. {error}"
-            return None, LullError(printable(message), "unreadable"), Effects()
+            return None, LullError(printable(message), "unreadable"), NO_EFFECTS
 
     def permits(self, cls: type) -> bool:
         return super().permits(cls) or class_kind(cls) == "exception"
@@ -65,22 +60,22 @@ class OutcomeDecoder(Decoder):
     def build(self, tag: str, parts: list[Any]) -> Any:
         value = super().build(tag, parts)
         if tag == "class" and not isinstance(value, type) and parts[3] != "namedtuple":
-            raise TypeError(
+            raise LullError(
                 f"{parts[1]}.{parts[2]} is not one of the classes that results may have. "
-                "Define it outside the function, or return plain values"
+                f"Define it outside the function, or return plain values. {UNPICKLE_REMEDY}"
             )
         if tag == "path":
             self._paths[id(value)] = value
         return value
 
-    def _item_error(self, index: int, error: dict[str, Any], name: str) -> ItemError:
+    def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:
         texts = {key: printable(error.get(key, "")) for key in ("name", "message", "stack")}
         failure = ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
-        remedy = (
-            ' Allow more with limits={"itemMs": ...}.' if texts["name"] == "TimeoutError" else ""
-        )
+        if texts["name"] == "RecursionError":
+            # It has overflowed the browser's stack, so no interpreter was left to report it.
+            return RecursionError(texts["message"])
         # Its index in the job means nothing to the caller.
-        failure.args = (f"{name}() failed: {texts['name']}: {texts['message']}{remedy}",)
+        failure.args = (f"{name}() failed: {describe_failure(texts)}",)
         return failure
 
     def _traceback(self, text: str) -> str:

@@ -13,6 +13,7 @@ from lull._calls.effects import Effects
 from lull._display import printable
 from lull._errors import LullError, warn
 from lull._files.output_writer import OutputWriter
+from lull._files.paths import is_safe_to_look_up
 from lull._files.workspace import Workspace
 
 _NOT_SHARED = "looked for {}, which exists here but not on donors. If it needs it, use shared=."
@@ -35,9 +36,9 @@ class FileEffects:
         self._warned: set[str] = set()
         self._lasting_error = ""
 
-    def apply(self, effects: Effects, workspace: Workspace, name: str) -> None:
+    def apply(self, effects: Effects, workspace: Workspace, subject: str) -> None:
         for message, path in _file_differences(effects, workspace):
-            text = printable(f"{name}() {message.format(path[:300])}")
+            text = printable(f"{subject} {message.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
             if self._is_strict and message != _NOT_LISTED:
                 # The donor may have cached a default instead, which later calls use unseen.
@@ -92,7 +93,4 @@ def _why_unseen(path: str, workspace: Workspace) -> str | None:
 
 
 def _resolved(paths: Sequence[str], workspace: Workspace) -> Iterator[tuple[str, str]]:
-    for path in paths:
-        # On Windows, looking up such a path would contact a server of the donor's choice.
-        if os.name != "nt" or not path.startswith(("/", "\\")):
-            yield path, workspace.resolve(path)
+    return ((path, workspace.resolve(path)) for path in paths if is_safe_to_look_up(path))

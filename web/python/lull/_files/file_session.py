@@ -1,4 +1,4 @@
-"""Keeps the files of one pool in step with its calls, by optimistic concurrency control.
+"""Keeps the files of one pool or job in step with its calls, by optimistic concurrency control.
 
 A call runs against a snapshot. Its outputs are written only if what it used has not changed since.
 """
@@ -19,7 +19,7 @@ class FileSession:
     def __init__(self, options: dict[str, Any]) -> None:
         # Scripts that predate outputs= must keep running, so they only get warnings.
         self.is_strict = "outputs" in options
-        self._is_checked = options.get("redundancy", 1) > 1
+        self._is_checked = options.get("redundancy", 1) != 1
         # Output such as an object's address would make their donors disagree.
         self.has_effects = self.is_strict or not self._is_checked
         self.workspace = Workspace(

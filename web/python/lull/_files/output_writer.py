@@ -75,9 +75,9 @@ def _name_fault(name: str) -> str:
     )
     if not name or is_special:
         return "that is not a plain file name"
-    if name.startswith("."):
-        return "donors may not write hidden files"
-    return "donors may not write Python code" if name.casefold().endswith(_PYTHON_CODE) else ""
+    if name.startswith(".") or name.casefold().endswith(_PYTHON_CODE):
+        return "hidden files and Python code must each be named in outputs="
+    return ""
 
 
 def _file_fault(path: str) -> str:

@@ -7,3 +7,8 @@ import os
 
 def is_within(path: str, folder: str) -> bool:
     return f"{path}{os.sep}".startswith(f"{folder.rstrip(os.sep)}{os.sep}")
+
+
+def is_safe_to_look_up(path: str) -> bool:
+    """On Windows, a donor's path could name a server of its choice."""
+    return os.name != "nt" or not path.startswith(("/", "\\"))

@@ -10,8 +10,7 @@ from typing import Any
 
 from lull._errors import LullError, warn
 from lull._files.paths import is_within
-from lull._shared_files import expand_folders
-from lull._submit import files_by_name
+from lull._shared_files import expand_folders, files_by_name
 
 
 class Workspace:
@@ -49,7 +48,7 @@ class Workspace:
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self.folders = {self.resolve(folder) for folder in self._folders}
         self._watched_roots = [self.resolve(top) for top in self._places.values() if is_strict]
-        self.layout = self._layout() if tops and is_strict else {}
+        self.layout = self._layout() if is_strict else {}
         """The arguments of `lull_worker.record_effects`."""
 
     def describe(self) -> str:

@@ -16,10 +16,8 @@ from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _LOCAL_TIME = {"fromtimestamp", "timestamp", "mktime", "localtime", "today"}
-_PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser", "getcwd"}
-_FILE_WRITES = {"write_text", "write_bytes", "savefig", "savetxt", "savez", "to_csv"}
+_PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser"}
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
-_FILE_SEARCHES = {"exists", "isfile", "is_file", "isdir", "is_dir", "glob", "rglob", "listdir"}
 
 
 def global_names(code: types.CodeType) -> list[str]:
@@ -62,7 +60,6 @@ class Usage:
         """The names that those imports bind, each with the module and attribute it stands for."""
         self.attributes: set[str] = set()
         self.called: set[str] = set()
-        self.writes_files = False
         self.has_error_number = False
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
@@ -79,31 +76,24 @@ class Usage:
             pending += [(child, optional) for child in self._visit(node, optional)]
         self.accumulators &= declared
 
-    def hazards(self, outer_names: set[str]) -> Iterator[str]:
+    def hazards(self, outer_names: set[str], mirrors_folders: bool) -> Iterator[str]:
         """What may give another answer on a donor without raising an error."""
         roots = {chain[0] for chain in self.chains}
         for name in sorted(self.accumulators & outer_names):
             yield f"updates {name}, but every donor has its own copy of it"
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
+        if "getcwd" in self.called and not mirrors_folders:
+            yield "calls getcwd(), but donors have another working folder. Pass outputs=[]"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
-        if ("sys", "maxsize") in self.chains:
-            yield "reads sys.maxsize, which is 2**31 - 1 on donors. For a bound, use math.inf"
-        for name in sorted(self.called & {"getpid", "current_process"}):
-            yield f"calls {name}(), which is the same on all donors. For seeds and names, use uuid4"
+        if "current_process" in self.called:
+            yield "calls current_process(), whose name is the same on all donors. Use os.getpid()"
         if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
         if time.timezone or time.daylight:
             for name in sorted(self.called & _LOCAL_TIME):
                 yield f"calls {name}(), but the local time zone of donors is UTC"
-
-    def file_hazards(self) -> Iterator[str]:
-        """Guesses, for jobs whose donors do not report what they do with files."""
-        for name in sorted(self.called & _FILE_SEARCHES):
-            yield f"calls {name}(), but donors see only the files in shared="
-        if self.writes_files and "File" not in self.called:
-            yield "may write a file, which would stay on the donor. Return a lull.File to keep it"
 
     def _visit(self, node: ast.AST, optional: bool) -> Iterator[ast.AST]:
         """Records the node, and yields the children that remain to be visited."""
@@ -135,10 +125,7 @@ class Usage:
         texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]
         if name in ("OSError", "IOError") and len(node.args) > 1:
             self.has_error_number |= isinstance(node.args[0], ast.Constant)
-        has_write_mode = any(re.fullmatch(r"[wax][bt+]*", text) for text in texts)
-        if (name in _FILE_WRITES and node.args) or (name == "open" and has_write_mode):
-            self.writes_files = True
-        elif name == "import_module" and len(arguments) == 1 and texts:
+        if name == "import_module" and len(arguments) == 1 and texts:
             # As for `from module import *`, any of its attributes may be needed.
             self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)
 

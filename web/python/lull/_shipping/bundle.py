@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import decimal
 import inspect
+import os
+import pathlib
 import random
 import sys
 from collections.abc import Sequence
@@ -13,8 +15,10 @@ from typing import Any, Callable
 from lull._cross_check import LocalRun, run_of_module
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
+from lull._revision import revision_check
 from lull._shipping.analysis import imported_modules
 from lull._shipping.items import ItemEncoder
+from lull._shipping.library_settings import library_settings
 from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
@@ -30,7 +34,10 @@ _generator_uses: dict[int, tuple[Any, int]] = {}
 
 
 class Bundle:
-    """`function` may also be the text of a module. `seeded` says that the job has a seed."""
+    """`function` may also be the text of a module. `seeded` says that the job has a seed.
+
+    `is_in_workspace` is given if donors mirror the user's folders.
+    """
 
     def __init__(
         self,
@@ -39,10 +46,14 @@ class Bundle:
         args: Any = None,
         wheels: Sequence[str] = (),
         seeded: bool = False,
+        is_in_workspace: Callable[[pathlib.Path], bool] | None = None,
     ) -> None:
+        self._is_in_workspace = is_in_workspace or (lambda _: False)
+        self._revision_check = ""
         reimported: dict[int, Variable] = {}
         while True:
             job = JobPickler(wheels, reimported)
+            job.namespaces.mirrors_folders = is_in_workspace is not None and os.name != "nt"
             try:
                 self._pickle(job, function, items, args)
                 break
@@ -60,6 +71,7 @@ class Bundle:
             )
         if not isinstance(function, str):
             job.dump([interpreter_settings(), _random_settings(job, seeded)])
+            self._add_library_settings(job)
         self.files = job.requirements.files
         self.objects = job.objects
         self.file_aliases = job.file_aliases
@@ -81,11 +93,16 @@ class Bundle:
         if not isinstance(function, str):
             job.entry_method = method_behind(function)
             job.dump(Step("entry", job.entry_variable(function), _takes_task(function)))
-        encoder = ItemEncoder(job)
+        encoder = ItemEncoder(job, lambda path: not self._is_in_workspace(path))
         self.args = _encode(encoder, args, "args")
         job.generators += encoder.generators.values()
         self.items = [_encode(encoder, item, f"items[{at}]") for at, item in enumerate(items)]
         job.finish([items, args])
+
+    def _add_library_settings(self, job: JobPickler) -> None:
+        if steps := library_settings(job):
+            job.dump(steps)
+            self._revision_check = revision_check(5)
 
     def _module(self, job: JobPickler, function: Any) -> str:
         """Sources stay readable, since donors may look at what they run."""
@@ -97,7 +114,7 @@ class Bundle:
             state = f'data="""\n{base64.encodebytes(data).decode()}"""'
         sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
-        declaration = job.requirements.declaration()
+        declaration = job.requirements.declaration() + self._revision_check
         if not isinstance(function, str):
             return f"{declaration}run = {load}"
         return "\n".join(part for part in (function, declaration, load if data else "") if part)

@@ -7,23 +7,24 @@ import io
 import os
 import pathlib
 import pickle
-from typing import Any
+from typing import Any, Callable
 
 from lull._errors import warn
 from lull._generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
-from lull._shipping.pickler import PICKLE_PROTOCOL, JobPickler
+from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import aliased_dict, class_kind
 from lull._values.nans import is_nan, nan_key
 from lull._values.registry import Reduced, UnsupportedValue, with_article
+from lull._values.result_pickles import PICKLE_PROTOCOL
 
 
 class ItemEncoder(Encoder):
-    def __init__(self, job: JobPickler) -> None:
+    def __init__(self, job: JobPickler, may_send_file: Callable[[pathlib.Path], bool]) -> None:
         super().__init__(job.numbers)
-        self.job = job
+        self.job, self._may_send_file = job, may_send_file
         self.generators: dict[int, Any] = {}
         """Those of earlier items, by id."""
         self._generators_of_item: dict[int, Any] = {}
@@ -34,14 +35,28 @@ class ItemEncoder(Encoder):
         self._generators_of_item.clear()
         return data
 
+    def tree(self, value: Any) -> Any:
+        """One pickle, if separate ones would copy an object twice, as with `self.f = self.g`."""
+        self._pickled_parts: list[dict[int, Any]] = []
+        self._has_files = False
+        tree = super().tree(value)
+        parts, self._pickled_parts = self._pickled_parts, []
+        ids = [key for part in parts for key in part]
+        if self._has_files or (len(set(ids)) == len(ids) and self._nodes.keys().isdisjoint(ids)):
+            return tree
+        return ["pickle", self._pickle(value), label_of(value)]
+
     def reference(self, value: Any) -> int:
         return self.job.number(value)
 
     def reduce(self, value: Any) -> Reduced | None:
         cls: type = type(value)
         self.check_generator(value)
+        if isinstance(value, pathlib.Path) and not self._may_send_file(value):
+            return reduce_library_value(value)
         if reduced := _reduce_path(value) or reduce_library_value(value):
             self.job.requirements.add_value(reduced)
+            self._has_files |= reduced[0] == "file-path"
             return reduced
         if isinstance(value, (type, enum.Enum)):
             return super().reduce(value)
@@ -77,12 +92,15 @@ class ItemEncoder(Encoder):
 
     def _pickle(self, value: Any) -> bytes:
         output = io.BytesIO()
+        pickler = _ItemPickler(output, self)
         try:
-            _ItemPickler(output, self).dump(value)
+            pickler.dump(value)
         except UnsupportedValue:
             raise
         except Exception as error:
             raise UnsupportedValue(f"is {with_article(type(value).__name__)} ({error})") from None
+        pickler.mutable.pop(id(value), None)
+        self._pickled_parts.append(pickler.mutable)
         return output.getvalue()
 
 
@@ -93,7 +111,7 @@ def _reduce_path(value: Any) -> Reduced | None:
         return None
     path = pathlib.Path(value)
     if path.is_dir():
-        raise UnsupportedValue("is a folder, but only files are sent (pass str(path))")
+        raise UnsupportedValue("is a folder, but only files are sent (use shared= with outputs=)")
     if type(value) is not type(path):
         warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
     if not path.exists():
@@ -105,8 +123,12 @@ class _ItemPickler(pickle.Pickler):
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
         self._encoder = encoder
+        self.mutable: dict[int, Any] = {}
+        """The containers and instances that it has copied, by id."""
 
     def persistent_id(self, value: Any) -> str | int | None:
+        if type(value) in (list, dict, set):
+            self.mutable[id(value)] = value
         return nan_key(value, self._encoder.job.numbers) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:
@@ -118,4 +140,6 @@ class _ItemPickler(pickle.Pickler):
         if reduced := job.reduce_singleton(value):
             return reduced
         self._encoder.check_generator(value)
+        if job.namespaces.is_own(type(value).__module__):
+            self.mutable[id(value)] = value
         return job.reduce_data(value)

@@ -57,6 +57,8 @@ class Namespaces:
         """Which of "random" and "numpy.random" the code draws from."""
         self.dynamic: dict[int, dict[str, Any]] = {}
         """Namespaces whose names are looked up at run time, as by `eval`."""
+        self.mirrors_folders = False
+        """Whether donors have the user's files at the same absolute paths."""
         self._requirements = requirements
         self._wheels = {name.partition("-")[0].lower() for name in wheels}
         self._order = order
@@ -111,8 +113,9 @@ class Namespaces:
 
             return self._order.defer(variables[name], Lazy(steps))
 
-        # A module's files are elsewhere on a donor, so the loader sets its __file__.
-        skipped = _IMPORT_SYSTEM_NAMES | (set() if module == "__main__" else {"__file__"})
+        # Otherwise a module's files are elsewhere on a donor, and the loader sets its __file__.
+        keeps_path = module == "__main__" or self.mirrors_folders
+        skipped = _IMPORT_SYSTEM_NAMES | (set() if keeps_path else {"__file__"})
         return [once(name) for name in names if name in variables and name not in skipped]
 
     def is_bound(self, variables: dict[str, Any], name: str) -> bool:
@@ -157,6 +160,8 @@ class Namespaces:
         for start, path, into in paths:
             value = self._resolve(start, path, into)
             self._note_generator(value)
+            if isinstance(value, types.ModuleType) and not self.is_own(value.__name__):
+                into += _named_submodules(value.__name__, usage)
             if value is importlib.import_module:
                 steps += self._add_package_files()
             for problem, is_certain in _process_state(value, usage):
@@ -221,6 +226,15 @@ class Namespaces:
                         if module not in packages:
                             self._requirements.add_library(module, optional=True)
         return [sys.modules[top] for top in packages if hasattr(sys.modules[top], "__path__")]
+
+
+def _named_submodules(package: str, usage: Usage) -> list[Step]:
+    """Those that code may reach as in `getattr(xml, "dom").minidom`."""
+    steps = []
+    for word in sorted(usage.strings | usage.attributes):
+        if (name := f"{package}.{word}") in sys.modules and not is_lull_module(name):
+            steps += [Step("library", name), *_named_submodules(name, usage)]
+    return steps
 
 
 def _process_state(value: Any, usage: Usage) -> list[tuple[str, bool]]:

@@ -37,12 +37,8 @@ from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
 from lull._values.nans import is_nan, nan_key
+from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
-PICKLE_PROTOCOL = 5
-
-
-# Their pickles depend on the version or the platform.
-_UNSTABLE_PICKLES = ("array", "numpy", "pandas", "pathlib", "zoneinfo")
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
@@ -72,7 +68,6 @@ class JobPickler(pickle.Pickler):
         self.generators: list[Any] = []
         self.entry_method: Any = None
         """Set if the mapped function is a method, whose object all items share."""
-        self.observes_files = False
         self._reimported = reimported
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
@@ -140,7 +135,7 @@ class JobPickler(pickle.Pickler):
         if is_lull_module(module) and isinstance(value, list):
             # The results of an earlier job, without its connection.
             return list, (list(value),)
-        is_unstable = module.partition(".")[0] in _UNSTABLE_PICKLES
+        is_unstable = module.partition(".")[0] in UNSTABLE_PICKLES
         if (is_unstable or is_lull_module(module)) and (reduced := reduce_library_value(value)):
             self.requirements.add_value(reduced)
             return Step("value", *reduced).then()
@@ -206,8 +201,9 @@ class JobPickler(pickle.Pickler):
             )
             names = global_names(code)
             self._code[id(code)] = _Code(step, usage, names, accumulated_objects(tree))
-            guesses = () if self.observes_files else usage.file_hazards()
-            for hazard in (*usage.hazards({*names, *code.co_freevars}), *guesses):
+            for hazard in usage.hazards(
+                {*names, *code.co_freevars}, self.namespaces.mirrors_folders
+            ):
                 warn(f"{code.co_name} {hazard}.")
         return self._code[id(code)]
 

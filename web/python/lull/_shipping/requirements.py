@@ -20,6 +20,8 @@ _CURRENT_TAGS = ("file-path", "utf-32")
 class Requirements:
     def __init__(self) -> None:
         self.files: dict[str, bytes] = {}
+        self.modules: set[str] = set()
+        """The top-level names of all libraries that the job uses, including standard ones."""
         self.needs_current_revision = False
         """Only jobs that use its additions are kept from older donors."""
         self._libraries: dict[str, bool] = {}
@@ -28,6 +30,7 @@ class Requirements:
 
     def add_library(self, module: str, optional: bool = False) -> None:
         top = module.partition(".")[0]
+        self.modules.add(top.removeprefix("_"))
         if top == "zoneinfo":
             # For keys that the code computes, which `add_zone` cannot know.
             self.add_library("tzdata", optional=True)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 import functools
+import itertools
 import operator
 import struct
 import sys
@@ -81,6 +82,9 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
         # Frozen dataclasses with slots are pickled by private helpers.
         steps = (Step("set_slot", value, *entry) for entry in attributes_of(value).items())
         return Step("blank_instance", kind).then(*steps)
+    if kind is itertools.repeat and operator.length_hint(value, -1) < 0:
+        # An endless one has no position.
+        return kind, (next(value),)
     if isinstance(value, Iterator) and kind.__module__ in ("builtins", "itertools"):
         raise UnsupportedValue(f"is {with_article(kind.__name__)}, which items cannot share")
     if is_own_module(str(kind.__module__)) and not hasattr(kind, "__setstate__"):

@@ -1,11 +1,11 @@
-"""Decodes values that may come from strangers: a closed list of types, and no pickle."""
+"""Decodes values that may come from strangers, and so have a closed list of types."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Callable
 
-from lull._errors import warn
+from lull._errors import LullError, warn
 from lull._values.encoder import DICT, LIST, TUPLE
 from lull._values.instances import (
     class_kind,
@@ -19,6 +19,7 @@ from lull._values.instances import (
 from lull._values.msgpack import unpack
 from lull._values.nans import nan_for
 from lull._values.registry import build, require_type
+from lull._values.result_pickles import load_result
 
 
 class _MissingClass:
@@ -39,14 +40,16 @@ class _MissingClass:
 class Decoder:
     """`objects` are those that were sent with the job, by number."""
 
-    def __init__(self, objects: Mapping[int, Any]) -> None:
-        self._objects = objects
+    def __init__(
+        self, objects: Mapping[int, Any], trusts_donors: Callable[[], bool] | None = None
+    ) -> None:
+        self._objects, self._trusts_donors = objects, trusts_donors
 
     def decode(self, data: bytes) -> Any:
         """Raises ImportError if a library is missing, and ValueError if the data is malformed."""
         try:
             return self._value(unpack(data), {})
-        except (ImportError, Warning):
+        except (ImportError, LullError, Warning):
             raise
         except Exception as error:
             raise ValueError(f"The value cannot be decoded: {error!r:.200}") from None
@@ -60,7 +63,9 @@ class Decoder:
                 warn(f"{parts[1]!r:.60} is in the process that submitted the job; here it is None.")
             return self._objects.get(parts[0])
         if tag == "pickle":
-            raise ValueError("a pickle is loaded only by donors, as part of their input")
+            if self._trusts_donors is None or not self._trusts_donors():
+                raise ValueError("a pickle is loaded only with unpickle=True")
+            return load_result(parts[0], self._objects, lambda tag, *rest: self.build(tag, [*rest]))
         if tag == "nan":
             return nan_for(parts[0], self._objects)
         if tag == "class":

@@ -43,7 +43,7 @@ class Encoder:
 
     def encode(self, value: Any) -> bytes:
         try:
-            tree = self._node(value, 0)
+            tree = self.tree(value)
             for key, number in self._shared.items():
                 node = self._nodes[key][1]
                 node[:] = ["shared", number, list(node)]
@@ -52,6 +52,9 @@ class Encoder:
             raise UnsupportedValue("is nested too deeply") from None
         finally:
             self._nodes, self._shared, self._incomplete = {}, {}, set()
+
+    def tree(self, value: Any) -> Any:
+        return self._node(value, 0)
 
     def reference(self, value: Any) -> int | None:
         return self._references.get(id(value))

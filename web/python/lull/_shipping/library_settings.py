@@ -1,0 +1,125 @@
+"""Finds what a script has changed in libraries, which donors import afresh.
+
+Python keeps no record of that, so the script's source says where to look.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import functools
+import linecache
+import pkgutil
+import re
+import sys
+import types
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from lull._errors import is_lull_module, warn
+from lull._shipping.analysis import Usage
+from lull._shipping.definition import parse_quietly
+from lull._shipping.pickler import JobPickler
+from lull._shipping.steps import Step
+
+_SETTER = re.compile(
+    r"(set|register|enable|disable|install|config)\w*|add_type|append|extend|rc|tzset|update|use"
+)
+# Sent in another way, or about the script's own process.
+_IGNORED_SETTINGS = re.compile(
+    r"(asyncio|atexit|dask|faulthandler|gc|joblib|logging|multiprocessing|signal|sys|threading"
+    r"|warnings|decimal\.setcontext|os\.environ|matplotlib\.(use|pyplot\.setp)|.*\.set_?state)\b"
+)
+
+
+class _Change(NamedTuple):
+    target: str
+    """A dotted name that starts with the library."""
+    is_assignment: bool
+    line: str
+
+
+def library_settings(job: JobPickler) -> list[Step]:
+    """The steps that repeat changes to the libraries that the job uses. It warns of the others."""
+    used = {"builtins", *job.requirements.modules}
+    steps = {}
+    for source in _script_sources(job):
+        for target, is_assignment, line in _changes_in(source):
+            library = target.partition(".")[0]
+            if library not in used or job.namespaces.is_own(library) or is_lull_module(library):
+                continue
+            if any(line in sent for sent in job.sources):
+                continue
+            if is_assignment and (step := _assignment_step(target)):
+                steps[target] = step
+            else:
+                warn(
+                    f"Donors import {library} afresh, without the effect of `{line:.80}`. If the "
+                    "function needs it, move it into the function or a pool's initializer."
+                )
+    if "csv" in used and "csv" in sys.modules:
+        steps["csv"] = Step("csv_field_limit", sys.modules["csv"].field_size_limit())
+    return list(steps.values())
+
+
+def _assignment_step(target: str) -> Step | None:
+    """For numbers and library functions. Text may be a password."""
+    with contextlib.suppress(Exception):
+        value = pkgutil.resolve_name(target)
+        if value is None or type(value) in (bool, int, float):
+            return Step("library_setting", target, value)
+        name = f"{value.__module__}.{value.__qualname__}"
+        is_sibling = name != target and name.partition(".")[0] == target.partition(".")[0]
+        if is_sibling and pkgutil.resolve_name(name) is value:
+            return Step("library_alias", target, name)
+    return None
+
+
+def _script_sources(job: JobPickler) -> Iterator[str]:
+    """Of the script, the modules that it imports, and those of the job's functions."""
+    main = vars(sys.modules["__main__"])
+    files = [main.get("__file__"), *job.file_aliases]
+    for value in list(main.values()):
+        if type(value) in (types.FunctionType, type):
+            value = sys.modules.get(value.__module__)
+        if type(value) is types.ModuleType and job.namespaces.is_own(value.__name__):
+            files.append(vars(value).get("__file__"))
+    for file in dict.fromkeys(filter(None, files)):
+        yield "".join(linecache.getlines(file))
+    # IPython's cells, which use each other's imports.
+    yield "\n".join(cell for cell in main.get("_ih", ()) if _parsed(cell))
+
+
+@functools.lru_cache(256)
+def _parsed(source: str) -> Any:
+    with contextlib.suppress(SyntaxError, ValueError):
+        return parse_quietly(source)
+
+
+@functools.lru_cache(256)
+def _changes_in(source: str) -> list[_Change]:
+    if (tree := _parsed(source)) is None:
+        return []
+    imports = {alias: ".".join(path) for alias, path in Usage(tree, None).aliases}
+    lines, changes = source.split("\n"), []
+    for node in ast.walk(tree):
+        for changed, is_assignment in _changed_by(node):
+            root, dot, rest = ast.unparse(changed).partition(".")
+            if root in imports and "(" not in rest:
+                target = imports[root] + dot + rest
+                if not _IGNORED_SETTINGS.match(target):
+                    changes.append(
+                        _Change(target, is_assignment, lines[changed.lineno - 1].strip())
+                    )
+    return changes
+
+
+def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
+    if isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load):
+        yield node, True
+    elif isinstance(node, ast.Subscript) and not isinstance(node.ctx, ast.Load):
+        yield node.value, False
+    elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
+        name = getattr(call.func, "attr", getattr(call.func, "id", ""))
+        if _SETTER.fullmatch(name):
+            yield call.args[0] if name == "setattr" else call.func, False

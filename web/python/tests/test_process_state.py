@@ -1,0 +1,108 @@
+"""What differs between the script's process and a donor's gives the local answer, or a message."""
+
+import csv
+import hashlib
+import statistics
+import string
+
+import dask
+import pytest
+
+import lull
+
+
+def test_each_interpreter_has_its_own_process_id(network, script, capsys):
+    network.workers = 2
+    fn = script("from os import getpid\ndef fn(_): return getpid()").fn
+    first, second, again = lull.map(fn, range(3))
+    assert first == again != second and capsys.readouterr().err == ""
+    assert len(set(lull.map(fn, range(2), seed=1))) == 1
+    assert "os.getpid() is the same" in capsys.readouterr().err
+
+
+def test_maxsize_is_reported_when_the_users_code_reads_it(network, script, capsys):
+    main = script("""
+        import sys as system
+        def fn(n):
+            import gzip
+            return system.maxsize if n else gzip.GzipFile(fileobj=gzip.io.BytesIO()).read()
+    """)
+    assert lull.map(main.fn, range(2))[1] == 2**31 - 1
+    assert capsys.readouterr().err.startswith("lull: item 1: Lull: sys.maxsize")
+
+
+def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
+    for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
+        monkeypatch.setattr(module, name, getattr(module, name))
+    monkeypatch.setattr(csv, "field_size_limit", lambda: 2**63 - 1)
+    source = """
+        import csv, settings, statistics as stats, string
+        stats.mean = stats.median
+        string.digits = "secret"
+        def fn(): return stats.mean([1, 2, 9]), csv.excel.doublequote, csv.field_size_limit()
+        def later(): return string.digits
+    """
+    main = script(source, {"settings.py": "from csv import excel\nexcel.doublequote = False"})
+    with lull.Pool() as pool:
+        assert pool.apply(main.fn) == (2, False, 2**31 - 1)
+        with pytest.warns(match="without the effect of `string.digits = .*initializer"):
+            assert pool.apply(main.later) == "0123456789"
+
+
+def test_a_dask_task_that_changes_its_object_is_reported(open_gateway, script, capsys):
+    tally = script("""
+        class Tally:
+            def add(self, amount): self.count = amount
+            def read(self, values): return len(values)
+    """).Tally()
+    dask.compute(dask.delayed(tally.read)([1]), dask.delayed(tally.add)(1), scheduler="lull")
+    (line,) = [line for line in capsys.readouterr().err.splitlines() if "changed its" in line]
+    assert "Lull: add changed" in line
+
+
+def test_deep_recursion_succeeds_or_raises(open_gateway, script):
+    main = script("""
+        import functools, sys
+        @functools.cache
+        def cached(n): return n and cached(n - 1) + 1
+        def summed(n): return n and sum(map(summed, [n - 1])) + 1
+        def run(name, n):
+            sys.setrecursionlimit(10**6)
+            return {"cached": cached, "summed": summed}[name](n)
+    """)
+    with lull.Executor() as pool:
+        deep, after = [pool.submit(main.run, name, 50_000) for name in ("summed", "cached")]
+    assert (type(deep.exception()), after.result()) == (RecursionError, 50_000)
+
+
+def test_ordinary_library_code_gives_the_local_answer(open_gateway, script):
+    main = script("""
+        import hashlib, itertools, xml.dom.minidom
+        class Problem:
+            def __init__(self): self.check, self.bounds = self.read, itertools.repeat(3)
+            def read(self): return self.bounds
+        def fn(problem):
+            problem.bounds = next(problem.bounds)
+            tag = getattr(xml, "dom").minidom.parseString("<tide/>").firstChild.tagName
+            return problem, tag, hashlib.pbkdf2_hmac("sha1", b"a", b"b", 3, 50)
+    """)
+    with lull.Executor() as pool:
+        problem, tag, key = pool.submit(main.fn, main.Problem()).result()
+    assert (problem.check(), problem.check.__self__, tag) == (3, problem, "tide")
+    assert key == hashlib.pbkdf2_hmac("sha1", b"a", b"b", 3, 50)
+
+
+def test_the_log_takes_bytes(network, capsys):
+    code = "import sys\ndef run(text): sys.stdout.buffer.write(text.encode(sys.stdout.encoding))"
+    lull.map(code, ["é"])
+    assert capsys.readouterr().err == "lull: item 0: é\n"
+
+
+def test_a_package_installed_beside_the_script_is_a_library(script):
+    files = {
+        "units/__init__.py": "",
+        "units-1.dist-info/RECORD": "units/__init__.py,,",
+        "mine.py": "",
+    }
+    script("import mine, units", files)
+    assert [lull._modules.is_own_module(name) for name in ("mine", "units")] == [True, False]

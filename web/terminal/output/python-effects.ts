@@ -1,0 +1,20 @@
+// Reads what Python items report about files (web/python/lull/_calls/effects.py, _files/notices.py).
+import { existsSync } from 'node:fs';
+
+const missingNotice =
+  'Lull: donors see only the files in shared= or --shared. The code looked for ';
+
+export function splitEffects(result: unknown): readonly [value: unknown, effects?: unknown] {
+  const pair = (result as { readonly 'lull:effects'?: unknown } | null | undefined)?.[
+    'lull:effects'
+  ];
+  return Array.isArray(pair) ? [pair[0], pair[1]] : [result];
+}
+
+/** False for a notice about a file that is missing on this machine too. */
+export function appliesHere(line: string): boolean {
+  if (!line.startsWith(missingNotice)) return true;
+  const path = line.slice(missingNotice.length);
+  // On Windows, a donor's path could name a server of its choice.
+  return !(process.platform === 'win32' && /^[/\\]/.test(path)) && existsSync(path);
+}

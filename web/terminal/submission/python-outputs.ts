@@ -1,0 +1,85 @@
+// Implements `--outputs` through the user's own Python, so that the command line and lull.py apply
+// the same rules to what donors write.
+import type { Result } from '../../sdk/types.ts';
+import type { CommandContext } from '../command-context.ts';
+import { UsageError } from '../commands/definition.ts';
+import type { InputFiles } from '../input/input-files.ts';
+import { splitEffects } from '../output/python-effects.ts';
+import { OutputError } from '../output/stdout-writer.ts';
+import {
+  LocalPython,
+  LocalPythonError,
+  PythonRefusal,
+  type PythonSession,
+} from './local-python.ts';
+
+/** Those of `lull.map`. */
+interface FileOptions {
+  readonly outputs: readonly string[];
+  readonly shared?: readonly string[];
+  readonly redundancy?: unknown;
+}
+
+export interface Workspace {
+  /** The path on disk of each shared file, by its path in the job. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Follows the job's own code. */
+  readonly code: string;
+}
+
+export class PythonOutputs {
+  #hasRefused = false;
+
+  private constructor(
+    private readonly python: PythonSession,
+    private readonly files: InputFiles,
+  ) {}
+
+  /** @throws UsageError */
+  static async open(
+    options: FileOptions,
+    files: InputFiles,
+    context: CommandContext,
+  ): Promise<PythonOutputs> {
+    const python = await (await LocalPython.require('--outputs', files, context)).start();
+    try {
+      await python.request({ command: 'open-outputs', options });
+      return new PythonOutputs(python, files);
+    } catch (error) {
+      await python.close();
+      throw error instanceof LocalPythonError ? new UsageError(withFlags(error.message)) : error;
+    }
+  }
+
+  async workspace(): Promise<Workspace> {
+    return this.python.request({ command: 'share', folder: await this.files.folder() });
+  }
+
+  /** Writes the item's files. Returns its bare result, or a failure. @throws OutputError */
+  readonly save = async (result: Result): Promise<Result> => {
+    if ('error' in result) return result;
+    const { value: wrapped, ...details } = result;
+    const [value, effects] = splitEffects(wrapped);
+    // Some refusals also hold for later items.
+    if (effects === undefined && !this.#hasRefused) return result;
+    try {
+      await this.python.request({
+        command: 'apply-effects',
+        index: result.index,
+        effects: effects ?? {},
+      });
+      return { ...result, value };
+    } catch (error) {
+      const message = withFlags((error as Error).message);
+      if (!(error instanceof PythonRefusal)) throw new OutputError(message, false);
+      this.#hasRefused = true;
+      return { ...details, error: { name: 'FileError', message, stack: '', input: undefined } };
+    }
+  };
+
+  close(): Promise<void> {
+    return this.python.close();
+  }
+}
+
+const withFlags = (message: string) => message.replaceAll(/\b(shared|outputs)=/g, '--$1');
