@@ -150,7 +150,7 @@ describe('packages of a script', () => {
       { 'model.py': ofModel! },
       { ...folderWith(numpy, six), read },
     );
-    expect([found.errors, names(found.packages)]).toEqual([[], [wheel.name, numpy, six]]);
+    expect([found.errors, names(found.packages)]).toEqual([[], [numpy, six, wheel.name]]);
   });
 
   test('may be supplied as wheels, alongside own and standard modules', async () => {
@@ -205,10 +205,35 @@ test.each([
   ['jinja2', 'jinja2'],
   ['pydantic', 'pydantic_core'],
   ['zoneinfo', 'tzdata'],
+  ['xarray', 'tzdata'],
+  ['_yaml', 'pyyaml'],
 ])('import %s fetches the wheel of %s, however the lock file spells it', async (module, wheel) => {
   const site = folderWith(...Object.values(lock.packages).map((one) => one.file_name));
   const { packages } = await pythonPackages(`import ${module}`, [], {}, site);
   expect(names(packages).map((name) => name.toLowerCase().split('-')[0])).toContain(wheel);
+});
+
+test("each of the site's packages is installed after its dependencies", async () => {
+  const all = Object.values(lock.packages);
+  const sources = siteThat((name) => new Response(name));
+  const site = await SitePackages.open(sources.request);
+  const code = all.flatMap(({ imports }) => imports.map((name) => `import ${name}`)).join('\n');
+  const order = names((await pythonPackages(code, [], {}, sources)).packages);
+  const position = (name: string) => order.indexOf(site.named(name)!.file_name);
+  const sent = all.filter(({ name }) => position(name) >= 0);
+  expect(sent.length).toBeGreaterThan(200);
+  expect(
+    names(
+      sent.filter(({ name, depends }) => depends.some((one) => position(one) > position(name))),
+    ),
+  ).toEqual([]);
+});
+
+test('wheels that need each other are installed once each', async () => {
+  const a = fakeWheel('a-1.0-py3-none-any.whl', {}, 'Requires-Dist: b');
+  const b = fakeWheel('b-1.0-py3-none-any.whl', {}, 'Requires-Dist: a');
+  const { packages } = await pythonPackages('', [a, b], {}, folderWith());
+  expect(names(packages)).toEqual([b.name, a.name]);
 });
 
 test('a package that only values need is not blamed on the code', async () => {

@@ -6,10 +6,11 @@ import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';
 import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
-import { checkWheelName, packageName, readWheel, WheelError, type Wheel } from './read-wheel.ts';
+import { givenPackage, inInstallOrder, lockedPackage, type JobPackage } from './job-package.ts';
+import { packageName, WheelError } from './read-wheel.ts';
 
 export interface PythonPackages {
-  /** For `JobSpec.packages`: the submitter's valid wheels, and those that the site adds. */
+  /** For `JobSpec.packages`: the submitter's valid wheels and the site's, in install order. */
   readonly packages: readonly (File | ObjectRef)[];
   /** One message, with its remedy, for each problem that keeps the script from running. */
   readonly errors: readonly string[];
@@ -37,16 +38,10 @@ export async function pythonPackages(
 
   const site = await SitePackages.open(request);
   const errors: string[] = [];
-  const packages: (File | ObjectRef)[] = [];
-  const wheels: (Wheel & { readonly hasOptionalRequirements?: boolean })[] = [];
+  const wheels: JobPackage[] = [];
   for (const one of ownWheels) {
     try {
-      wheels.push(
-        one instanceof Blob
-          ? await readWheel(one, site.lock.info)
-          : await storedWheel(one, site, read),
-      );
-      packages.push(one);
+      wheels.push(await givenPackage(one, site, read));
     } catch (error) {
       if (!(error instanceof WheelError)) throw error;
       errors.push(error.message);
@@ -87,24 +82,26 @@ export async function pythonPackages(
         `${by} imports ${module}, which is not part of Python. Add its wheel to the job's packages: \`pip download --no-deps ${module}\` gets the file if it is pure Python; a compiled package must be built for Pyodide. If it is your own module, add ${module}.py to the shared files.`,
       );
   }
-  for (const { fileName, requires, hasOptionalRequirements = false } of wheels) {
+  for (const { fileName, requires, recommends } of wheels) {
+    for (const name of recommends) addRequired(name, `${fileName} needs ${name}`, true);
     for (const name of requires)
-      if (
-        !addRequired(name, `${fileName} needs ${name}`, hasOptionalRequirements) &&
-        !hasOptionalRequirements
-      )
+      if (!addRequired(name, `${fileName} needs ${name}`, false))
         errors.push(
           `${fileName} needs the package ${name}. Add its wheel too: \`pip download --no-deps ${name}\` gets the file.`,
         );
   }
+  // The lock file omits this dependency.
+  if ([...wheels, ...required.keys()].some(({ name }) => name === 'pandas'))
+    addRequired('tzdata', 'pandas needs tzdata', true);
 
+  const fromSite: JobPackage[] = [];
   const files = await Promise.all([...required.keys()].map((locked) => site.file(locked)));
   for (const [index, [locked, { reason, optional }]] of [...required].entries()) {
     const file = files[index]!;
-    if (file instanceof File) packages.push(file);
+    if (file instanceof File) fromSite.push(lockedPackage(locked, file));
     else if (!optional) errors.push(`${reason}, ${remedyFor(locked, file)}`);
   }
-  return { packages, errors };
+  return { packages: inInstallOrder([...fromSite, ...wheels]).map(({ file }) => file), errors };
 }
 
 /** @throws LullError 'bad-input' that lists every problem */
@@ -142,32 +139,5 @@ function ownFilesIn(
       const data = shared[path]!;
       return new Blob([(isObjectRef(data) ? await read(data) : data) as BlobPart]).text();
     },
-  };
-}
-
-/**
- * A stored wheel that the lock file lists is identified by its name. Any other is read, and its
- * requirements count as optional.
- */
-async function storedWheel(ref: ObjectRef, site: SitePackages, read: PackageSources['read']) {
-  const { name: fileName } = ref;
-  const name = checkWheelName(fileName, site.lock.info);
-  const locked = site.named(name);
-  const declared = {
-    fileName,
-    name,
-    modules: locked?.imports ?? [name.replaceAll('-', '_')],
-    requires: locked?.depends ?? [],
-  };
-  if (locked?.file_name === fileName) return declared;
-  const { modules, requires } = await readWheel(
-    new File([(await read(ref)) as BlobPart], fileName),
-    site.lock.info,
-  );
-  return {
-    ...declared,
-    modules: [...declared.modules, ...modules],
-    requires: [...declared.requires, ...requires],
-    hasOptionalRequirements: true,
   };
 }

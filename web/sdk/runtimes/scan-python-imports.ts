@@ -144,6 +144,13 @@ const standardModules: ReadonlySet<string> = new Set(
     'shelve shlex shutil signal site smtplib socket socketserver sqlite3 sre_compile sre_constants sre_parse ssl stat statistics string ' +
     'stringprep struct subprocess symtable sys sysconfig tabnanny tarfile tempfile termios textwrap this threading time timeit token tokenize ' +
     'tomllib trace traceback tracemalloc tty types typing unicodedata unittest urllib uuid warnings wave weakref webbrowser wsgiref xml xmlrpc ' +
-    'zipapp zipfile zipimport zlib zoneinfo js pyodide pyodide_js'
+    'zipapp zipfile zipimport zlib zoneinfo js pyodide pyodide_js ' +
+    '_abc _ast _ast_unparse _asyncio _bisect _blake2 _bz2 _codecs _codecs_cn _codecs_hk _codecs_iso2022 _codecs_jp _codecs_kr _codecs_tw ' +
+    '_collections _collections_abc _colorize _compat_pickle _contextvars _csv _ctypes _datetime _decimal _elementtree _frozen_importlib ' +
+    '_frozen_importlib_external _functools _heapq _hmac _imp _io _json _locale _lsprof _lzma _markupbase _md5 _multibytecodec _opcode ' +
+    '_opcode_metadata _operator _pickle _posixsubprocess _py_abc _py_warnings _pydatetime _pyio _pylong _pyrepl _queue _random ' +
+    '_remote_debugging _sha1 _sha2 _sha3 _signal _sitebuiltins _socket _sqlite3 _sre _ssl _stat _statistics _string _strptime _struct ' +
+    '_suggestions _symtable _sysconfig _thread _threading_local _tokenize _tracemalloc _types _typing _warnings _weakref _weakrefset ' +
+    '_zoneinfo _zstd'
   ).split(' '),
 );

@@ -1,0 +1,96 @@
+// Resolves packages as the SDK does, and loads them in the engine. The real wheels need a download,
+// so these are small side modules that are linked in the same ways.
+import { zipSync } from 'fflate';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { pythonPackages } from '../../web/sdk/runtimes/python-packages.ts';
+import { compiledWheelName, fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
+import { fastExtension, floatLibrary } from '../../web/sdk/testing/side-modules.ts';
+import { pythonAssets } from './python-assets.ts';
+import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
+
+let assets: TestEngineJob['assets'];
+let python: EngineInNode;
+beforeAll(async () => {
+  [assets, python] = await Promise.all([
+    pythonAssets().then(unpacked),
+    EngineInNode.start('engines/python.ts'),
+  ]);
+}, 60_000);
+afterAll(() => python.end());
+
+type Site = readonly (readonly [file: File, ...depends: string[]])[];
+
+async function resolve(code: string, given: readonly File[], site: Site): Promise<File[]> {
+  const entries = site.map(([file, ...depends]) => {
+    const name = file.name.split('-')[0]!;
+    return [name, { name, file_name: file.name, imports: [name], depends }] as const;
+  });
+  const info = { abi_version: '2026_0', python: '3.14.2' };
+  const sources = {
+    request: async (path: string) =>
+      path.endsWith('.json')
+        ? Response.json({ info, packages: Object.fromEntries(entries) })
+        : new Response(site.find(([file]) => path.endsWith(file.name))![0]),
+    read: () => Promise.reject(new Error('Nothing is stored.')),
+  };
+  const { packages, errors } = await pythonPackages(code, given, {}, sources);
+  expect(errors).toEqual([]);
+  return packages as File[];
+}
+
+async function open(code: string, packages: readonly File[]): Promise<void> {
+  const shared = await Promise.all(
+    packages.map(async (file) => ({
+      role: 'package' as const,
+      path: file.name,
+      content: new Uint8Array(await file.arrayBuffer()),
+    })),
+  );
+  await python.open({ code, shared, assets });
+}
+
+const usesSolver = 'from solver.linalg import fast\ndef run(terms): return fast.pi(terms)';
+const extension = {
+  'solver/linalg/fast.cpython-314-wasm32-emscripten.so': fastExtension({
+    needed: ['libfloat.so'],
+    runPath: ['$ORIGIN/../../float.libs'],
+  }),
+};
+const library = { 'float.libs/libfloat.so': floatLibrary() };
+const bundling = fakeWheel(compiledWheelName('solver'), { ...extension, ...library });
+const declaring = fakeWheel(compiledWheelName('solver'), extension, 'Requires-Dist: Base');
+const bare = fakeWheel(compiledWheelName('solver'), extension);
+const base = fakeWheel(compiledWheelName('base'), library);
+const archive = new File([zipSync({ 'libfloat.so': floatLibrary() })], 'libfloat-1.0.zip');
+
+test.each<[string, readonly File[], Site]>([
+  ['its own wheel, as SciPy finds OpenBLAS', [], [[bundling]]],
+  ["another of the site's wheels", [], [[bare, 'base'], [base]]],
+  ['a wheel that was given after it', [declaring, base], []],
+  ["the site's wheel, if its own was given", [declaring], [[base]]],
+  ["a given wheel, if its own is the site's", [base], [[bare, 'base']]],
+  ['an archive that only the lock file names', [bare], [[bare, 'libfloat'], [archive]]],
+  ['a given archive that nothing declares', [bare, archive], [[archive]]],
+])('an extension finds its library in %s', async (_, given, site) => {
+  const packages = await resolve(usesSolver, given, site);
+  await open(usesSolver, packages);
+  expect(await python.run(10_000)).toBeCloseTo(Math.PI, 3);
+  // The New job page submits what it has resolved, so the SDK resolves it again.
+  const again = await resolve(usesSolver, packages, site);
+  expect(again.map(({ name }) => name)).toEqual(packages.map(({ name }) => name));
+});
+
+test('an extension cannot be installed before its library', async () => {
+  await expect(open(usesSolver, [declaring, base])).rejects.toThrow('libfloat.so');
+});
+
+test('no standard module of the engine needs a package', async () => {
+  await open(
+    `import importlib.util, sys
+def run(_): return ", ".join(filter(importlib.util.find_spec, sys.stdlib_module_names))`,
+    [],
+  );
+  const modules = (await python.run(0)) as string;
+  expect(modules).toContain('_thread');
+  expect(await resolve(`import ${modules}`, [], [])).toEqual([]);
+});
