@@ -1,7 +1,8 @@
 // Python jobs in real tabs, with the site's engine in the donors' sandboxes.
 import { expect, test } from './harness/cluster.ts';
 import { watchSandboxes } from './harness/sandbox-spy.ts';
-import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
+import { compiledWheel, compiledWheelName, fakeWheel } from '../web/sdk/testing/fake-wheel.ts';
+import { inlineJavaScriptLibrary } from '../web/sdk/testing/side-modules.ts';
 
 const code = `
 import fast
@@ -41,6 +42,19 @@ test("a Python script with a compiled wheel maps rows on donors, and runs its re
   );
   expect(answer.results[8]!.logs).toEqual(['row 8']);
   expect(answer.sum).toBe(249_750);
+});
+
+test('a wheel with inline JavaScript is refused by name', async ({ cluster }) => {
+  const { submitter } = await cluster.donorsAndSubmitter(1);
+  const wheel = fakeWheel(compiledWheelName('inline'), { 'inline.so': inlineJavaScriptLibrary() });
+  const given = { name: wheel.name, bytes: [...new Uint8Array(await wheel.arrayBuffer())] };
+  const reason = await submitter.page.evaluate(async ({ name, bytes }) => {
+    const packages = [new File([Uint8Array.from(bytes)], name)];
+    const job = globalThis.lull.map('def run(item): pass', [0], { runtime: 'python', packages });
+    await job.done;
+    return job.reason;
+  }, given);
+  expect(reason).toContain(`${wheel.name} has a compiled module with inline JavaScript`);
 });
 
 test('the next Python job gets a prestarted interpreter, which no job has used and which has its memory limit', async ({
