@@ -116,6 +116,8 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
     case 'call':
     case 'apps':
       return (await import('./handlers/apps.ts')).runAppCommand(command, context);
+    case 'check-packages':
+      return (await import('./handlers/check-packages.ts')).checkPackages(command, context);
     case 'usage':
       return (await import('./handlers/usage.ts')).printUsage(command, context);
     case 'jobs':

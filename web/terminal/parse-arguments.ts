@@ -2,6 +2,7 @@
 import { Command as Parser, CommanderError, Option } from 'commander';
 import type { Environment } from '../node/folders.ts';
 import { appCommands } from './commands/apps.ts';
+import { checkPackages } from './commands/check-packages.ts';
 import { flagName, Flags, UsageError, type CommandDefinition } from './commands/definition.ts';
 import { donors } from './commands/donors.ts';
 import { gateway } from './commands/gateway.ts';
@@ -17,7 +18,7 @@ import { expandWildcards } from './input/expand-wildcards.ts';
 const sections = {
   Jobs: [map, run, ...jobCommands, usage, prepare],
   Apps: appCommands,
-  Services: [start, store, donors, gateway, operator],
+  Services: [start, store, donors, gateway, operator, checkPackages],
 };
 const definitions = Object.values(sections).flat();
 
