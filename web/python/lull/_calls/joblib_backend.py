@@ -20,6 +20,7 @@ class _JoblibBackend:
 
     default_n_jobs = -1
     supports_retrieve_callback = True
+    nesting_level: int | None
 
     def __init__(
         self,
@@ -34,6 +35,12 @@ class _JoblibBackend:
         self._active_calls = 0
 
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, **given: Any) -> int:
+        from joblib.parallel import FallbackToBackend, ThreadingBackend, get_active_backend
+
+        # Such calls are short or change their arguments, as when scikit-learn fits a forest.
+        # `Parallel(backend="lull")` still overrides the hint.
+        if given.get("prefer") == "threads" and get_active_backend()[0] is self:
+            raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
         known = given.keys() & {"initializer", "initargs", *CALL_OPTIONS}
         self._settings = {**self._defaults, **{name: given[name] for name in known}}
         # By default joblib would keep only a few donors busy.
