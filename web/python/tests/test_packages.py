@@ -4,9 +4,13 @@ import ctypes
 import dataclasses
 import io
 import itertools
+import pathlib
+import runpy
+import sys
 import textwrap
 import zipfile
 
+import joblib
 import numpy as np
 import pandas as pd
 import pytest
@@ -92,6 +96,106 @@ def test_time_zones_that_items_name_work_without_the_site(network, script, monke
         def fn(key): return datetime(2024, 7, 1, tzinfo=ZoneInfo(key)).isoformat()
     """)
     assert_like_loop(main.fn, ["Asia/Kolkata", "America/Argentina/Salta", "UTC"])
+
+
+def donor_wheel(name, version, source):
+    info = {"METADATA": f"Name: {name}\nVersion: {version}\n"}
+    files = {f"{name}.py": textwrap.dedent(source).encode()}
+    return dict([local_packages._make_wheel(name, version, files, info)])
+
+
+def test_an_optional_import_of_a_library_fails_with_a_remedy_that_works(network, script, install):
+    code = """
+        def plot():
+            try:
+                import charts.bars
+            except ImportError:
+                raise ImportError("Plotting needs an extra.") from None
+            return "plotted"
+    """
+    install("frames", {"frames.py": code}, ["charts; extra == 'plot'"])
+    install("charts", {"charts/__init__.py": "", "charts/bars.py": ""})
+    main = script("""
+        import frames
+        def fn(_): return frames.plot()
+        def corrected(_):
+            import charts
+            return frames.plot()
+    """)
+    with pytest.raises(lull.ItemError, match="Plotting needs an extra") as raised:
+        lull.map(main.fn, [1])
+    assert "Add `import charts` inside your function" in str(raised.value)
+    assert "pip install" not in str(raised.value)
+    assert lull.map(main.corrected, [1]) == ["plotted"]
+
+
+VERSION_NOTE = (
+    "Lull: donors have learn 0.9, and you have 1.0. If this works locally, use their version: "
+    "pip install learn==0.9"
+)
+
+
+@pytest.fixture
+def older_learn(install):
+    install("learn", {"learn.py": "def added(): pass"})
+    yield donor_wheel("learn", "0.9", "class Model:\n    def fit(self): raise ValueError")
+    del sys.modules["learn"]
+
+
+@pytest.mark.filterwarnings("error::lull.LullWarning")
+def test_an_error_names_both_versions_of_a_package_it_involves(open_gateway, script, older_learn):
+    main = script("""
+        import learn
+        def fn(statement): exec(statement, {"learn": learn})
+    """)
+    expected = {
+        "learn.Model().fit()": [VERSION_NOTE],
+        "learn.Model().fit(added=1)": [VERSION_NOTE],
+        "learn.Model().added": [VERSION_NOTE],
+        "learn.added": [VERSION_NOTE],
+        "from learn import added": [VERSION_NOTE],
+        "import learn.added": [VERSION_NOTE],
+        "import tkinter": [],
+        "[].added": [],
+        "error = ValueError(); raise error from error": [],
+    }
+    with lull.Executor(packages=older_learn) as executor:
+        calls = {statement: executor.submit(main.fn, statement) for statement in expected}
+    notes = {key: getattr(call.exception(), "__notes__", []) for key, call in calls.items()}
+    assert notes == expected
+
+
+def test_versions_are_also_named_if_the_function_cannot_be_loaded(network, script, older_learn):
+    main = script("from learn import added\ndef fn(_): added()")
+    with pytest.raises(lull.ItemError) as raised:
+        lull.map(main.fn, [1], packages=older_learn)
+    assert VERSION_NOTE in str(raised.value)
+
+
+def test_threadpoolctl_lists_libraries_without_a_warning(network):
+    source = "from pyodide_js._module import LDSO\nLDSO.loadedLibsByName.as_object_map()"
+    code = """import warnings
+def run(_):
+    with warnings.catch_warnings(record=True) as caught:
+        import threadpoolctl
+    return len(caught)"""
+    assert lull.map(code, [1], packages=donor_wheel("threadpoolctl", "3.6.0", source)) == [0]
+
+
+def test_a_parallel_that_prefers_threads_runs_locally_unless_it_names_lull(open_gateway):
+    calls = [joblib.delayed(eval)("__import__('sys').platform", {})]
+    with joblib.parallel_config(backend="lull"):
+        assert joblib.Parallel(prefer="threads")(calls) == [sys.platform]
+        assert joblib.Parallel(prefer="threads", backend="lull")(calls) == ["emscripten"]
+        assert joblib.Parallel()(calls) == ["emscripten"]
+
+
+@pytest.mark.parametrize("module", ["numpy", "pandas", "scipy"])
+def test_the_operators_checks_expect_the_native_answers(module):
+    program = pathlib.Path(__file__).parents[1] / "package_checks" / f"check_{module}.py"
+    _, checks = runpy.run_path(str(program))["run"](0)
+    actual, expected = zip(*checks.values())
+    assert actual == expected
 
 
 def test_asyncio_run(network, script):

@@ -30,6 +30,7 @@ class _LocalPackage:
     def __init__(self, distribution: importlib.metadata.Distribution) -> None:
         self._distribution = distribution
         self.name = _canonical(distribution.metadata["Name"])
+        self.version = distribution.version
         self._files = _installed_files(distribution)
         self.is_pure = not any(_COMPILED_FILE.search(name) for name in self._files)
 
@@ -49,7 +50,7 @@ class _LocalPackage:
             name: pathlib.Path(str(self._distribution.locate_file(name))) for name in self._files
         }
         files = {name: path.read_bytes() for name, path in paths.items() if path.is_file()}
-        return _make_wheel(self.name, self._distribution.version, files, info)
+        return _make_wheel(self.name, self.version, files, info)
 
 
 def local_wheels(
@@ -91,6 +92,12 @@ def local_wheels(
         names = ", ".join(" ".join(name.split("-")[:2]) for name in new)
         print(f"lull: sending {names} from your Python environment", file=sys.stderr)
     return wheels
+
+
+def local_version(module: str) -> tuple[str, str] | None:
+    """The name and version of the package that provides a top-level module, if only one does."""
+    found = _packages_providing(module)
+    return (found[0].name.replace("_", "-"), found[0].version) if len(found) == 1 else None
 
 
 def _canonical(name: str) -> str:

@@ -10,6 +10,7 @@ import zoneinfo
 from lull._errors import is_lull_module
 from lull._modules import is_installed, is_standard_module
 from lull._revision import REVISION_CHECK
+from lull._shipping.local_packages import local_version
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
@@ -25,6 +26,7 @@ class Requirements:
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
         self._installed_locally: set[str] = set()
+        self._versions: dict[str, tuple[str, str]] = {}
 
     def add_library(self, module: str, optional: bool = False) -> None:
         top = module.partition(".")[0]
@@ -32,6 +34,8 @@ class Requirements:
             # For keys that the code computes, which `add_zone` cannot know.
             self.add_library("tzdata", optional=True)
         if not is_standard_module(top) and not is_lull_module(module) and top != "__main__":
+            if top not in self._libraries and (version := local_version(top)):
+                self._versions[top] = version
             self._libraries[top] = optional and self._libraries.get(top, True)
 
     @property
@@ -75,6 +79,8 @@ class Requirements:
         text = self._imports()
         if self._installed_locally:
             text += f"_installed_locally = {sorted(self._installed_locally)}\n"
+        if self._versions:
+            text += f"_local_versions = {dict(sorted(self._versions.items()))}\n"
         return text + (REVISION_CHECK if self.needs_current_revision else "")
 
     def _imports(self) -> str:

@@ -1,0 +1,87 @@
+"""Adds a remedy to an exception that a missing package or another version may have caused."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import site
+import sys
+import traceback
+import types
+from collections.abc import Iterator
+
+
+def add_package_notes(error: BaseException) -> list[str]:
+    """Also returns them, for reports that have no traceback."""
+    notes: list[str] = []
+    # Nothing here may replace the error, which can be of any class, such as a frozen one.
+    with contextlib.suppress(Exception):
+        notes = [*_missing_package_notes(error), *_version_notes(error)]
+        for note in notes:
+            if note not in getattr(error, "__notes__", ()):
+                error.add_note(note)
+    return notes
+
+
+def _missing_package_notes(error: BaseException) -> Iterator[str]:
+    """Libraries often replace the error of an optional import with one of their own."""
+    files = (frame.f_code.co_filename for frame, _ in traceback.walk_tb(error.__traceback__))
+    if not isinstance(error, ImportError) or not any("/site-packages/" in file for file in files):
+        return
+    for link in _exception_chain(error):
+        name = link.name if isinstance(link, ModuleNotFoundError) else None
+        if name and "." not in name and name not in sys.stdlib_module_names:
+            yield (
+                f"Lull: {name} was not sent with the job. Add `import {name}` inside your "
+                "function. If the site lacks it, also add its wheel to the job's packages."
+            )
+            return
+
+
+def _version_notes(error: BaseException) -> Iterator[str]:
+    # Declared by lull/_shipping/requirements.py.
+    local_versions = getattr(sys.modules["job"], "_local_versions", {})
+    involved = {
+        module.partition(".")[0]
+        for link in _exception_chain(error)
+        for module in _modules_involved(link)
+    }
+    for module, (package, local) in local_versions.items():
+        if module in involved and (remote := _installed_version(package)) not in (None, local):
+            yield (
+                f"Lull: donors have {package} {remote}, and you have {local}. If this works "
+                f"locally, use their version: pip install {package}=={remote}"
+            )
+
+
+def _modules_involved(error: BaseException) -> Iterator[str]:
+    for frame, _ in traceback.walk_tb(error.__traceback__):
+        yield frame.f_globals.get("__name__") or ""
+    # A name or a parameter that a library lacks leaves no frame in that library.
+    if isinstance(error, ImportError):
+        yield error.name or ""
+    elif isinstance(error, AttributeError) and isinstance(error.obj, types.ModuleType):
+        yield error.obj.__name__
+    elif isinstance(error, AttributeError):
+        yield (error.obj if isinstance(error.obj, type) else type(error.obj)).__module__
+    elif isinstance(error, TypeError) and "unexpected keyword argument" in str(error):
+        # The message does not say whose function it was.
+        yield from list(sys.modules)
+
+
+def _exception_chain(error: BaseException | None) -> Iterator[BaseException]:
+    seen = set()
+    while error is not None and id(error) not in seen:
+        seen.add(id(error))
+        yield error
+        error = error.__cause__ or error.__context__
+
+
+@functools.cache
+def _installed_version(package: str) -> str | None:
+    # Imported late, to keep it out of the interpreter's snapshot.
+    from importlib import metadata
+
+    # Searching all of sys.path would count as the call's listing of its working folder.
+    found = metadata.distributions(name=package, path=site.getsitepackages())
+    return next((distribution.version for distribution in found), None)
