@@ -33,6 +33,12 @@ def import_filters(filters: list[tuple[Any, ...]]) -> None:
     # A local run would not have these: donors run other versions.
     for cls in (DeprecationWarning, PendingDeprecationWarning, FutureWarning, LullWarning):
         warnings.simplefilter("default", cls)
+    ignore_pyodide_warnings()
+
+
+def ignore_pyodide_warnings() -> None:
+    """scikit-learn calls threadpoolctl, whose version 3.6 uses a deprecated part of Pyodide."""
+    warnings.filterwarnings("ignore", r"JsProxy\.as_object_map", RuntimeWarning, "threadpoolctl")
 
 
 def _pattern_of(matcher: re.Pattern[str] | str | None) -> str:

@@ -19,7 +19,7 @@ from lull._calls.effects import WORKSPACE_FILE
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
-from lull._warning_filters import import_filters
+from lull._warning_filters import ignore_pyodide_warnings, import_filters
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
@@ -31,11 +31,7 @@ from lull_worker.kept_generators import KeptGenerators
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
 from lull_worker.local_generators import LocalGenerators
-from lull_worker.missing_features import (
-    explain_missing_feature,
-    name_missing_features,
-    refuse_programs,
-)
+from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.missing_imports import MissingImports
 from lull_worker.notices import log_once
 from lull_worker.one_time_seeds import OneTimeSeeds
@@ -134,6 +130,7 @@ class Worker:
         os.environ["PYTHONTZPATH"] = os.path.abspath(".lull/zoneinfo")
         vars(time)["strftime"] = portable_strftime
         name_missing_features()
+        ignore_pyodide_warnings()
         allow_recursive_caches()
         watch_maxsize()
         assign_process_id(is_repeatable=seeded or checked)
@@ -192,9 +189,8 @@ class Worker:
         self._recorder.begin()
         return state
 
-    def abandon_item(self, error: BaseException) -> None:
+    def abandon_item(self) -> None:
         self._recorder.abandon_call()
-        explain_missing_feature(error)
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""

@@ -18,8 +18,8 @@ from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.effect_recorder import EffectRecorder
+from lull_worker.error_notes import add_error_notes
 from lull_worker.loader import Loader
-from lull_worker.missing_features import explain_missing_feature
 from lull_worker.notices import log_once
 from lull_worker.streams import same_state
 
@@ -111,8 +111,8 @@ class CallRunner:
             self._notice = _INITIALIZER_SEED_NOTICE
 
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
+        add_error_notes(error)
         assert error.__traceback__ is not None
-        explain_missing_feature(error)
         frames = error.__traceback__.tb_next
         lines = traceback.format_exception(type(error), error, frames, -_TRACEBACK_FRAMES_MAX)
         report = Report(

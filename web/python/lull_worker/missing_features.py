@@ -12,26 +12,12 @@ from typing import Any
 
 _NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
 _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
-# By the class of an exception and a part of its message.
-_EXPLANATIONS = {
-    (OverflowError, "convert to C "): "Donors run a 32-bit Python, so sizes must be below 2**31.",
-    (OSError, "does not support processes"): "Donors cannot start subprocesses. See lull.run.",
-    (RuntimeError, "start new thread"): "Donors cannot start threads. Use a loop in the function.",
-    (ImportError, "_multiprocessing"): "Donors have no processes, managers or shared memory.",
-    (ImportError, "_posixshmem"): "Donors have no shared memory. Pass and return plain values.",
-}
 
 
 def name_missing_features() -> None:
     _replace_system(_system_with_notice)
     vars(signal)["__getattr__"] = _missing_signal_attribute
     vars(hashlib).setdefault("pbkdf2_hmac", _pbkdf2_hmac)
-
-
-def explain_missing_feature(error: BaseException) -> None:
-    for (cls, text), explanation in _EXPLANATIONS.items():
-        if isinstance(error, cls) and any(type(a) is str and text in a for a in error.args):
-            vars(error).setdefault("__notes__", []).append(explanation)
 
 
 def refuse_programs() -> None:

@@ -10,7 +10,7 @@ import types
 from array import array
 from datetime import date, datetime, time, timezone
 
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, run_blocking
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, run_blocking
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -395,13 +395,14 @@ def words_for(value):
 def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
     if worker:
-        worker.abandon_item(error)
+        worker.abandon_item()
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")
     if isinstance(error, UnsupportedValue):
         return outside.fail("ResultError", f"The result cannot be sent: {error.describe('result')}.", "")
     if isinstance(error, SyntaxError) and error.filename == FILE:
         return outside.fail(type(error).__name__, syntax(error), "")
+    notes = add_error_notes(error)
     step = error.__traceback__
     while step is not None and step.tb_frame.f_code.co_filename in (__file__, "lull_worker.py"):
         step = step.tb_next
@@ -416,7 +417,7 @@ def tell(error):
         message = "The exception cannot be shown."
     if worker and isinstance(error, SystemExit):
         message = f"The code called sys.exit({message and repr(error.code)}) instead of returning a result."
-    return outside.fail(type(error).__name__, message, stack)
+    return outside.fail(type(error).__name__, "\n".join([message, *notes]), stack)
 
 
 def syntax(error):

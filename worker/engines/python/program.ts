@@ -7,6 +7,7 @@ import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { allowAnyFileName } from './allow-any-file-name.ts';
+import { explainInstallError } from './explain-install-error.ts';
 import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
@@ -138,7 +139,10 @@ async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Pr
     const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
     if (role === 'package') {
       // A few packages need a library that is not a wheel.
-      await install(content, path, path.endsWith('.zip') ? '/usr/lib' : sitePackages, new Map());
+      const folder = path.endsWith('.zip') ? '/usr/lib' : sitePackages;
+      await install(content, path, folder, new Map()).catch((error: unknown) => {
+        throw explainInstallError(error, path);
+      });
       continue;
     }
     if (path.includes('/')) FS.mkdirTree(path.slice(0, path.lastIndexOf('/')));

@@ -1,4 +1,4 @@
-"""Adds a remedy to an exception that a missing package or another version may have caused."""
+"""Adds a remedy to an exception that a local run would probably not have raised."""
 
 from __future__ import annotations
 
@@ -10,17 +10,32 @@ import traceback
 import types
 from collections.abc import Iterator
 
+# By the class of an exception and a part of its message.
+_EXPLANATIONS = {
+    (OverflowError, "convert to C "): "donors run a 32-bit Python, so sizes must be below 2**31.",
+    (OSError, "does not support processes"): "donors cannot start subprocesses. See lull.run.",
+    (RuntimeError, "start new thread"): "donors cannot start threads. Use a loop in the function.",
+    (ImportError, "_multiprocessing"): "donors have no processes, managers or shared memory.",
+    (ImportError, "_posixshmem"): "donors have no shared memory. Pass and return plain values.",
+}
 
-def add_package_notes(error: BaseException) -> list[str]:
+
+def add_error_notes(error: BaseException) -> list[str]:
     """Also returns them, for reports that have no traceback."""
     notes: list[str] = []
     # Nothing here may replace the error, which can be of any class, such as a frozen one.
     with contextlib.suppress(Exception):
-        notes = [*_missing_package_notes(error), *_version_notes(error)]
+        notes = [*_platform_notes(error), *_missing_package_notes(error), *_version_notes(error)]
         for note in notes:
             if note not in getattr(error, "__notes__", ()):
                 error.add_note(note)
     return notes
+
+
+def _platform_notes(error: BaseException) -> Iterator[str]:
+    for (cls, text), explanation in _EXPLANATIONS.items():
+        if isinstance(error, cls) and text in str(error):
+            yield f"Lull: {explanation}"
 
 
 def _missing_package_notes(error: BaseException) -> Iterator[str]:
