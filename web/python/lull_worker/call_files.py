@@ -125,8 +125,9 @@ def _is_present(path: str) -> bool:
     """The user's modules are loaded without their files, whose paths code may still resolve."""
     if not path.endswith(".py"):
         return os.path.isdir(path)
+    names = path, path.removeprefix(f"{os.getcwd()}/")
     modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
-    return any(vars(module).get("__file__") == path for module in modules)
+    return any(vars(module).get("__file__") in names for module in modules)
 
 
 _plain_open: Any = open

@@ -7,12 +7,13 @@ uses a closed set of types, which pages can also read.
 from __future__ import annotations
 
 import collections
+import functools
 import types
 from typing import Any, Callable, NamedTuple
 
 from lull._calls.effects import WITH_EFFECTS
 from lull._errors import warn
-from lull._modules import is_own_module
+from lull._modules import is_own_module, is_standard_module
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
@@ -22,6 +23,21 @@ from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath
 from lull_worker.loader import Loader
+from lull_worker.notices import log_once
+
+_HOOKS_NOTICE = "Lull: {} is returned with all its attributes. Only unpickle=True calls its {}."
+
+
+@functools.lru_cache(256)
+def _pickling_hooks(cls: type) -> set[str]:
+    names = ("__getstate__", "__setstate__", "__reduce__", "__reduce_ex__")
+    hooks = {name: getattr(cls, name, None) for name in names}
+    return {
+        name
+        for name, hook in hooks.items()
+        # The standard library's only restore the attributes.
+        if isinstance(hook, types.FunctionType) and not is_standard_module(hook.__module__)
+    }
 
 
 def _is_restorable(cls: type) -> bool:
@@ -70,11 +86,14 @@ class WorkerEncoder(Encoder):
 class ResultEncoder(WorkerEncoder):
     def attributes(self, value: Any) -> dict[str, Any]:
         """The client never calls `__setstate__`, so a class that has one keeps all attributes."""
-        get_state = getattr(type(value), "__getstate__", None)
-        is_own = self._loader.uses_getstate and isinstance(get_state, types.FunctionType)
-        state = (
-            value.__getstate__() if is_own and not hasattr(type(value), "__setstate__") else None
-        )
+        if not self._loader.uses_getstate:
+            return super().attributes(value)
+        cls: type = type(value)
+        hooks = _pickling_hooks(cls)
+        applies = "__getstate__" in hooks and not hasattr(cls, "__setstate__")
+        state = value.__getstate__() if applies else None
+        if hooks and type(state) is not dict and is_own_module(cls.__module__):
+            log_once(_HOOKS_NOTICE.format(cls.__name__, " and ".join(sorted(hooks))))
         return state if type(state) is dict else super().attributes(value)
 
     def encode(self, value: Any) -> bytes:

@@ -106,3 +106,14 @@ def test_a_package_installed_beside_the_script_is_a_library(script):
     }
     script("import mine, units", files)
     assert [lull._modules.is_own_module(name) for name in ("mine", "units")] == [True, False]
+
+
+def test_a_crash_while_an_item_loads_never_becomes_a_result(network, script):
+    main = script("""
+        import ctypes
+        def crash(): ctypes.CFUNCTYPE(None)(123456789)()
+        class Fatal:
+            def __reduce__(self): return crash, ()
+    """)
+    *crashed, last = lull.map(repr, [main.Fatal(), main.Fatal(), 1], return_exceptions=True)
+    assert all("Python itself crashed" in str(error) for error in crashed) and last == "1"

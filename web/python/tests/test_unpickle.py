@@ -66,3 +66,9 @@ def test_a_pickle_needs_both_the_option_and_a_private_network(
         manual.deliver(sent(manual, 1), {"index": 0, "value": value})
     assert "only with unpickle=True" in str(future.exception())
     assert not (tmp_path / "made").exists()
+
+
+def test_without_the_option_a_skipped_hook_is_reported(open_gateway, script, capsys):
+    with lull.Pool() as pool:
+        pool.apply(script(SCRIPT).Fit)
+    assert "Only unpickle=True calls its __getstate__ and __setstate__" in capsys.readouterr().err

@@ -243,6 +243,7 @@ def result(value: object) -> object:
     """What program.ts gets for an item's return value."""
     if not worker:
         return sent(value)
+    printed.end_item()
     value = worker.end_item(task.index, value)
     kind = type(value)
     if kind is bool or (kind is int and abs(value) < SAFE_INTEGER_MAX) or (kind is str and value.isascii()):
@@ -395,6 +396,7 @@ def words_for(value):
 def tell(error):
     """Hands an exception to program.ts. The traceback begins where the user's own code does."""
     if worker:
+        printed.end_item()
         worker.abandon_item()
     if isinstance(error, ResultError):
         return outside.fail("ResultError", str(error), "")

@@ -57,6 +57,10 @@ interface Installer {
   ): Promise<void>;
 }
 
+interface FatalErrorHook {
+  readonly _api: { on_fatal(error: unknown): void };
+}
+
 /** About how long an interpreter takes to start. */
 const startMs = 2_000;
 
@@ -214,6 +218,9 @@ async function programIn(
       stack: '',
     };
   };
+  // Python can catch a crash in a nested call, after which Pyodide turns crashes into `undefined`.
+  let fatalError: unknown;
+  (python as unknown as FatalErrorHook)._api.on_fatal = (error) => (fatalError = error);
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
@@ -224,6 +231,7 @@ async function programIn(
     return value instanceof Promise ? value.then(returned, crash) : returned(value);
   };
   const returned = (value: unknown): unknown => {
+    if (fatalError !== undefined) crash(fatalError);
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
   };

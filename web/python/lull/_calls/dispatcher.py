@@ -229,6 +229,8 @@ class Dispatcher:
             with contextlib.closing(activity.display):
                 while work := self._next_work(activity):
                     work()
+                    # It would keep its batch's results alive.
+                    del work
             if activity.current is not None:
                 job_registry.park(activity.current)
             self._close_idle_jobs()

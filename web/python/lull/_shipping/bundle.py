@@ -142,7 +142,7 @@ def _reimportable(trail: list[Variable]) -> Variable | None:
 
 
 def _refusal(trail: list[Variable], error: Exception) -> str:
-    path = " -> ".join(list(dict.fromkeys(variable.name for variable in trail))[-6:]) or "an item"
+    path = " -> ".join(list(dict.fromkeys(variable.name for variable in trail))[-6:]) or "a value"
     if isinstance(error, UnsupportedValue):
         return f"The function cannot be sent: {path} {error.reason}."
     return (
