@@ -43,7 +43,7 @@ class Job:
         self.bundle = bundle
         self._decoder = Decoder(bundle.objects if bundle else {})
         self._result_decoder = Decoder(bundle.objects if bundle else {}, trusts_donors)
-        self._outputs = outputs
+        self.outputs = outputs
         self._file_aliases = bundle.file_aliases if bundle else {}
         self._encoded_items = bundle.items if bundle else []
 
@@ -167,8 +167,8 @@ class Job:
             size = len(value[ENCODED_VALUE])
             value = self._result_decoder.decode(value[ENCODED_VALUE])
         value, effects = split_effects(value, size)
-        if self._outputs is not None:
-            self._outputs.apply(index, effects)
+        if self.outputs is not None:
+            self.outputs.apply(index, effects)
         elif effects.written:
             warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
         return value

@@ -24,7 +24,7 @@ from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
-from lull_worker.effect_recorder import EffectLogger, EffectRecorder, OutputRecorder
+from lull_worker.effect_recorder import EffectLogger, EffectRecorder, ItemRecorder, OutputRecorder
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.kept_generators import KeptGenerators
@@ -105,7 +105,7 @@ def _item_recorder(inputs: InputFiles) -> EffectRecorder:
         os.rmdir(".lull")
     _arrange_files(**settings)
     refuse_programs()
-    return EffectRecorder(_call_files)
+    return ItemRecorder(_call_files, settings["outputs"])
 
 
 class Worker:

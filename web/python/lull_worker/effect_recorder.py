@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import os
 import sys
 from collections.abc import Container
 from typing import Any, NamedTuple
@@ -72,6 +73,18 @@ class EffectRecorder:
                 if path not in noticed and len(noticed) < _NOTICES_MAX[notice]:
                     noticed.add(path)
                     print(notice + path, file=sys.stderr)
+
+
+class ItemRecorder(EffectRecorder):
+    def __init__(self, files: CallFiles | None, outputs: list[str]) -> None:
+        super().__init__(files)
+        self._names = [os.path.basename(path) for path in outputs]
+
+    def end_call(self, value: Any) -> Any:
+        result = super().end_call(value)
+        if result is not value:
+            result.effects["outputs"] = self._names
+        return result
 
 
 class EffectLogger(EffectRecorder):

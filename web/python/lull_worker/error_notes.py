@@ -13,7 +13,6 @@ from collections.abc import Iterator
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
     (OverflowError, "convert to C "): "donors run a 32-bit Python, so sizes must be below 2**31.",
-    (OSError, "does not support processes"): "donors cannot start subprocesses. See lull.run.",
     (RuntimeError, "start new thread"): "donors cannot start threads. Use a loop in the function.",
     (ImportError, "_multiprocessing"): "donors have no processes, managers or shared memory.",
     (ImportError, "_posixshmem"): "donors have no shared memory. Pass and return plain values.",

@@ -7,10 +7,14 @@ import hashlib
 import hmac
 import os
 import signal
+import subprocess
 import sys
 from typing import Any
 
+from lull_worker.notices import is_called_by_user, log_once
+
 _NO_PROGRAMS = "os.system() cannot start programs on donors. Use lull.run for a compiled program."
+_NO_SUBPROCESSES = "Donors cannot start subprocesses. Use lull.run for a compiled program."
 _TIMERS = ("alarm", "getitimer", "pause", "setitimer")
 
 
@@ -18,6 +22,8 @@ def name_missing_features() -> None:
     _replace_system(_system_with_notice)
     vars(signal)["__getattr__"] = _missing_signal_attribute
     vars(hashlib).setdefault("pbkdf2_hmac", _pbkdf2_hmac)
+    if sys.platform == "emscripten":
+        subprocess.Popen.__init__ = _refused_subprocess
 
 
 def refuse_programs() -> None:
@@ -36,6 +42,13 @@ def _system_with_notice(command: Any) -> int:
 
 def _refused_system(command: Any) -> int:
     raise OSError(errno.ENOTSUP, _NO_PROGRAMS)
+
+
+def _refused_subprocess(*args: Any, **kwargs: Any) -> None:
+    # The code may catch the error, and take it for a missing program.
+    if is_called_by_user(through="subprocess"):
+        log_once(f"Lull: {_NO_SUBPROCESSES}")
+    raise OSError(errno.ENOTSUP, _NO_SUBPROCESSES)
 
 
 def _missing_signal_attribute(name: str) -> Any:

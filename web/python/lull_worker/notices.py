@@ -11,3 +11,11 @@ def log_once(notice: str) -> None:
     if notice not in _logged_notices:
         _logged_notices.add(notice)
         print(notice, file=sys.stderr)
+
+
+def is_called_by_user(through: str = "") -> bool:
+    """Libraries are prepared for this platform. Skips the frames of the module `through`."""
+    frame = sys._getframe(2)
+    while frame.f_back and frame.f_globals.get("__name__") == through:
+        frame = frame.f_back
+    return not frame.f_code.co_filename.startswith(("/lib/", "<frozen", "lull_"))

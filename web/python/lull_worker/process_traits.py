@@ -7,7 +7,7 @@ import sys
 import time
 from typing import Any
 
-from lull_worker.notices import log_once
+from lull_worker.notices import is_called_by_user, log_once
 
 # As on Linux. Code multiplies it into 32-bit seeds.
 _PROCESS_ID_MAX = 2**22
@@ -28,7 +28,7 @@ def watch_maxsize() -> None:
     def missing_attribute(name: str) -> Any:
         if name not in hidden:
             raise AttributeError(f"module 'sys' has no attribute {name!r}")
-        if name == "maxsize" and _is_called_by_user():
+        if name == "maxsize" and is_called_by_user():
             log_once(_MAXSIZE_NOTICE)
             vars(sys)[name] = hidden[name]
         return hidden[name]
@@ -46,12 +46,8 @@ def assign_process_id(is_repeatable: bool) -> None:
         process_id = 2 + hash(f"{time.time_ns()} {time.monotonic_ns()}") % (_PROCESS_ID_MAX - 2)
 
     def getpid() -> int:
-        if is_repeatable and _is_called_by_user():
+        if is_repeatable and is_called_by_user():
             log_once(_PROCESS_ID_NOTICE)
         return process_id
 
     vars(os)["getpid"] = vars(sys.modules["posix"])["getpid"] = staticmethod(getpid)
-
-
-def _is_called_by_user() -> bool:
-    return not sys._getframe(2).f_code.co_filename.startswith(("/lib/", "<frozen", "lull_"))

@@ -422,6 +422,7 @@ def test_refusals_name_the_cause(network, script, source, message):
         ("import functools\nfn = functools.cache(lambda x: {})\nfn(1)['a'] = 5", "cache of"),
         ("import os\ndef fn(x): return os.environ.get(x, 1)", "reads your environment"),
         ("def fn(x): return OSError(2, 'no')", "uses error numbers"),
+        ("def fn(x): return x.unpack('2l', x)", "4 bytes on donors"),
         ("def fn(x): return x.errno == 2", "uses error numbers"),
         ("def fn(x): return x.stat().st_mtime", "other times"),
         ("class C: n = 0\ndef fn(x): C.n += 1", "fn updates C.n"),

@@ -40,6 +40,8 @@ def test_another_process_collects_outputs_only_if_it_names_them(network, main, m
     job = lull.submit(main.run, ["pathlib.Path('out/new').write_text('x')"], outputs=["out"])
     with pytest.warns(match="To save them"):
         assert lull.job(job.id).results() == [1]
+    with pytest.raises(lull.ItemError, match="in their order: out"):
+        lull.job(job.id, outputs=["data", "out"]).results()
     assert not pathlib.Path("out/new").exists()
     assert lull.job(job.id, outputs=["out"]).results() == [1]
     assert pathlib.Path("out/new").read_text() == "x"

@@ -72,7 +72,7 @@ def test_output_is_exact_except_in_a_terminal(manual, capsys, monkeypatch, is_te
         assert (result.get(), capsys.readouterr().out) == (1, shown)
 
 
-def test_what_donors_lack_is_named(open_gateway, script):
+def test_what_donors_lack_is_named(open_gateway, script, capsys):
     main = script("""
         import os, random, signal, subprocess
         def convert(): os.system("convert a b")
@@ -93,6 +93,7 @@ def test_what_donors_lack_is_named(open_gateway, script):
         for message, result in refused.items():
             with pytest.raises(Exception, match=message):
                 result.get()
+    assert "Lull: Donors cannot start subprocesses" in capsys.readouterr().err
 
 
 def test_standard_output_may_be_any_object_that_writes(manual, monkeypatch):

@@ -449,7 +449,7 @@ class JobRunner {
   /** The command that writes what this one would have. */
   #resultsCommand({ id }: Job): string {
     const { form, out, outputs } = this.command;
-    const saved = outputs.map((path) => ` --outputs ${path}`).join('');
+    const saved = outputs.map((path) => ` --outputs <new ${path}>`).join('');
     return `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}${saved}"`;
   }
 

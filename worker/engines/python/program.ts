@@ -67,7 +67,7 @@ const startMs = 2_000;
 const stackOverflow = {
   name: 'RecursionError',
   message:
-    "The browser's stack is full. Recursion through built-ins such as sum() or map() ends after a few hundred levels: use a for loop there.",
+    "The browser's stack is full. Recursion through built-ins such as sum() or map() ends after a few hundred levels: use a for loop there. So does freeing over 1 000 linked objects: unlink them in a loop.",
   stack: '',
 };
 

@@ -28,6 +28,8 @@ class Effects(NamedTuple):
     read: Sequence[str] = ()
     left_behind: Sequence[str] = ()
     removed: Sequence[str] = ()
+    outputs: Sequence[str] = ()
+    """Their last names, in a job that another process may collect."""
 
 
 NO_EFFECTS = Effects()

@@ -17,6 +17,7 @@ from lull._shipping.source import nested_code
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
 _LOCAL_TIME = {"fromtimestamp", "timestamp", "mktime", "localtime", "today"}
 _PROCESS_STATE = {"parse_args", "parse_known_args", "expandvars", "expanduser"}
+_BINARY_FORMATS = {"Struct", "array", "calcsize", "iter_unpack", "pack", "unpack", "unpack_from"}
 _FILE_TIMES = {"st_mtime", "st_mtime_ns", "st_ctime", "getmtime", "getctime"}
 
 
@@ -60,7 +61,7 @@ class Usage:
         """The names that those imports bind, each with the module and attribute it stands for."""
         self.attributes: set[str] = set()
         self.called: set[str] = set()
-        self.has_error_number = False
+        self.has_error_number = self.has_native_long = False
         self.strings: set[str] = set()
         self.accumulators: set[str] = set()
         """Outer variables that the code updates in place, as in `global total; total += x`."""
@@ -89,6 +90,8 @@ class Usage:
             yield f"reads {name}, but files on donors have other times"
         if "current_process" in self.called:
             yield "calls current_process(), whose name is the same on all donors. Use os.getpid()"
+        if self.has_native_long:
+            yield "uses the format l or L, which has 4 bytes on donors. For 8, use q or Q"
         if self.has_error_number or ("errno" in self.attributes and "errno" not in roots):
             yield "uses error numbers, which differ on donors. Use subclasses of OSError instead"
         if time.timezone or time.daylight:
@@ -125,6 +128,8 @@ class Usage:
         texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]
         if name in ("OSError", "IOError") and len(node.args) > 1:
             self.has_error_number |= isinstance(node.args[0], ast.Constant)
+        if name in _BINARY_FORMATS and node.args and isinstance(node.args[0], ast.Constant):
+            self.has_native_long |= bool(re.match(r"[^<>=!]*[lL]", texts[0]))
         if name == "import_module" and len(arguments) == 1 and texts:
             # As for `from module import *`, any of its attributes may be needed.
             self._add_import(ast.ImportFrom(texts[0], [ast.alias("*")], 0), optional)

@@ -25,6 +25,7 @@ from lull._shipping.steps import Step
 _SETTER = re.compile(
     r"(set|register|enable|disable|install|config)\w*|add_type|append|extend|rc|tzset|update|use"
 )
+_SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
 # Sent in another way, or about the script's own process.
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask|faulthandler|gc|joblib|logging|multiprocessing|signal|sys|threading"
@@ -59,6 +60,8 @@ def library_settings(job: JobPickler) -> list[Step]:
                 )
     if "csv" in used and "csv" in sys.modules:
         steps["csv"] = Step("csv_field_limit", sys.modules["csv"].field_size_limit())
+    if "mpmath" in used and (precision := _assignment_step("mpmath.mp.prec")):
+        steps["mpmath"] = precision
     return list(steps.values())
 
 
@@ -120,6 +123,14 @@ def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
     elif isinstance(node, ast.Subscript) and not isinstance(node.ctx, ast.Load):
         yield node.value, False
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
-        name = getattr(call.func, "attr", getattr(call.func, "id", ""))
+        name = _callee(call)
         if _SETTER.fullmatch(name):
             yield call.args[0] if name == "setattr" else call.func, False
+    elif isinstance(node, ast.withitem) and isinstance(call := node.context_expr, ast.Call):
+        name = _callee(call)
+        if _SETTING_CONTEXT.fullmatch(name):
+            yield call.func, False
+
+
+def _callee(call: ast.Call) -> str:
+    return getattr(call.func, "attr", getattr(call.func, "id", ""))

@@ -158,6 +158,9 @@ class JobPickler(pickle.Pickler):
         module = str(type(value).__module__)
         if module == "builtins" or is_lull_module(module) or self.namespaces.is_own(module):
             return None
+        if module.startswith("mpmath.ctx"):
+            # Its contexts, such as `mp`, are created in the package.
+            module = "mpmath"
         name = self._library_names(module).get(id(value))
         if name is None or module.startswith("pandas"):
             return None
