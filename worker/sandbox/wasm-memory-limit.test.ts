@@ -50,6 +50,19 @@ test('modules without a memory, and bytes that are not a module, are unchanged',
   expect(cappedModule(noise, 16)).toEqual(noise);
 });
 
+test('the limit holds if the code has replaced the length of typed arrays', () => {
+  const [wasm, bytes] = [capped(1), withMemory(0, 17)];
+  const compile = () => {
+    Reflect.defineProperty(Uint8Array.prototype, 'length', { value: 0, configurable: true });
+    try {
+      return new wasm.Module(bytes);
+    } finally {
+      Reflect.deleteProperty(Uint8Array.prototype, 'length');
+    }
+  };
+  expect(compile).toThrow('The job may use 1 MiB');
+});
+
 test('every way to create a memory respects the limit, even with disguised bytes', async () => {
   const wasm = capped(1);
   const bytes = withMemory(0, 1);

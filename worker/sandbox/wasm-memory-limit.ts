@@ -9,6 +9,19 @@ const U8 = Uint8Array;
 const bigint = BigInt;
 const { isView } = ArrayBuffer;
 const RangeFault = RangeError;
+const typedArray = Object.getPrototypeOf(U8.prototype) as Uint8Array;
+const { set: setBytes } = typedArray;
+const lengthOf = getterOf('length');
+const bufferOf = getterOf('buffer');
+const offsetOf = getterOf('byteOffset');
+
+function getterOf<Name extends keyof Uint8Array>(name: Name) {
+  const get = Reflect.getOwnPropertyDescriptor(typedArray, name)!.get!;
+  return (bytes: Uint8Array) => apply(get, bytes, []) as Uint8Array[Name];
+}
+
+const viewOf = (bytes: Uint8Array, from: number, end: number) =>
+  new U8(bufferOf(bytes), offsetOf(bytes) + from, end - from);
 
 /**
  * The section in which a module declares its own memories. Imported memories were made through the
@@ -25,14 +38,14 @@ export const pagesOf = (mebibytes: number): number =>
  * @throws RangeError if a memory begins with more than `pages`
  */
 export function cappedModule(bytes: Uint8Array, pages: number): Uint8Array {
-  if (bytes.length < 8) return bytes;
+  if (lengthOf(bytes) < 8) return bytes;
   const read = { at: 8 };
-  while (read.at < bytes.length) {
+  while (read.at < lengthOf(bytes)) {
     const began = read.at;
     const id = bytes[read.at++];
     const size = leb(bytes, read);
     const end = read.at + size;
-    if (end > bytes.length) return bytes;
+    if (end > lengthOf(bytes)) return bytes;
     if (id === memorySection) return withMemories(bytes, began, read.at, end, pages);
     // Memories come before code, so there are none after this point.
     if (id !== undefined && id > memorySection && id < 13) return bytes;
@@ -69,12 +82,13 @@ function withMemories(
   }
   const head = { bytes: new U8(8), length: 0 };
   put(head, section.length);
-  const out = new U8(began + 1 + head.length + section.length + bytes.length - end);
-  let at = 0;
-  for (let i = 0; i <= began; i++) out[at++] = bytes[i]!;
+  const rest = began + 1 + head.length + section.length;
+  const out = new U8(rest + lengthOf(bytes) - end);
+  apply(setBytes, out, [viewOf(bytes, 0, began + 1)]);
+  let at = began + 1;
   for (let i = 0; i < head.length; i++) out[at++] = head.bytes[i]!;
   for (let i = 0; i < section.length; i++) out[at++] = section.bytes[i]!;
-  for (let i = end; i < bytes.length; i++) out[at++] = bytes[i]!;
+  apply(setBytes, out, [viewOf(bytes, end, lengthOf(bytes)), rest]);
   return out;
 }
 
@@ -84,7 +98,7 @@ function withMemories(
  */
 function leb(bytes: Uint8Array, read: { at: number }): number {
   let value = 0;
-  for (let shift = 1; read.at < bytes.length; shift *= 128) {
+  for (let shift = 1; read.at < lengthOf(bytes); shift *= 128) {
     const byte = bytes[read.at++]!;
     value += (byte & 127) * shift;
     if (byte < 128) break;
@@ -111,14 +125,17 @@ const limitError = (pages: number) =>
 export function capWebAssembly(wasm: typeof WebAssembly, mebibytes: number): void {
   const pages = pagesOf(mebibytes);
   const { Module, Memory, compile, instantiate } = wasm;
-  const { buffer: bufferOf } = lengthGetters();
+  const { buffer: isBuffer } = lengthGetters();
 
+  const cappedCopy = (bytes: Uint8Array) => {
+    const limited = cappedModule(bytes, pages);
+    return limited === bytes ? new U8(bytes) : limited;
+  };
   /** For bytes, a limited copy of the module; anything else is returned unchanged. */
   const capped = (source: unknown): unknown => {
-    if (isView(source)) return cappedModule(new U8(copyOf(source)), pages);
-    return bufferOf(source)
-      ? cappedModule(new U8(copyOf(new U8(source as ArrayBuffer))), pages)
-      : source;
+    if (isView(source))
+      return cappedCopy(new U8(source.buffer, source.byteOffset, source.byteLength));
+    return isBuffer(source) ? cappedCopy(new U8(source as ArrayBuffer)) : source;
   };
 
   replaceConstructor(wasm, 'Module', Module, (newTarget, source) =>
@@ -166,14 +183,6 @@ function cappedDescriptor(source: unknown, pages: number): unknown {
     ...(address !== undefined && { address }),
     ...(index !== undefined && { index }),
   };
-}
-
-function copyOf(view: ArrayBufferView): ArrayBuffer {
-  const { byteLength } = view;
-  const from = new U8(view.buffer, view.byteOffset, byteLength);
-  const to = new U8(byteLength);
-  for (let i = 0; i < byteLength; i++) to[i] = from[i]!;
-  return to.buffer;
 }
 
 /**
