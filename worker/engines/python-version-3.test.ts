@@ -55,6 +55,20 @@ test('strftime knows the GNU directives, and raises for one that it lacks', asyn
   await expect(formatted('%Y %^a')).rejects.toThrow("does not support '%^a'");
 });
 
+test('the standard library is imported without compiling, and tracebacks show its source', async () => {
+  await open(`
+import sys
+compiled = []
+sys.addaudithook(lambda event, args: event == "compile" and compiled.append(args[1]))
+import colorsys
+def run(item):
+    return colorsys.rgb_to_hsv(item, 0, 0) if item else compiled`);
+  expect(await python.run(0)).toEqual([]);
+  await expect(python.run('red')).rejects.toMatchObject({
+    stack: expect.stringContaining('maxc = max(r, g, b)'),
+  });
+});
+
 test('a job cannot tell whether its interpreter was prestarted', async () => {
   const code = `
 import os, random, sys, time

@@ -8,6 +8,7 @@ import type { Engine, EngineContext } from './engine.ts';
 import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
 import { pythonOptions } from './python/pyodide-options.ts';
 import { openProgram } from './python/program.ts';
+import { headerOf, restoreMemory, type Heap } from './python/sparse-snapshot.ts';
 import { noteTrampoline } from './python/stack-switching.ts';
 
 removeShims();
@@ -25,8 +26,12 @@ async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
       ...pythonOptions,
       indexURL: filesUrl,
       packageBaseUrl: filesUrl,
-      createPyodideModule: async (settings) => noteTrampoline(await createPyodideModule(settings)),
-      _loadSnapshot: snapshot,
+      async createPyodideModule(settings) {
+        const module = noteTrampoline(await createPyodideModule(settings));
+        restoreMemory(snapshot, module as unknown as Heap);
+        return module;
+      },
+      _loadSnapshot: headerOf(snapshot),
       stdout: log,
       stderr: log,
     }),
