@@ -11,6 +11,7 @@ import {
   parseSavedState,
   parseWorkerMessage,
   pendingRequestsMax,
+  reportsIdle,
   sandboxCreditsMax,
   type EngineFiles,
   type FrameToHost,
@@ -39,7 +40,7 @@ function relay(host: MessagePort): void {
    */
   let sinceMs = 0;
   let creditsOut = 0;
-  /** An app's last message waits until its Worker is idle, so that all its time is counted. */
+  /** The last message may wait until the Worker is idle, so that all its time is counted. */
   let held: WorkerEvent | undefined;
   /** Save requests from the page that have no response yet. */
   let pendingSaves = 0;
@@ -123,7 +124,7 @@ function relay(host: MessagePort): void {
     const isLast =
       message.t === 'ready' ||
       (message.t === 'results' && running!.next + message.results.ends.length === running!.end);
-    if (job?.app && isLast) held = message;
+    if (isLast && job !== undefined && reportsIdle(job)) held = message;
     else if (message.t !== 'idle') forward(message);
     else if (held === undefined) die('garbled', 'The code sent an invalid message.');
     else {

@@ -12,6 +12,7 @@ import {
   flushBytes,
   flushEveryMs,
   flushItems,
+  reportsIdle,
   sandboxCreditsMax,
   type EngineFiles,
   type FrameToWorker,
@@ -281,8 +282,10 @@ async function open({
   }
 }
 
-function reportIdle({ app }: SandboxJob): void {
-  if (app) idleChannel.port2.postMessage(null);
+function reportIdle(job: SandboxJob): void {
+  // It came from a Promise that the code may have replaced.
+  whenCredited = undefined;
+  if (reportsIdle(job)) idleChannel.port2.postMessage(null);
 }
 
 /** Yields through a MessageChannel, because browsers throttle timers. */

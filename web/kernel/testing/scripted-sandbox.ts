@@ -71,6 +71,8 @@ const loadTimeout = { index: 0, name: 'LoadError', message: 'It took too long.',
 
 export interface ScriptedOptions {
   readonly loadMs?: number;
+  /** The size of its memory, which a sandbox reports with its results. */
+  readonly heapBytes?: (job: SandboxJob) => number;
   /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | 'time-out' | SandboxError;
   readonly openFault?: string;
@@ -129,7 +131,8 @@ export function scriptedSandbox(
       const live = (run: () => void) => () => {
         if (alive.has(die)) run();
       };
-      const hooks: InstanceHooks = { live, onEvent, die, processDies, save: undefined };
+      const heapBytes = options.heapBytes?.(job);
+      const hooks: InstanceHooks = { heapBytes, live, onEvent, die, processDies, save: undefined };
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
@@ -156,6 +159,7 @@ export function scriptedSandbox(
 }
 
 interface InstanceHooks {
+  readonly heapBytes: number | undefined;
   live(run: () => void): () => void;
   onEvent(event: SandboxEvent): void;
   die(event: SandboxEvent): void;
@@ -183,7 +187,16 @@ function runSpan(
     values.forEach((value, i) => (ends[i] = at += value.length));
     const bytes = new Uint8Array(at);
     values.forEach((value, i) => bytes.set(value, ends[i]! - value.length));
-    const results = { first, bytes, ends, tookMs: Float32Array.from(took), errors };
+    const results = {
+      first,
+      bytes,
+      ends,
+      tookMs: Float32Array.from(took),
+      errors,
+      ...(hooks.heapBytes && {
+        metered: { used: { memoryPeakBytes: hooks.heapBytes }, files: [] },
+      }),
+    };
     first += values.length;
     values = [];
     took = [];

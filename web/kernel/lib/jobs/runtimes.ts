@@ -11,18 +11,22 @@ interface RuntimeTraits {
   /** Its code can wait for a shared file, so none has to be fetched before it starts. */
   readonly readsOnDemand: boolean;
   /** Its engine is slow to start, and can be started before the job is known. */
-  readonly prestarts: boolean;
+  readonly startsSlowly: boolean;
 }
 
 const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
-  js: { isolated: false, readsOnDemand: true, prestarts: false },
-  python: { isolated: false, readsOnDemand: false, prestarts: true },
-  wasi: { isolated: true, readsOnDemand: false, prestarts: false },
+  js: { isolated: false, readsOnDemand: true, startsSlowly: false },
+  python: { isolated: false, readsOnDemand: false, startsSlowly: true },
+  wasi: { isolated: true, readsOnDemand: false, startsSlowly: false },
 };
 
 /** False for a name that is not listed: a test's site has engines of its own. */
 export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean =>
   runtime in traits && traits[runtime][trait];
+
+/** Whether its sandbox is started in advance, and stays open while other jobs run. */
+export const staysWarm = ({ runtime }: { readonly runtime: Runtime }): boolean =>
+  hasTrait(runtime, 'startsSlowly');
 
 /** JavaScript and Python that mention `checkpoint` are taken to save their state. */
 export const mentionsCheckpoint = (code: string): boolean => /\bcheckpoint\b/.test(code);

@@ -3,7 +3,7 @@
 // validates again what the frame forwards, because the frame shares a process with the Worker. No
 // value is decoded here: results stay bytes.
 import { isFile, type FileLike } from '../../lib/encoding/file-values.ts';
-import { isIsolated } from '../../lib/jobs/runtimes.ts';
+import { isIsolated, staysWarm } from '../../lib/jobs/runtimes.ts';
 import { checkpointValueBytesMax, stateBytesMax } from '../../limits.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type {
@@ -184,9 +184,12 @@ export type FrameToWorker =
   | { readonly t: 'run'; readonly span: SentSpan }
   | { readonly t: 'credits'; readonly messages: number };
 
+/** Such a sandbox stays open while others use its core, so it holds the core until it is idle. */
+export const reportsIdle = (job: SandboxJob): boolean => job.app === true || staysWarm(job);
+
 export type WorkerToFrame =
   | { readonly t: 'ready' }
-  /** Only from an app, after loading and after each span: nothing that it has started still runs. */
+  /** If it `reportsIdle`, after loading and after each span: nothing that it has started still runs. */
   | { readonly t: 'idle' }
   | { readonly t: 'failed'; readonly error: SandboxError }
   /** `lines`: what these items wrote to their logs and was not sent yet. */

@@ -2,7 +2,7 @@
 // of the same job. It is never reused for another job.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
-import { hasTrait } from '../../lib/jobs/runtimes.ts';
+import { staysWarm } from '../../lib/jobs/runtimes.ts';
 import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
 import type {
   EngineKind,
@@ -13,6 +13,7 @@ import type {
   SandboxJob,
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
+import { sandboxesToEvict, type Allowance } from './sandbox-retention.ts';
 
 export const idleSandboxMs = 10_000;
 const sizedJobsMax = 64;
@@ -36,12 +37,16 @@ export type SandboxLoadResult =
   /** It died while loading, or needed a shared file that is unavailable. */
   | { readonly state: 'died' | 'no-data'; readonly message: string };
 
-interface IdleSandbox {
+interface PooledSandbox {
   readonly key: string;
-  readonly instance: SandboxInstance;
-  readonly cancelIdle: Cancel;
+  readonly job: SandboxJob;
   readonly sandbox: LoadedSandbox;
+  heapBytes: number;
+  /** Set while it is idle. */
+  cancelExpiry: Cancel | undefined;
 }
+
+const isIdle = ({ cancelExpiry }: PooledSandbox) => cancelExpiry !== undefined;
 
 /** A job's code, and the reader for its shared files. */
 export interface LoadableJob {
@@ -54,21 +59,22 @@ export interface LoadableJob {
  * loading.
  */
 export class SandboxHandle {
-  #instance: SandboxInstance | undefined;
+  #instance: Pick<SandboxInstance, 'kill'> | undefined;
   killed = false;
 
   kill(): void {
     this.killed = true;
     this.#instance?.kill();
   }
-  attach(instance: SandboxInstance): void {
+  attach(instance: Pick<SandboxInstance, 'kill'>): void {
     this.#instance = instance;
     if (this.killed) instance.kill();
   }
 }
 
 export class SandboxPool {
-  readonly #idle: IdleSandbox[] = [];
+  /** All that are alive, the most recently released last. */
+  readonly #sandboxes = new Set<PooledSandbox>();
   readonly #loadTimeouts = new Map<string, number>();
   readonly #itemBytes = new Map<string, number>();
   #latest: EngineKind | undefined;
@@ -78,6 +84,7 @@ export class SandboxPool {
     private readonly sandbox: Sandbox,
     private readonly clock: Clock,
     private readonly pace: () => Pace,
+    private readonly allowance: () => Allowance,
     private readonly onProbe: (measurement: ProbeMeasurement) => void,
   ) {}
 
@@ -90,15 +97,16 @@ export class SandboxPool {
     code: LoadableJob,
     handle: SandboxHandle,
   ): Promise<Outcome<SandboxLoadResult>> {
-    const at = this.#idle.findIndex((idle) => idle.key === key);
-    const idle = at >= 0 ? this.#idle.splice(at, 1)[0] : undefined;
+    const idle = this.#idle().find((one) => one.key === key);
     if (idle !== undefined) {
-      idle.cancelIdle();
-      handle.attach(idle.instance);
+      idle.cancelExpiry?.();
+      idle.cancelExpiry = undefined;
+      handle.attach(idle.sandbox);
+      this.#trim(key);
       return success({ state: 'ready', sandbox: idle.sandbox });
     }
-    // Frees the memory of sandboxes that are idle for other jobs.
-    this.killIdle();
+    // These are cheap to open again, and their memory is unknown.
+    for (const { job, sandbox } of this.#idle()) if (!staysWarm(job)) sandbox.kill();
     return this.#open(key, code, handle);
   }
 
@@ -107,7 +115,7 @@ export class SandboxPool {
    * sandbox that was opened.
    */
   prestart(): void {
-    if (this.#latest !== undefined && hasTrait(this.#latest.runtime, 'prestarts'))
+    if (this.#latest !== undefined && staysWarm(this.#latest))
       this.sandbox.prestart?.(this.#latest);
     this.#latest = undefined;
   }
@@ -122,10 +130,18 @@ export class SandboxPool {
   }
 
   killIdle(): void {
-    for (const { instance, cancelIdle } of this.#idle.splice(0)) {
-      cancelIdle();
-      instance.kill();
-    }
+    for (const { sandbox } of this.#idle()) sandbox.kill();
+  }
+
+  /** Kills the idle interpreters that exceed the donor's allowance, except those for `key`. */
+  #trim(key: string): void {
+    const spare = this.#idle().filter((one) => one.key !== key && staysWarm(one.job));
+    const needed = [...this.#sandboxes].filter((one) => !spare.includes(one));
+    for (const { sandbox } of sandboxesToEvict(spare, needed, this.allowance())) sandbox.kill();
+  }
+
+  #idle(): PooledSandbox[] {
+    return [...this.#sandboxes].filter(isIdle);
   }
 
   #open(
@@ -162,25 +178,22 @@ export class SandboxPool {
         save: (stay) => instance!.save(stay),
         setLayers: (layers) => instance!.setLayers(layers),
         release: () => {
-          const opened = instance;
-          if (opened === undefined) return;
-          // A sandbox that dies while idle must not be reused.
-          listen = (event) => {
-            if (event.type === 'dead') this.#drop(opened);
-          };
-          // It must outlast the core's cooldown, or all the allowed time would go into loading.
-          const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
-          const cancelIdle = this.clock.after(idleMs, () => {
-            this.#drop(opened);
-            opened.kill();
-          });
-          this.#idle.push({ key, instance: opened, cancelIdle, sandbox });
+          listen = () => undefined;
+          this.#release(pooled);
         },
-        kill: () => instance?.kill(),
+        kill: () => {
+          pooled.cancelExpiry?.();
+          this.#sandboxes.delete(pooled);
+          instance?.kill();
+        },
       };
+      const pooled: PooledSandbox = { key, job, sandbox, heapBytes: 0, cancelExpiry: undefined };
       void this.sandbox
         .open(loadTimeouts > 0 ? { ...job, loadTimeouts } : job, {
-          event: (event) => listen(event),
+          event: (event) => {
+            this.#observe(pooled, event);
+            listen(event);
+          },
           probe: this.onProbe,
           read,
         })
@@ -188,7 +201,9 @@ export class SandboxPool {
           (opened) => {
             if (!opened.ok) return resolve(opened);
             instance = opened.value;
-            return handle.attach(instance);
+            this.#sandboxes.add(pooled);
+            handle.attach(sandbox);
+            return this.#trim(key);
           },
           (error: unknown) =>
             resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
@@ -196,8 +211,22 @@ export class SandboxPool {
     });
   }
 
-  #drop(instance: SandboxInstance): void {
-    const at = this.#idle.findIndex((idle) => idle.instance === instance);
-    if (at >= 0) this.#idle.splice(at, 1)[0]?.cancelIdle();
+  #release(pooled: PooledSandbox): void {
+    if (!this.#sandboxes.delete(pooled)) return;
+    this.#sandboxes.add(pooled);
+    // It must outlast the core's cooldown, or all the allowed time would go into loading.
+    const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
+    pooled.cancelExpiry = this.clock.after(idleMs, () => pooled.sandbox.kill());
+  }
+
+  #observe(pooled: PooledSandbox, event: SandboxEvent): void {
+    if (event.type === 'dead' || event.type === 'failed') pooled.sandbox.kill();
+    // Frames share a process, so the idle ones have died too, unnoticed.
+    if (event.type === 'dead' && event.cause === 'unresponsive') this.killIdle();
+    if (event.type !== 'results') return;
+    const heapBytes = event.results.metered?.used.memoryPeakBytes ?? 0;
+    if (heapBytes <= pooled.heapBytes) return;
+    pooled.heapBytes = heapBytes;
+    this.#trim(pooled.key);
   }
 }

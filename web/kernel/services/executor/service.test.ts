@@ -72,6 +72,7 @@ interface World extends ScriptedOptions {
   readonly itemMs?: number;
   readonly runtime?: JobManifest['runtime'];
   readonly shareOfTime?: number;
+  memoryMiB?: number;
   readonly segments?: Record<string, Uint8Array[]>;
   /** The code's hash, if it differs from the manifest's. */
   readonly codeIs?: string;
@@ -179,7 +180,11 @@ async function setUp(world: World = {}) {
         reason: { code: '', sentence: message },
         workersAllowed,
         finishing,
-        limits: { whenBusy: 'ignore', shareOfTime: world.shareOfTime ?? 100 },
+        limits: {
+          whenBusy: 'ignore',
+          shareOfTime: world.shareOfTime ?? 100,
+          memoryMiB: world.memoryMiB ?? 2_048,
+        },
       }),
     );
   const service = stoppableService(executorService, dispatcher.context(executorContract));
@@ -343,6 +348,37 @@ test('two jobs never share a sandbox', async () => {
   await clock.finish(submit([[0, 1]], jobs.two));
   expect(sandbox.opened.map((job) => job.seed)).toEqual([jobs.one, jobs.two]);
   expect(sandbox.alive()).toBe(1);
+});
+
+/** Runs a part of each Python job on one core. A job is named by a digit. */
+async function inTurn(digits: string, world: World = {}) {
+  const executor = await setUp(Object.assign(world, { runtime: 'python' }));
+  executor.allow(1);
+  for (const digit of digits.split(''))
+    await executor.clock.finish(executor.submit([[0, 1]], jobId(id(digit))));
+  return { ...executor, started: executor.sandbox.opened.map(({ seed }) => seed[0]).join('') };
+}
+
+test.each<[string, string, World, string]>([
+  ['keep their interpreters', '121212', {}, '12'],
+  ['keep the three most recently used', '1231412', {}, '12342'],
+  ["keep none beyond the donor's memory", '1212', { memoryMiB: 200 }, '1212'],
+  ['count the memory that has grown', '1212', { heapBytes: () => 2 ** 30 }, '1212'],
+])('Python jobs that take turns %s', async (_, turns, world, started) => {
+  expect((await inTurn(turns, world)).started).toBe(started);
+});
+
+test.each([
+  ['returns', 0, 2_048],
+  ['lowers the memory limit', 1, 128],
+])('idle interpreters die when the donor %s', async (_, workers, memoryMiB) => {
+  const world: World = {};
+  const { clock, sandbox, allow } = await inTurn('123', world);
+  expect(sandbox.alive()).toBe(3);
+  world.memoryMiB = memoryMiB;
+  allow(workers);
+  await clock.advance(0);
+  expect(sandbox.alive()).toBe(0);
 });
 
 test('closes an idle sandbox after a while', async () => {

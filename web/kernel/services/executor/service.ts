@@ -28,11 +28,13 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const { platform } = context;
   const { clock } = platform;
   let pace: Pace = { shareOfTime: 100, probe: false };
-  const newPool = () =>
+  let memoryMiB = 0;
+  const newPool = (): SandboxPool =>
     new SandboxPool(
       platform.sandbox,
       clock,
       () => pace,
+      () => ({ workers: runs.allowed, memoryMiB }),
       (measurement) =>
         context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
     );
@@ -189,6 +191,8 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
         pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
         allow(workersAllowed, reason.sentence);
+        if (limits.memoryMiB < memoryMiB) pool.killIdle();
+        memoryMiB = limits.memoryMiB;
         isFinishing = finishing;
         if (finishing) runs.stopWaiting(reason.sentence);
         for (const run of runs.all()) run.stopAtCheckpoint(finishing ? reason.sentence : '');

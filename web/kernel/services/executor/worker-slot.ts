@@ -161,6 +161,7 @@ export class WorkerSlot {
     if (!moves) return;
     this.leave();
     await this.enter(true);
+    this.deps.pool.killIdle();
   }
 
   /** The next sandbox is loaded on demand. */

@@ -1,0 +1,52 @@
+// Decides which idle sandboxes stay open while another job runs, so that jobs that take turns do
+// not start an interpreter for every part.
+import { workerMiB } from '../../protocol/contracts/resources.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+
+/** What the donor allows now. */
+export interface Allowance {
+  readonly workers: number;
+  readonly memoryMiB: number;
+}
+
+export interface Footprint {
+  readonly job: Pick<SandboxJob, 'memoryMiB' | 'shared'>;
+  /** The size of its WebAssembly memory, as last reported. */
+  readonly heapBytes: number;
+}
+
+const sandboxesPerWorker = 3;
+/** Half of the frames that a tab can have. */
+const sandboxesMax = 32;
+/** A Worker and its engine, without the WebAssembly memory. */
+const engineMiB = 64;
+/** Shared files are held outside that memory, and wheels are unpacked. */
+const wheelExpansion = 4;
+
+function estimatedMiB({ job: { shared = [] }, heapBytes }: Footprint): number {
+  const total = shared.reduce(
+    (sum, { role, bytes }) => sum + bytes * (role === 'package' ? wheelExpansion : 1),
+    heapBytes,
+  );
+  return Math.max(workerMiB, engineMiB + total / 2 ** 20);
+}
+
+/** Those of `idle`, which is ordered by last use, that do not fit beside the `needed` ones. */
+export function sandboxesToEvict<T extends Footprint>(
+  idle: readonly T[],
+  needed: readonly Footprint[],
+  { workers, memoryMiB }: Allowance,
+): T[] {
+  let places = Math.max(workers, Math.min(sandboxesPerWorker * workers, sandboxesMax));
+  places -= needed.length;
+  let freeMiB = memoryMiB;
+  for (const one of needed) freeMiB -= Math.max(estimatedMiB(one), one.job.memoryMiB ?? 0);
+  const evicted: T[] = [];
+  for (const one of idle.toReversed()) {
+    if (places > 0 && estimatedMiB(one) <= freeMiB) {
+      places--;
+      freeMiB -= estimatedMiB(one);
+    } else evicted.push(one);
+  }
+  return evicted;
+}
