@@ -1,5 +1,5 @@
 // The same Python work through Dask's distributed scheduler and through Lull, with one worker each.
-// dask_work.py has the work.
+// dask_work.py has the work. ONLY_SMALL=1 omits the three long rows.
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -45,7 +45,8 @@ export async function dask(site: string): Promise<void> {
         );
         runs[at]!.push(JSON.parse(stdout) as Times);
       }
-      for (const { measure, seconds } of baselines.values()) seconds.push(await measure());
+      for (const [work, { measure, seconds }] of baselines)
+        if (work in runs[0]![0]!) seconds.push(await measure());
     }
   } finally {
     await rm(folder, { recursive: true });
@@ -56,6 +57,7 @@ export async function dask(site: string): Promise<void> {
     const baseline = baselines.get(work);
     const others = [{ name: 'Dask', seconds: wallsOf(0, work) }, ...(baseline ? [baseline] : [])];
     for (const [at, system] of systems.entries()) {
+      if (!(work in runs[at]![0]!)) continue;
       const walls = wallsOf(at, work);
       const cpu = median(runs[at]!.map((run) => run[work]!.cpu)).toFixed(2);
       const ratios = (at === 0 ? [] : others).map(

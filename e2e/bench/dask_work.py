@@ -1,6 +1,8 @@
 """Times each work through the system in argv[1], checks its results, and prints JSON. See dask.ts."""
 
 import contextlib
+import functools
+import itertools
 import json
 import os
 import random
@@ -27,16 +29,21 @@ def noise(seed):
 
 
 def start(system, stack):
-    """Returns its `map`. Importing is part of the start."""
+    """Returns its `map`, and what opens another pool. Importing is part of the start."""
     if system == "Dask":
         import distributed
 
         client = distributed.Client(n_workers=1, threads_per_worker=1, dashboard_address=None)
         stack.enter_context(client)
-        return lambda function, items: client.gather(client.map(function, items, pure=False))
+        return (
+            lambda function, items: client.gather(client.map(function, items, pure=False)),
+            lambda: client.get_executor(pure=False),
+        )
     import lull
 
-    return lull.map if system == "lull.map" else stack.enter_context(lull.Executor()).map
+    if system == "lull.map":
+        return lull.map, None
+    return stack.enter_context(lull.Executor()).map, lull.Executor
 
 
 def cpu_seconds(system):
@@ -51,31 +58,50 @@ def cpu_seconds(system):
     return total
 
 
+def measure(system, run, function, items, repeats=1, pause=0):
+    expected = [function(item) for item in items]
+    cpu_before, walls = cpu_seconds(system), []
+    for _ in range(repeats):
+        time.sleep(pause)
+        began = time.perf_counter()
+        results = list(run(function, items))
+        walls.append(time.perf_counter() - began)
+        assert results == expected
+    return {"wall": statistics.median(walls), "cpu": (cpu_seconds(system) - cpu_before) / repeats}
+
+
+def pool_times(timed, new_pool):
+    def in_new_pool(function, items):
+        with new_pool() as pool:
+            return list(pool.map(function, items))
+
+    def call_in_turn(*pools):
+        for pool in pools:
+            pool.submit(increment, 0).result()
+        turns = itertools.cycle(pools)
+        return timed(lambda *call: next(turns).map(*call), increment, range(1), repeats=10)
+
+    times = {"a new pool for 10 items": timed(in_new_pool, increment, range(10), repeats=5)}
+    with new_pool() as first, new_pool() as second:
+        times["a call, on one executor"] = call_in_turn(first)
+        times["a call, on two executors in turn"] = call_in_turn(first, second)
+    return times
+
+
 def main(system):
+    timed = functools.partial(measure, system)
     with contextlib.ExitStack() as stack:
-        started = []
-
-        def measure(function, items, repeats=1, pause=0):
-            expected = [function(item) for item in items]
-            cpu_before, walls = cpu_seconds(system), []
-            for _ in range(repeats):
-                time.sleep(pause)
-                began = time.perf_counter()
-                started[:] = started or [start(system, stack)]
-                results = list(started[0](function, items))
-                walls.append(time.perf_counter() - began)
-                assert results == expected
-            cpu = (cpu_seconds(system) - cpu_before) / repeats
-            return {"wall": statistics.median(walls), "cpu": cpu}
-
-        times = {
-            "start to first result": measure(increment, range(1)),
-            "another map of 10 items": measure(increment, range(10), repeats=9),
-            "the same after a pause": measure(increment, range(10), repeats=3, pause=1.5),
-            "5 000 trivial items": measure(increment, range(5000)),
-            "pure Python arithmetic": measure(arithmetic, range(32)),
-            "32 results of 1 MiB": measure(noise, range(32)),
-        }
+        started = functools.cache(lambda: start(system, stack))
+        times = {"start to first result": timed(lambda *call: started()[0](*call), increment, [0])}
+        run, new_pool = started()
+        times["another map of 10 items"] = timed(run, increment, range(10), repeats=9)
+        times["the same after a pause"] = timed(run, increment, range(10), repeats=3, pause=1.5)
+        if new_pool:
+            times.update(pool_times(timed, new_pool))
+        if not os.environ.get("ONLY_SMALL"):
+            times["5 000 trivial items"] = timed(run, increment, range(5000))
+            times["pure Python arithmetic"] = timed(run, arithmetic, range(32))
+            times["32 results of 1 MiB"] = timed(run, noise, range(32))
     print(json.dumps(times))
 
 
