@@ -11,6 +11,7 @@ import {
   unscrubbedPage,
   type AttackEnvironment,
 } from './attacks/attempt.ts';
+import { inspector, tamperer, traces, victimWheel } from './attacks/caches.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
@@ -21,6 +22,7 @@ import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, secret, witnessed } from './attacks/witness.ts';
 import { ensureBrowser } from '../web/node/chromium/browser.mjs';
 import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
+import { openCluster, type Peer } from './harness/cluster.ts';
 import { startServer } from './harness/server.ts';
 import type {} from './harness/profile.ts';
 import { sized } from './harness/soak-size.ts';
@@ -309,6 +311,39 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
     await page.context().close();
   } finally {
     await server.stop();
+  }
+});
+
+test("no cache carries anything from one submitter's job to another's", async () => {
+  const { cluster, close } = await openCluster();
+  try {
+    const { donors, submitter: attacker } = await cluster.donorsAndSubmitter(1);
+    const wheel = victimWheel();
+    const bytes = [...new Uint8Array(await wheel.arrayBuffer())];
+    const tracesSeenBy = ({ page }: Peer, code: string, options: { seed?: number } = {}) =>
+      page.evaluate(
+        async ([spec, name, content]) => {
+          const job = await globalThis.lull.submit({
+            ...spec,
+            name: 'Traces',
+            runtime: 'python',
+            inputs: { range: [0, 1] },
+            packages: [new File([Uint8Array.from(content)], name)],
+          });
+          const [result] = await job.results();
+          return 'value' in result! ? result.value : result;
+        },
+        [{ code: code + traces, ...options }, wheel.name, bytes] as const,
+      );
+    expect(await tracesSeenBy(attacker, tamperer)).toHaveLength(6);
+    expect(await tracesSeenBy(donors[0]!, inspector)).toEqual([]);
+    expect(await tracesSeenBy(attacker, inspector, { seed: 1 })).toEqual([]);
+    // The control: the forged bytecode is in the cache, which also outlives a stop.
+    for (const on of [false, true])
+      await donors[0]!.page.evaluate((is) => globalThis.lull.donate(is), on);
+    expect(await tracesSeenBy(attacker, inspector)).toEqual(['bytecode']);
+  } finally {
+    await close();
   }
 });
 

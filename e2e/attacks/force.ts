@@ -40,6 +40,31 @@ export const hostileMessages: readonly BruteForceAttack[] = [
     code: item(`self.postMessage({ t: 'ready' }); await new Promise((d) => setTimeout(d, 500));`),
     ends: caught,
   },
+  {
+    name: 'compiled code without a cache',
+    code: item(`self.postMessage({ t: 'compiled', entry: new Uint8Array(1) });`),
+    ends: ['garbled'],
+  },
+  {
+    name: 'a whole code cache',
+    code: item(`self.postMessage({ t: 'code-cache', cache: new Blob(['x']) });`),
+    ends: ['garbled'],
+    options: { codeCacheKey: 'own' },
+  },
+  {
+    name: 'more compiled code than the cache holds',
+    code: item(`self.postMessage({ t: 'compiled', entry: new Uint8Array(2 ** 25 + 1) });`),
+    ends: ['flood'],
+    options: { codeCacheKey: 'own' },
+  },
+  {
+    name: 'too many empty cache entries',
+    code: item(
+      `for (let i = 0; i < 9_000; i++) self.postMessage({ t: 'compiled', entry: new Uint8Array(0) });`,
+    ),
+    ends: ['flood'],
+    options: { codeCacheKey: 'own' },
+  },
   { name: 'results of items not asked for', code: item(results('first: 5')), ends: caught },
   {
     name: 'results that go backwards',

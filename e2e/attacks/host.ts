@@ -17,12 +17,13 @@ export interface RunOptions {
   readonly runtime?: RangeRuntime;
   /** `bytes`: the content, or a number of zero bytes. */
   readonly shared?: readonly {
-    readonly role: 'data' | 'program' | 'stoppable' | 'listing' | 'pack';
+    readonly role: 'data' | 'program' | 'stoppable' | 'listing' | 'pack' | 'package';
     readonly path: string;
     readonly bytes: readonly number[] | number;
   }[];
   /** The index of a shared file that no peer has. */
   readonly unavailable?: number;
+  readonly codeCacheKey?: string;
   readonly args?: unknown;
   readonly items?: number;
   readonly itemMs?: number;
@@ -148,6 +149,7 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
     },
     {
       event: (event) => void onEvent(event),
+      codeCacheKey: options.codeCacheKey,
       read: async ({ file, from, end: to }) =>
         file === options.unavailable
           ? failure('not-found', 'No peer has it.')

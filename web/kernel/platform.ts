@@ -292,6 +292,8 @@ export interface SandboxHost {
    * the job has none.
    */
   read?(range: FileRange): Promise<Outcome<readonly Uint8Array[]>>;
+  /** Sandboxes with the same key share compiled code, so they must trust each other. */
+  readonly codeCacheKey?: string | undefined;
 }
 
 export interface Sandbox {

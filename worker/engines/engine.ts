@@ -54,6 +54,13 @@ export interface EngineSnapshot {
   readonly follows: boolean;
 }
 
+/** See protocol/sandbox/code-cache.ts, whose size limit the engine must respect. */
+export interface CodeCache {
+  /** What earlier sandboxes have appended, concatenated. */
+  readonly entries: ArrayBuffer;
+  append(entry: Uint8Array): void;
+}
+
 /**
  * Everything available to an engine. It has no network, no storage, and none of the globals that
  * `scrub-globals.ts` removes.
@@ -66,6 +73,7 @@ export interface EngineContext extends Semantics {
   readonly shared: readonly ListedFile[];
   /** The files in the packs among `shared`, if there are any. */
   readonly packed?: PackedFiles | undefined;
+  readonly codeCache?: CodeCache | undefined;
   /** A task for running the current item again, with its clock and random numbers rewound. */
   restartItem?(): object;
   /** Where the job's layer modules can be imported from, by path. */

@@ -25,6 +25,7 @@ const sourceOf = (path: string) => readFile(new URL(path, import.meta.url), 'utf
 export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
   const modules = JSON.stringify({
     lull_worker: amalgamate('lull_worker'),
+    lull_cached_imports: await sourceOf('python/cached_imports.py'),
     lull_program: await sourceOf('python/program.py'),
   });
   const compiler = await sourceOf('python/compile_library.py');

@@ -19,8 +19,10 @@ import {
   type HostToFrame,
   type PausedMessage,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { isCodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
+import { CodeCacheWriter } from './code-cache-writer.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
 
@@ -32,6 +34,7 @@ function relay(host: MessagePort): void {
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let engineUrl: string | undefined;
+  let cacheWriter: CodeCacheWriter | undefined;
   let running: { next: number; readonly end: number } | undefined;
   let loading = false;
   /**
@@ -90,6 +93,10 @@ function relay(host: MessagePort): void {
 
   const fromWorker = (data: unknown) => {
     if (dead) return;
+    if (cacheWriter !== undefined && isCodeCacheEntry(data))
+      return cacheWriter.add(data.entry)
+        ? undefined
+        : die('flood', 'The code overfilled its cache.');
     const request = parseWorkerRequest(data, job);
     if (request === 'wrong')
       return die('garbled', 'The code sent a request that is not valid for its job.');
@@ -158,6 +165,7 @@ function relay(host: MessagePort): void {
         ] as Transferable[]);
         if (running!.next === running!.end) {
           running = undefined;
+          cacheWriter?.flush();
           emit({ type: 'finished' });
         }
         return undefined;
@@ -191,7 +199,9 @@ function relay(host: MessagePort): void {
       case 'prestart':
         return sendToWorker({ ...message, engine: importable(message.engine) });
       case 'open': {
-        const { engine, modules = [] } = message;
+        const { engine, modules = [], codeCache } = message;
+        cacheWriter =
+          codeCache && new CodeCacheWriter(codeCache as Blob, (update) => host.postMessage(update));
         job = message.job;
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
         loading = true;
@@ -202,7 +212,7 @@ function relay(host: MessagePort): void {
         if (engine === undefined) return sendToWorker({ t: 'open', url, job, moduleUrls });
         const imported = importable(engine);
         urls.push(imported.url);
-        return sendToWorker({ t: 'open', url, job, moduleUrls, engine: imported });
+        return sendToWorker({ t: 'open', url, job, moduleUrls, engine: imported, codeCache });
       }
       case 'answer':
         if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
@@ -230,6 +240,8 @@ function relay(host: MessagePort): void {
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
+        // A stop during a long import or item then loses little.
+        cacheWriter?.flush();
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
         const now = awaited.size > 0 ? awaitedSince : performance.now();
         return sendToPage({

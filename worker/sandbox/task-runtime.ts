@@ -21,8 +21,9 @@ import {
   type PausedMessage,
   type WorkerToFrame,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import type { CodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import type { EngineKind, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import type { Engine, Program, EngineContext } from '../engines/engine.ts';
+import type { CodeCache, Engine, Program, EngineContext } from '../engines/engine.ts';
 import { instrumentScopes } from '../engines/instrument-scopes.ts';
 import { js } from '../engines/js.ts';
 import { ResultBatch } from './result-batch.ts';
@@ -55,7 +56,7 @@ const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
   AbortSignal: typeof AbortSignal;
 };
 const post = scope.postMessage.bind(scope) as (
-  message: WorkerToFrame | PausedMessage,
+  message: WorkerToFrame | PausedMessage | CodeCacheEntry,
   transfer?: Transferable[],
 ) => void;
 const clockNow = performance.now.bind(performance);
@@ -210,6 +211,7 @@ async function open({
   job,
   engine,
   moduleUrls,
+  codeCache,
 }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
   try {
     codeUrl = url;
@@ -233,6 +235,7 @@ async function open({
       code,
       shared,
       packed,
+      codeCache: codeCache && (await openCodeCache(codeCache)),
       restartItem: () => itemContext(currentIndex, job, currentCheckpoint).task,
       moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
       read,
@@ -280,6 +283,12 @@ async function open({
   } finally {
     if (codeUrl !== url) revokeObjectURL(codeUrl);
   }
+}
+
+async function openCodeCache(file: FileLike): Promise<CodeCache | undefined> {
+  // The job can do without it.
+  const entries = await bytesOf(file).catch(() => undefined);
+  return entries && { entries, append: (entry) => post({ t: 'compiled', entry }) };
 }
 
 function reportIdle(job: SandboxJob): void {

@@ -1,6 +1,8 @@
 // The host's side of the protocol with one sandbox frame, from loading a job until it is killed.
 import { failure } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
+import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
+import type { CodeCacheSlot } from './code-caches.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
   isPausedMessage,
@@ -37,11 +39,12 @@ interface Loading {
   readonly job: SandboxJob;
   readonly engine: EngineFiles | undefined;
   readonly modules: readonly Blob[];
+  readonly codeCache: CodeCacheSlot | undefined;
 }
 
 export function createInstance(
   port: MessagePort,
-  { job, engine, modules }: Loading,
+  { job, engine, modules, codeCache }: Loading,
   clock: Clock,
   host: SandboxHost,
   close: () => void,
@@ -159,6 +162,10 @@ export function createInstance(
       cancelKill = clock.after(copyMsMax, kill);
       return;
     }
+    if (codeCache !== undefined && isCodeCacheUpdate(event.data)) {
+      codeCache.replace(event.data.cache as Blob);
+      return;
+    }
     const request =
       parseWorkerRequest(event.data, job) ??
       parseSavedState(
@@ -173,7 +180,13 @@ export function createInstance(
   port.addEventListener('messageerror', () => {
     if (state !== 'dead') onFrame(undefined);
   });
-  send({ t: 'open', job, modules, ...(engine !== undefined && { engine }) });
+  send({
+    t: 'open',
+    job,
+    modules,
+    codeCache: codeCache?.initial,
+    ...(engine !== undefined && { engine }),
+  });
   watchdog.start();
 
   let preloaded: readonly Uint8Array[] = [];

@@ -9,6 +9,7 @@
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
+import { CodeCaches } from './code-caches.ts';
 import { engineFiles } from './fetch-engine-files.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable } from './stoppable-code.ts';
@@ -61,6 +62,7 @@ interface WarmFrame {
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   const { clock, url = '/sandbox.html' } = options;
+  const codeCaches = new CodeCaches();
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;
@@ -169,10 +171,12 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (keepWarm && rewarm === undefined) rewarm = clock.after(rewarmAfterMs, makeWarm);
       if (!opened.ok) return opened;
       const frame = opened.value;
+      const codeCache =
+        host.codeCacheKey === undefined ? undefined : codeCaches.open(host.codeCacheKey);
       return success(
         createInstance(
           frame.port,
-          { job, engine: engine.value, modules: modules.value },
+          { job, engine: engine.value, modules: modules.value, codeCache },
           clock,
           host,
           () => closeFrame(frame),

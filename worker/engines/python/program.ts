@@ -7,6 +7,7 @@ import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { allowAnyFileName } from './allow-any-file-name.ts';
+import { BytecodeCache } from './bytecode-cache.ts';
 import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
@@ -71,6 +72,7 @@ export async function openProgram(
   let running: Program | undefined;
   let mount: PackedMount | undefined;
   let wastedMs = 0;
+  const bytecode = context.codeCache && new BytecodeCache(context.codeCache);
 
   async function opened(): Promise<Program> {
     // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
@@ -81,6 +83,7 @@ export async function openProgram(
     allowAnyFileName(python);
     mount = context.packed && new PackedMount(python, context.packed, context.elapsed);
     await putFiles(python, context);
+    if (bytecode !== undefined) cacheImports(python, bytecode);
     running = await programIn(python, context, environment, mount, () => (running = undefined));
     return running;
   }
@@ -137,6 +140,11 @@ async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Pr
     if (path.includes('/')) FS.mkdirTree(path.slice(0, path.lastIndexOf('/')));
     FS.writeFile(path, content, { canOwn: true });
   }
+}
+
+function cacheImports(python: PyodideAPI, cache: BytecodeCache): void {
+  const { sitePackages } = (python as unknown as { readonly _api: Installer })._api;
+  (python.pyimport('lull_cached_imports.cache_imports') as PyCallable)(sitePackages, cache);
 }
 
 async function programIn(

@@ -141,6 +141,7 @@ export type HostToFrame =
       readonly job: SandboxJob;
       readonly engine?: EngineFiles;
       readonly modules?: readonly FileLike[];
+      readonly codeCache?: FileLike | undefined;
     }
   | HostResponse
   | SaveRequest
@@ -176,6 +177,7 @@ export type FrameToWorker =
       readonly job: SandboxJob;
       readonly moduleUrls: readonly string[];
       readonly engine?: ImportableEngine;
+      readonly codeCache?: FileLike | undefined;
     }
   | HostResponse
   | SaveRequest

@@ -21,6 +21,7 @@ import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.t
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
+import { codeCacheKeyOf } from './code-cache-key.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
 import { batchSpans, type InputSpan, type BatchSpan, type SegmentReader } from './input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
@@ -474,7 +475,7 @@ export function loadableOf(
     resultItemBytesMax: itemBytesMaxOf(manifest),
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
   };
-  return { job, read: deps.shared(manifest) };
+  return { job, read: deps.shared(manifest), codeCacheKey: codeCacheKeyOf(manifest) };
 }
 
 /**

@@ -49,7 +49,7 @@ interface PooledSandbox {
 const isIdle = ({ cancelExpiry }: PooledSandbox) => cancelExpiry !== undefined;
 
 /** A job's code, and the reader for its shared files. */
-export interface LoadableJob {
+export interface LoadableJob extends Pick<SandboxHost, 'codeCacheKey'> {
   readonly job: SandboxJob;
   readonly read: NonNullable<SandboxHost['read']>;
 }
@@ -146,7 +146,7 @@ export class SandboxPool {
 
   #open(
     key: string,
-    { job, read }: LoadableJob,
+    { job, read, codeCacheKey }: LoadableJob,
     handle: SandboxHandle,
   ): Promise<Outcome<SandboxLoadResult>> {
     const { runtime, memoryMiB } = job;
@@ -196,6 +196,7 @@ export class SandboxPool {
           },
           probe: this.onProbe,
           read,
+          codeCacheKey,
         })
         .then(
           (opened) => {

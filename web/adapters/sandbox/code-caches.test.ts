@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
+import { CodeCaches } from './code-caches.ts';
+
+test('evicts the least recently used cache when they grow too large together', () => {
+  const caches = new CodeCaches();
+  const full = new Blob([new Uint8Array(codeCacheBytesMax)]);
+  caches.open('a').replace(full);
+  caches.open('b').replace(full);
+  caches.open('a');
+  caches.open('c').replace(new Blob(['c']));
+  expect(['a', 'b', 'c'].map((key) => caches.open(key).initial.size)).toEqual([full.size, 0, 1]);
+});

@@ -1,0 +1,32 @@
+// The relay's part of the code cache (protocol/sandbox/code-cache.ts): bounds and batches entries.
+import {
+  codeCacheBytesMax,
+  entryCostOf,
+  type CodeCacheUpdate,
+} from '../../web/kernel/protocol/sandbox/code-cache.ts';
+
+export class CodeCacheWriter {
+  readonly #added: Uint8Array<ArrayBuffer>[] = [];
+  #freeBytes: number;
+
+  constructor(
+    private cache: Blob,
+    private readonly send: (update: CodeCacheUpdate) => void,
+  ) {
+    this.#freeBytes = codeCacheBytesMax - cache.size;
+  }
+
+  /** False if it does not fit. */
+  add(entry: Uint8Array): boolean {
+    if ((this.#freeBytes -= entryCostOf(entry)) < 0) return false;
+    // A Blob cannot be made of a resizable buffer.
+    this.#added.push(entry.slice());
+    return true;
+  }
+
+  flush(): void {
+    if (this.#added.length === 0) return;
+    this.cache = new Blob([this.cache, ...this.#added.splice(0)]);
+    this.send({ t: 'code-cache', cache: this.cache });
+  }
+}
