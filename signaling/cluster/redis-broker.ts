@@ -1,6 +1,7 @@
 // Redis as the broker between the servers of one site. Only its publish and subscribe are used:
 // nothing is stored in it.
-import { createClient } from '@redis/client';
+import { createRequire } from 'node:module';
+import type * as Redis from '@redis/client';
 import { backoffMs } from '../../web/kernel/lib/async/backoff.ts';
 import { defaultServerLimits } from '../limits.ts';
 import type { ClusterBroker } from './server-cluster.ts';
@@ -18,6 +19,8 @@ const silenceMs = defaultServerLimits.serverSilentMs * 0.6;
  * @throws if the URL is invalid
  */
 export function redisBroker(url: string): ClusterBroker {
+  // Most sites have no Redis, and its client is slow to load.
+  const { createClient } = createRequire(import.meta.url)('@redis/client') as typeof Redis;
   let client = createClient({
     url,
     disableOfflineQueue: true,

@@ -1,6 +1,9 @@
 // The command line's main module: handles signals, dispatches the command and sets the exit code.
 // Built to dist/terminal/main.js, and started by lull.mjs.
 import { closeSync } from 'node:fs';
+import module from 'node:module';
+import { join } from 'node:path';
+import { cacheFolder } from '../node/folders.ts';
 import { LullError } from '../sdk/errors.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
 import { UsageError } from './commands/definition.ts';
@@ -12,6 +15,11 @@ import { exitCodes, stderrReporter, type CommandContext } from './command-contex
  */
 const sameInterruptMs = 500;
 const flushMsMax = 1_000;
+
+// Compiling a command's modules is the largest part of its start. Node 20 has no such cache.
+(module as { enableCompileCache?(folder: string): unknown }).enableCompileCache?.(
+  join(cacheFolder(process.env), 'node'),
+);
 
 const shutdown = new AbortController();
 const exitCode = await main();

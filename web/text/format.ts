@@ -23,14 +23,16 @@ export function numberFormats(locale: string): NumberFormats {
       minimumFractionDigits: digits,
       maximumFractionDigits: digits,
     });
-  const [integer, one, two] = [of(0), of(1), of(2)];
+  // On demand: the first one loads the locale's data, which would delay every command.
+  const fixedFormats: Intl.NumberFormat[] = [];
+  const fixed = (digits: number) => (fixedFormats[digits] ??= of(digits));
   const significantFormat = (digits: number) =>
     new Intl.NumberFormat(english ? 'en' : locale, { maximumSignificantDigits: digits });
   const significantFormats: Intl.NumberFormat[] = [];
   const spaced = (text: string) => (english ? text.replaceAll(',', '\u202f') : text);
   return {
-    count: (n) => spaced(integer.format(Math.round(n))),
-    decimal: (n, digits) => spaced((digits === 0 ? integer : digits === 1 ? one : two).format(n)),
+    count: (n) => spaced(fixed(0).format(Math.round(n))),
+    decimal: (n, digits) => spaced(fixed(Math.min(digits, 2)).format(n)),
     figure: (n, digits) =>
       spaced((significantFormats[digits] ??= significantFormat(digits)).format(n)),
   };
