@@ -2,7 +2,7 @@
 import { failure } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
 import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
-import type { CodeCacheSlot } from './code-caches.ts';
+import type { CodeCacheSlot } from './code-cache-store.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
   isPausedMessage,

@@ -9,7 +9,7 @@
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
-import { CodeCaches } from './code-caches.ts';
+import { CodeCacheStore } from './code-cache-store.ts';
 import { engineFiles } from './fetch-engine-files.ts';
 import { layerSources } from './layer-sources.ts';
 import { asStoppable } from './stoppable-code.ts';
@@ -62,7 +62,7 @@ interface WarmFrame {
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   const { clock, url = '/sandbox.html' } = options;
-  const codeCaches = new CodeCaches();
+  const codeCaches = new CodeCacheStore();
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;

@@ -3,7 +3,7 @@
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { staysWarm } from '../../lib/jobs/runtimes.ts';
-import type { Cancel, Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
+import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
 import type {
   EngineKind,
   Pace,
@@ -13,6 +13,7 @@ import type {
   SandboxJob,
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../runtime/timer.ts';
 import { sandboxesToEvict, type Allowance } from './sandbox-retention.ts';
 
 export const idleSandboxMs = 10_000;
@@ -41,12 +42,10 @@ interface PooledSandbox {
   readonly key: string;
   readonly job: SandboxJob;
   readonly sandbox: LoadedSandbox;
+  readonly expiry: Timer;
   heapBytes: number;
-  /** Set while it is idle. */
-  cancelExpiry: Cancel | undefined;
+  isIdle: boolean;
 }
-
-const isIdle = ({ cancelExpiry }: PooledSandbox) => cancelExpiry !== undefined;
 
 /** A job's code, and the reader for its shared files. */
 export interface LoadableJob extends Pick<SandboxHost, 'codeCacheKey'> {
@@ -99,8 +98,8 @@ export class SandboxPool {
   ): Promise<Outcome<SandboxLoadResult>> {
     const idle = this.#idle().find((one) => one.key === key);
     if (idle !== undefined) {
-      idle.cancelExpiry?.();
-      idle.cancelExpiry = undefined;
+      idle.expiry.cancel();
+      idle.isIdle = false;
       handle.attach(idle.sandbox);
       this.#trim(key);
       return success({ state: 'ready', sandbox: idle.sandbox });
@@ -141,7 +140,7 @@ export class SandboxPool {
   }
 
   #idle(): PooledSandbox[] {
-    return [...this.#sandboxes].filter(isIdle);
+    return [...this.#sandboxes].filter(({ isIdle }) => isIdle);
   }
 
   #open(
@@ -182,12 +181,13 @@ export class SandboxPool {
           this.#release(pooled);
         },
         kill: () => {
-          pooled.cancelExpiry?.();
+          pooled.expiry.cancel();
           this.#sandboxes.delete(pooled);
           instance?.kill();
         },
       };
-      const pooled: PooledSandbox = { key, job, sandbox, heapBytes: 0, cancelExpiry: undefined };
+      const expiry = new Timer(this.clock, () => sandbox.kill());
+      const pooled: PooledSandbox = { key, job, sandbox, expiry, heapBytes: 0, isIdle: false };
       void this.sandbox
         .open(loadTimeouts > 0 ? { ...job, loadTimeouts } : job, {
           event: (event) => {
@@ -215,9 +215,9 @@ export class SandboxPool {
   #release(pooled: PooledSandbox): void {
     if (!this.#sandboxes.delete(pooled)) return;
     this.#sandboxes.add(pooled);
+    pooled.isIdle = true;
     // It must outlast the core's cooldown, or all the allowed time would go into loading.
-    const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
-    pooled.cancelExpiry = this.clock.after(idleMs, () => pooled.sandbox.kill());
+    pooled.expiry.restart((idleSandboxMs * 100) / this.pace().shareOfTime);
   }
 
   #observe(pooled: PooledSandbox, event: SandboxEvent): void {

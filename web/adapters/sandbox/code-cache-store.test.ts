@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { codeCacheBytesMax } from '../../kernel/protocol/sandbox/code-cache.ts';
-import { CodeCaches } from './code-caches.ts';
+import { CodeCacheStore } from './code-cache-store.ts';
 
 test('evicts the least recently used cache when they grow too large together', () => {
-  const caches = new CodeCaches();
+  const caches = new CodeCacheStore();
   const full = new Blob([new Uint8Array(codeCacheBytesMax)]);
   caches.open('a').replace(full);
   caches.open('b').replace(full);

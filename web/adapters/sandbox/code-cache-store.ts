@@ -11,7 +11,7 @@ export interface CodeCacheSlot {
   replace(cache: Blob): void;
 }
 
-export class CodeCaches {
+export class CodeCacheStore {
   /** The most recently used last. */
   readonly #byKey = new Map<string, Blob>();
 
