@@ -71,7 +71,7 @@ function importsOf(file: string): Import[] {
   const statements = text.matchAll(
     /^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm,
   );
-  const dynamic = text.matchAll(/(\btypeof )?\bimport\('([^']+)'\)/g);
+  const dynamic = text.matchAll(/(\btypeof )?\b(?:import|createRequire\([\w.]+\))\('([^']+)'\)/g);
   return [...statements, ...dynamic].map(([, type, target = '']) => ({
     from: file,
     to: target.startsWith('.') ? path.posix.join(path.posix.dirname(file), target) : target,
