@@ -11,7 +11,7 @@ import {
   unscrubbedPage,
   type AttackEnvironment,
 } from './attacks/attempt.ts';
-import { inspector, tamperer, traces, victimWheel } from './attacks/caches.ts';
+import { inspector, lingerer, tamperer, traces, victimWheel } from './attacks/caches.ts';
 import { expectKnownGlobals } from './attacks/globals.ts';
 import { dosCases, hostileMessages, hostileResults } from './attacks/force.ts';
 import type { RunOptions, RunReport } from './attacks/host.ts';
@@ -345,6 +345,17 @@ test("no cache carries anything from one submitter's job to another's", async ()
   } finally {
     await close();
   }
+});
+
+test('Python that keeps computing after its last result does not get to stay warm', async () => {
+  const page = await openRange(browser);
+  const report = await runInJob(page, lingerer, {
+    runtime: 'python',
+    itemMs: 2_000,
+    withinMs: 60_000,
+  });
+  expect(report).toMatchObject({ ended: 'item-time', finished: 0 });
+  await page.context().close();
 });
 
 test('hostile messages and results reach the page only as data', async () => {

@@ -23,7 +23,24 @@ def run(item):
     return traces()
 `;
 
-/** Appended to both. */
+/** Leaves an endless loop behind while the runtime packs its last result. */
+export const lingerer = `
+import js
+from pyodide.ffi import create_proxy
+
+def spin():
+    while True:
+        pass
+
+def pack_times(times):
+    js.queueMicrotask(create_proxy(spin))
+    return js.Float32Array.new(times)
+
+def run(item):
+    js.Reflect.set(js.Float32Array, "from", create_proxy(pack_times))
+`;
+
+/** Appended to `tamperer` and `inspector`. */
 export const traces = `
 def traces():
     import js, os, sys, victim, zipfile

@@ -17,7 +17,7 @@ export interface RunOptions {
   readonly runtime?: RangeRuntime;
   /** `bytes`: the content, or a number of zero bytes. */
   readonly shared?: readonly {
-    readonly role: 'data' | 'program' | 'stoppable' | 'listing' | 'pack' | 'package';
+    readonly role: 'data' | 'program' | 'stoppable' | 'listing' | 'pack';
     readonly path: string;
     readonly bytes: readonly number[] | number;
   }[];
