@@ -23,6 +23,7 @@ export interface RunOptions {
   }[];
   /** The index of a shared file that no peer has. */
   readonly unavailable?: number;
+  readonly codeCacheKey?: string;
   readonly args?: unknown;
   readonly items?: number;
   readonly itemMs?: number;
@@ -148,6 +149,7 @@ async function runInJob(code: string, options: RunOptions = {}): Promise<RunRepo
     },
     {
       event: (event) => void onEvent(event),
+      codeCacheKey: options.codeCacheKey,
       read: async ({ file, from, end: to }) =>
         file === options.unavailable
           ? failure('not-found', 'No peer has it.')

@@ -66,7 +66,7 @@ def start_gateway(site: str, is_named: bool) -> str:
         if time.monotonic() > deadline:
             _release(child)
             raise _start_failure(f"it was not ready after {_START_TIMEOUT_SECONDS} s", site)
-        time.sleep(0.05)
+        time.sleep(0.01)
     output = (folder / "log").read_text(errors="replace").splitlines()
     messages = [line.removeprefix("lull: ") for line in output if line.startswith("lull: ")]
     if not messages and (settings or not shutil.which("node")):
