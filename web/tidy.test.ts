@@ -94,7 +94,7 @@ const layers: readonly {
   { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
   {
     layer: 'platform',
-    files: /^web\/kernel\/(platform|service|group-caller|find-store-nodes|call-watchdog)\.ts$/,
+    files: /^web\/kernel\/(platform|service|pace|group-caller|find-store-nodes|call-watchdog)\.ts$/,
     uses: ['lib', 'runtime', 'protocol'],
   },
   {
@@ -495,9 +495,9 @@ const recorded = {
     hello: '6a5894b741da523d',
     ledger: '180833f24a487eb8',
     shards: '42ff6079511122ce',
-    membership: '75eee461507335fd',
+    membership: 'f31bfad9d7fc11b2',
     names: '8d30799f801779e3',
-    network: 'c36fda607a2a732e',
+    network: '820a23ccd5d8f768',
     queue: '8c80af6cc0aaa46c',
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',

@@ -9,8 +9,8 @@ import { bootstrapMedian } from './statistics.ts';
 
 const windows = 6;
 const windowMs = 10_000;
-/** The time for a new group to open its links and for its members to discover each other. */
-const settleMs = 15_000;
+/** The time for a new group to open its links and become idle. */
+const settleMs = 30_000;
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
 /** The average share of a core that one browser uses, for each window. */
@@ -32,8 +32,8 @@ async function shares(profiles: readonly Profile[]): Promise<number[]> {
 
 export async function idle(server: Server): Promise<void> {
   for (const [tabs, target] of [
-    [1, 0.03],
-    [4, 0.05],
+    [1, 0.01],
+    [4, 0.01],
   ] as const) {
     const profiles = await Promise.all(Array.from({ length: tabs }, () => Profile.open()));
     try {

@@ -1,5 +1,5 @@
 // Counts a page's WebRTC traffic in both directions from the browser's statistics, including packet
-// headers.
+// headers. The browser's own connectivity checks (STUN) are not included.
 import type { Page } from 'playwright';
 
 /** IPv4 and UDP headers. */

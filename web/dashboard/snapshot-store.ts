@@ -1,5 +1,6 @@
 // The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
 import { createStore, type StoreApi } from 'zustand/vanilla';
+import { shallow } from 'zustand/vanilla/shallow';
 import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
@@ -174,7 +175,8 @@ export function connectSnapshots(
   let sampledAtMs = performance.now();
   const timer = setInterval(() => {
     const { lastHour, resources, jobs, jobRates } = store.getState();
-    set({ jobRates: sampleRates(jobRates, jobs ?? []) });
+    const rates = sampleRates(jobRates, jobs ?? []);
+    if (!shallow(rates, jobRates)) set({ jobRates: rates });
     const now = performance.now();
     if (now - sampledAtMs < activitySampleMs - tickMs / 2) return;
     set({

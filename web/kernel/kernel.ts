@@ -177,6 +177,7 @@ class Boot {
       ],
       deliver: (message, from) => dispatcher.receive(message, from),
       changed: (links) => context.publish('links', { links: [...links] }),
+      transferring: () => context.publish('transfer', {}),
       linked: (peer) => dispatcher.resubscribe(peer),
       introduced: (peer) => introductions.dial(peer),
     });

@@ -18,6 +18,8 @@ export const probeEveryMs = 500;
 export const probePeers = 2;
 export const suspectAfterMs = 2_000;
 export const goneAfterMs = 10_000;
+/** An idle tab's periodic work runs this many times less often. */
+export const idleSlowdown = 10;
 export const linkFillEveryMs = 350;
 export const connectTimeoutMs = 8_000;
 

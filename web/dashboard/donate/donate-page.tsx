@@ -31,7 +31,8 @@ export function DonatePage() {
   const running = useSnapshot((snapshot) => snapshot.running.value);
   const waitingFor = useSnapshot((snapshot) => snapshot.contributed.waitingFor);
   const secondTab = useSnapshot(isSecondTab);
-  const now = useNow(1_000, resources !== null);
+  const showsSeconds = running.length > 0 || typeof resources?.value.resumesInMs === 'number';
+  const now = useNow(showsSeconds ? 1_000 : 30_000);
   const { lull, durable, donor } = useDeps();
   const { run, busy, error } = useCommand();
   const start = () => run(() => startDonating({ lull, durable }));

@@ -75,7 +75,7 @@ describe('the Donate page', () => {
     expect(donationStatusOf(state({}), [], 0, '').ring).toEqual({
       share: 0,
       text: 'ready',
-      below: 'idle 4 min 12 s',
+      below: 'idle 4 min',
     });
     expect(donationStatusOf(state({}), [run], 0, '').message).toMatch(
       /1 of 4 cores is computing\. Touch this page and it stops/,

@@ -19,6 +19,12 @@ const pausingMessage = 'It pauses between parts, to stay within your share of ti
 
 const cores = (n: number) => (n === 1 ? '1 core' : `${n} cores`);
 
+/** In whole minutes, so that a page with nothing to do is not painted every second. */
+function idleFor(ms: number): string {
+  if (ms < 60_000) return 'idle';
+  return `idle ${ms < 3_600_000 ? `${Math.floor(ms / 60_000)} min` : formatWholeSeconds(ms)}`;
+}
+
 /** @param ageMs how long ago `resources` was published */
 export function donationStatusOf(
   resources: ResourceState,
@@ -106,7 +112,7 @@ function mainStatus(
     case 'idle': {
       const always = limits.whenBusy === 'ignore';
       const computing = `${busy} of ${cores(resources.coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing`;
-      const quiet = `idle ${formatWholeSeconds(resources.quietMs + ageMs)}`;
+      const quietMs = resources.quietMs + ageMs;
       const message =
         busy > 0
           ? always
@@ -122,7 +128,7 @@ function mainStatus(
         ring: {
           share: max === 0 ? 0 : busy / max,
           text: busy > 0 ? cores(busy) : 'ready',
-          below: busy > 0 ? `computing · ${quiet}` : quiet,
+          below: busy > 0 ? `computing · idle ${formatWholeSeconds(quietMs)}` : idleFor(quietMs),
         },
       };
     }

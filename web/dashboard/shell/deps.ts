@@ -66,12 +66,14 @@ export function useDeps(): DashboardDeps {
 export const useSnapshot = <T>(select: (snapshot: DashboardSnapshot) => T): T =>
   useStore(useDeps().snapshots, select);
 
-/** performance.now(), updated every `everyMs` while `on`. */
+/** performance.now(), updated every `everyMs` while `on` and the page is visible. */
 export function useNow(everyMs: number, on = true): number {
   const [now, setNow] = useState(() => performance.now());
   useEffect(() => {
     if (!on) return;
-    const timer = setInterval(() => setNow(performance.now()), everyMs);
+    const timer = setInterval(() => {
+      if (!document.hidden) setNow(performance.now());
+    }, everyMs);
     return () => clearInterval(timer);
   }, [everyMs, on]);
   return now;

@@ -46,6 +46,8 @@ export interface NetworkManagerOptions {
   readonly linked: (peer: PeerId) => void;
   /** Opens a link through other members, when the transport has no signaling server. */
   readonly introduced: (peer: PeerId) => Promise<Outcome<Link>>;
+  /** A transfer of buffers has begun. */
+  readonly transferring?: () => void;
 }
 
 /**
@@ -113,7 +115,9 @@ export class NetworkManager implements RemoteSender {
   #state: 'new' | 'running' | 'stopped' = 'new';
 
   constructor(private readonly options: NetworkManagerOptions) {
-    this.#calls = new RpcCalls(options.platform, options.self, options.deliver);
+    this.#calls = new RpcCalls(options.platform, options.self, options.deliver, () =>
+      options.transferring?.(),
+    );
     this.#relay = new Relay(options.platform, options.self, this.#calls, (peer) =>
       this.#sessions.get(peer),
     );

@@ -90,6 +90,7 @@ export class RpcCalls {
     private readonly platform: Platform,
     private readonly self: Self,
     private readonly deliver: (message: Message, from: Caller) => Promise<Reply>,
+    private readonly onTransfer: () => void,
   ) {}
 
   /** Never rejects. Its own faults are 'overloaded', 'too-late' and 'unreachable'. */
@@ -119,6 +120,7 @@ export class RpcCalls {
         );
       const buffers = header.buffers.map((buffer) => buffer.bytes);
       const moves = totalLengthOf(buffers) > 0;
+      if (moves) this.onTransfer();
       const { clock } = this.platform;
       const upload = new UploadProgress(carrier);
       const endsAt = clock.now() + Math.max(waitMs, callTimeoutMsMax);
@@ -173,6 +175,7 @@ export class RpcCalls {
    * complete and its buffers are not needed.
    */
   begin(frame: CallFrame, carrier: FrameCarrier): IncomingFrame | undefined {
+    if ('buffers' in frame && hasBuffers(frame)) this.onTransfer();
     switch (frame.t) {
       case 'request':
         return this.#beginServing(frame, carrier);

@@ -128,6 +128,19 @@ export const membershipContract = contract({
     unreached: { query: operation('local', empty, v.strictObject({ peers: natural })) },
     /** This tab's offer, as set by resources. */
     offer: { replace: operation('local', offerSchema, empty) },
+    /** Whether this tab knows of unfinished work, for which failures must be detected quickly. */
+    work: {
+      update: operation(
+        'local',
+        v.strictObject({ kind: v.picklist(['jobs', 'apps']), pending: v.boolean() }),
+        empty,
+      ),
+    },
   },
-  publishes: { view: groupViewSchema, neighbourhood: neighbourhoodSchema },
+  publishes: {
+    view: groupViewSchema,
+    neighbourhood: neighbourhoodSchema,
+    /** On every change. A tab is not idle when it starts. */
+    pace: v.strictObject({ idle: v.boolean() }),
+  },
 });

@@ -134,5 +134,7 @@ export const networkContract = contract({
   publishes: {
     /** All open links, on every change. */
     links: v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) }),
+    /** This tab has begun to send a request with buffers, or to receive buffers. */
+    transfer: empty,
   },
 });

@@ -9,13 +9,13 @@
 // a revoked credential is a log entry with a newly signed manifest, so all members switch between
 // the same two calls.
 import type { ObjectId, PeerId } from '../../lib/ids.ts';
+import { pacedEvery, reportWork } from '../../pace.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
 import { appsContract } from '../../protocol/contracts/apps.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
-import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../find-store-nodes.ts';
 import { CoreLeases } from './replica/core-leases.ts';
@@ -24,7 +24,12 @@ import { createAppClientHandlers } from './handlers/client-handlers.ts';
 import { createAppReplicationHandlers } from './handlers/replication-handlers.ts';
 import type { KeeperDeps } from './keeper/keeper.ts';
 import { KeeperManager } from './keeper/keeper-manager.ts';
-import { appMembersOf, replacedState, type RegisteredApp } from './registry/registered-app.ts';
+import {
+  appMembersOf,
+  hasAppEnded,
+  replacedState,
+  type RegisteredApp,
+} from './registry/registered-app.ts';
 import { AppObjects } from './snapshots/app-object-store.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
@@ -40,7 +45,6 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   const { clock } = platform;
   const stores = { peers: [] as readonly PeerId[], searchAt: -Infinity };
   let resources: ResourceState | undefined;
-  const tickTimer = new Timer(scope, () => tick());
   let findOwnAt = -Infinity;
   let loaded: Promise<unknown> = Promise.resolve();
 
@@ -100,6 +104,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
 
   const publish = () => {
     primaries.notifyChanged();
+    reportWork(context, { kind: 'apps', pending: !registry.all.every(hasAppEnded) });
     context.publish('apps', {
       apps: registry.all.map((app) => ({
         id: app.id,
@@ -115,7 +120,6 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   };
 
   const tick = () => {
-    tickTimer.restart(tickEveryMs);
     if (registry.evictExpired()) publish();
     if (clock.now() >= findOwnAt) {
       findOwnAt = clock.now() + findOwnEveryMs;
@@ -203,6 +207,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
         keepers.tick();
         return registry.findOwn();
       });
+      pacedEvery(context, tickEveryMs, tick);
       tick();
       publish();
     },

@@ -4,6 +4,7 @@
 import { isHex32, type GroupId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { bridgeHeartbeatMs } from '../../limits.ts';
+import { pacedEvery } from '../../pace.ts';
 import {
   groupAliasesMax,
   groupsContract,
@@ -198,7 +199,10 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         changed();
       });
       scope.every(idleCheckEveryMs, () => void context.ask(networkContract, 'links', 'drop', {}));
-      scope.every(() => groupsTickMs * (0.9 + 0.2 * platform.random.fraction()), tick);
+      // Neighbouring groups rely on heartbeats even while this one is idle.
+      const isSolitary = () => local.neighbours.entries.size === 0;
+      const jitteredMs = () => groupsTickMs * (0.9 + 0.2 * platform.random.fraction());
+      context.watch(groupsContract, 'view', pacedEvery(context, jitteredMs, tick, isSolitary));
       tick();
       publish();
     },

@@ -2,6 +2,7 @@
 // publishes who is there.
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
+import { pacedEvery } from '../../pace.ts';
 import type { Neighbourhood, Platform } from '../../platform.ts';
 import {
   lookingForOthers,
@@ -51,12 +52,13 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     joined: () => views.publishNow(),
     changed: (urgent) => onViewChanged(urgent),
   });
-  const { swim, barrier, dialler } = driver;
+  const { swim, barrier, dialler, idleness } = driver;
 
   const onViewChanged = (urgent: boolean) => {
     if (scope.isClosed) return;
-    if (urgent) views.publishNow();
-    else views.publishSoon();
+    if (!urgent) return views.publishSoon();
+    idleness.wake();
+    views.publishNow();
   };
 
   const setSignaling = (state: Signaling, reason: string) => {
@@ -144,7 +146,8 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       if (scope.isClosed) return;
       context.watch(networkContract, 'links', (body) => driver.onLinks(body.links));
       driver.onLinks(links.value.body.links);
-      scope.every(tickEveryMs, () => driver.tick());
+      context.watch(networkContract, 'transfer', () => idleness.wake());
+      pacedEvery(context, tickEveryMs, () => driver.tick());
       driver.tick();
       platform.directory.start(
         {
@@ -170,7 +173,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
             if (!scope.isClosed && placed) publishNeighbourhood(neighbourhood);
           },
           joined: ({ peer }) => {
-            if (!scope.isClosed) dialler.planner.onJoined(peer, clock.now());
+            if (scope.isClosed) return;
+            dialler.planner.onJoined(peer, clock.now());
+            idleness.wake();
           },
           left: (peer) => {
             if (scope.isClosed) return;
@@ -191,7 +196,7 @@ function handlersOf(
   driver: SwimDriver,
   view: () => GroupView,
 ): Service<typeof membershipContract>['handlers'] {
-  const { swim, barrier, dialler, prober } = driver;
+  const { swim, barrier, dialler, idleness, prober } = driver;
   return {
     probes: prober.handlers,
     members: {
@@ -210,6 +215,12 @@ function handlersOf(
       query: () => ({
         peers: dialler.planner.unreachable().filter((peer) => !swim.isMember(peer)).length,
       }),
+    },
+    work: {
+      update: ({ kind, pending }) => {
+        idleness.setWork(kind, pending);
+        return {};
+      },
     },
     offer: {
       replace: (offer) => {

@@ -5,6 +5,7 @@ import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { ServiceContext } from '../../service.ts';
 import { MemberDialler } from './dialler.ts';
+import { IdleDetector } from './idle-detector.ts';
 import { JoinBarrier } from './join-barrier.ts';
 import { createProber } from './prober.ts';
 import { Swim } from './swim.ts';
@@ -24,6 +25,7 @@ export class SwimDriver {
   readonly swim: Swim;
   readonly barrier: JoinBarrier;
   readonly dialler: MemberDialler;
+  readonly idleness: IdleDetector;
   readonly prober: ReturnType<typeof createProber>;
   #openLinks: readonly PeerContact[] = [];
 
@@ -34,6 +36,10 @@ export class SwimDriver {
   ) {
     const { clock, random } = context.platform;
     this.swim = new Swim(contact, () => random.fraction(), clock.now(), 1);
+    this.idleness = new IdleDetector(clock, (idle) => {
+      context.publish('pace', { idle });
+      this.feed({ type: 'pace', idle });
+    });
     this.barrier = new JoinBarrier(() => this.swim.members(), host.joined);
     this.dialler = new MemberDialler(
       context,
@@ -62,6 +68,7 @@ export class SwimDriver {
 
   tick(): void {
     this.feed({ type: 'tick' });
+    this.idleness.check();
     if (this.#mayDial()) {
       for (const peer of this.swim.alive())
         this.dialler.planner.onGossip(peer, this.context.platform.clock.now());
@@ -99,12 +106,14 @@ export class SwimDriver {
     this.#planLinks();
   }
 
-  #perform(effect: Exclude<SwimEffect, { type: 'changed' }>): Promise<unknown> {
+  #perform(effect: Exclude<SwimEffect, { type: 'changed' }>): Promise<unknown> | void {
     switch (effect.type) {
       case 'ping':
         return this.prober.ping(effect.target, effect.gossip, effect.all);
       case 'ping-req':
         return this.prober.pingReq(effect.target, effect.helpers);
+      case 'wake':
+        return this.idleness.wake();
       case 'unlink':
         return this.context.ask(networkContract, 'links', 'delete', { peer: effect.peer });
     }

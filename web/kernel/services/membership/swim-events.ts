@@ -20,6 +20,8 @@ export interface GossipPayload {
 
 export type SwimEvent =
   | { readonly type: 'tick' }
+  /** While the tab is idle, ticks are `idleSlowdown` times as far apart. */
+  | { readonly type: 'pace'; readonly idle: boolean }
   /** All open links, as proven by the handshake. */
   | { readonly type: 'links'; readonly links: readonly PeerContact[] }
   | { readonly type: 'ping'; readonly from: PeerId; readonly gossip: GossipPayload }
@@ -52,4 +54,6 @@ export type SwimEffect =
   | { readonly type: 'ping-req'; readonly target: PeerId; readonly helpers: readonly PeerId[] }
   /** `urgent`: a member joined, left, or is suspected. */
   | { readonly type: 'changed'; readonly urgent: boolean }
+  /** Something has happened that must be followed up at full pace. */
+  | { readonly type: 'wake' }
   | { readonly type: 'unlink'; readonly peer: PeerId };

@@ -11,6 +11,7 @@ import { peerBelongsTo, type PeerId } from '../../lib/ids.ts';
 import {
   goneAfterMs,
   groupPeersMax,
+  idleSlowdown,
   probeEveryMs,
   probePeers,
   suspectAfterMs,
@@ -44,7 +45,7 @@ import {
 /** The interval of 'tick'. Every second tick starts a protocol period. */
 export const tickEveryMs = probeEveryMs / 2;
 /** A tick this late means that this tab was frozen, so no member is blamed for the silence. */
-const thawAfterMs = 1_500;
+const thawAfterMs = 1_250;
 export const membersMax = groupPeersMax * 2 - 1;
 export const tombstonesMax = 256;
 const rumoursPerProbeMax = 12;
@@ -67,6 +68,8 @@ export class Swim {
   #fullSyncAt = -Infinity;
   #fullSyncGapMs = fullSyncGapMs;
   #tickedAt: number;
+  #isIdle = false;
+  #wokeAt = -Infinity;
   #ticks = 0;
   #rounds = 0;
   #effects: SwimEffect[] = [];
@@ -96,10 +99,14 @@ export class Swim {
     this.#now = now;
     this.#effects = [];
     // This comes first, or pings that timed out while this tab was frozen would count as misses.
-    if (now - this.#tickedAt > thawAfterMs) this.#thaw();
+    if (now - this.#tickDueAt() > thawAfterMs) this.#thaw();
     switch (event.type) {
       case 'tick':
         this.#tick();
+        break;
+      case 'pace':
+        this.#isIdle = event.idle;
+        if (!event.idle) this.#tickedAt = this.#wokeAt = now;
         break;
       case 'links':
         this.#onLinks(event.links);
@@ -141,6 +148,7 @@ export class Swim {
         this.#move(event.stay);
         break;
       case 'offer':
+        if (isSignificantOfferChange(this.#offer.offer, event.offer)) this.#wake();
         this.#offer.set(event.offer, now);
         this.#changed(false);
         break;
@@ -203,6 +211,10 @@ export class Swim {
     return membersOf(this.self, this.#offer.offer, this.#members.values());
   }
 
+  #tickDueAt(): number {
+    return this.#tickedAt + tickEveryMs * (this.#isIdle ? idleSlowdown : 1);
+  }
+
   #tick(): void {
     this.#tickedAt = this.#now;
     this.#ticks++;
@@ -242,7 +254,7 @@ export class Swim {
       this.fraction,
     );
     for (const { peer } of urgent) this.#ping(peer);
-    for (const [at, { peer }] of routine.slice(0, probePeers).entries())
+    for (const [at, { peer }] of routine.slice(0, this.#isIdle ? 1 : probePeers).entries())
       this.#ping(peer, isFullSync && at === 0);
   }
 
@@ -253,7 +265,8 @@ export class Swim {
       if (this.#now - member.suspectAt >= goneAfterMs - suspectAfterMs) this.#confirmGone(member);
     } else if (
       member.misses >= 2 &&
-      this.#now - member.heardAt >= suspectAfterMs &&
+      // An idle tab hardly asks, so of the silence before it woke only one period counts.
+      this.#now - Math.max(member.heardAt, this.#wokeAt - probeEveryMs) >= suspectAfterMs &&
       this.#now - member.pingReqAt >= indirectAckMs
     ) {
       this.#suspect(member);
@@ -471,6 +484,7 @@ export class Swim {
     if (member === undefined || !member.pinging) return;
     member.pinging = false;
     member.misses++;
+    this.#wake();
     // Ping-reqs become rarer as the silence lasts. A suspected member gets only one helper, because
     // it can refute the suspicion itself.
     const suspected = member.status === 'suspect';
@@ -577,5 +591,9 @@ export class Swim {
 
   #changed(urgent: boolean): void {
     this.#effects.push({ type: 'changed', urgent });
+  }
+
+  #wake(): void {
+    this.#effects.push({ type: 'wake' });
   }
 }

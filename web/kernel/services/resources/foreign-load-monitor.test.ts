@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Machine } from '../../platform.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
@@ -142,4 +142,25 @@ test('does not stop one worker on many cores because a scout is interrupted occa
   const { clock, load } = tab(8, 1, () => 0.06);
   await clock.advance(60_000);
   expect(load.window).toBe(Infinity);
+});
+
+test('rests while no worker runs, and detects a competing program once one does', async () => {
+  const clock = new VirtualClock();
+  let running = 0;
+  const room = vi.fn(() => ({ cores: 2, full: 1, running }));
+  const machine = {
+    cores: 2,
+    visible: () => true,
+    scout: (ms: number) => Promise.resolve({ ranMs: 2 * ms, lostMs: ms, gaps: ms / turnMs }),
+  } as unknown as Machine;
+  const load = new ForeignLoadMonitor({ clock, machine, room, changed: () => {} });
+  load.setActive(true);
+  await clock.advance(1_000);
+  room.mockClear();
+  await clock.advance(60_000);
+  expect(room).not.toHaveBeenCalled();
+  running = 1;
+  load.onRoomChanged();
+  await clock.advance(2_000);
+  expect(load.window).toBe(0);
 });

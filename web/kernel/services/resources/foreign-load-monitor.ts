@@ -97,7 +97,7 @@ export class ForeignLoadMonitor {
   #state: YieldingState = initialYieldingState;
   #active = false;
   readonly #timer: Timer;
-  #tickDueAt = 0;
+  #tickDueAt = Infinity;
   #scouting = false;
   #scoutedAt = -Infinity;
   #followUps = 0;
@@ -130,7 +130,7 @@ export class ForeignLoadMonitor {
 
   /** Call with true while work runs, or would run if other programs left capacity. */
   setActive(on: boolean): void {
-    if (on === this.#active) return;
+    if (on === this.#active) return this.onRoomChanged();
     this.#active = on;
     const now = this.deps.clock.now();
     if (on) {
@@ -140,7 +140,11 @@ export class ForeignLoadMonitor {
       return;
     }
     this.#leftAt = now;
-    this.#timer.cancel();
+    this.#scheduleTick(Infinity);
+  }
+
+  onRoomChanged(): void {
+    if (this.#active && this.#tickDueAt === Infinity) this.#scheduleTick();
   }
 
   /** The donor has chosen not to yield, so all throttling is lifted. */
@@ -179,14 +183,17 @@ export class ForeignLoadMonitor {
     return now - (this.#workingSince ?? -Infinity) < startingMs;
   }
 
-  #scheduleTick(): void {
-    this.#tickDueAt = this.deps.clock.now() + tickMs;
-    this.#timer.restart(tickMs);
+  #scheduleTick(ms = tickMs): void {
+    this.#tickDueAt = this.deps.clock.now() + ms;
+    this.#timer.restart(ms);
   }
 
   #tick(): void {
     const lagMs = this.deps.clock.now() - this.#tickDueAt;
-    this.#scheduleTick();
+    const { running, full } = this.deps.room();
+    // With no worker to shed and none to restore, there is nothing to measure.
+    const isAtRest = running === 0 && this.window >= full && this.taken === null;
+    this.#scheduleTick(isAtRest ? Infinity : tickMs);
     this.onLag(lagMs);
     void this.#scout();
     if (this.taken !== this.#notifiedShare) this.#notify();

@@ -210,6 +210,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
 
   #onWorkerCounts(counts: WorkerCounts): void {
     this.#counts = counts;
+    this.#foreignLoad.onRoomChanged();
     const now = this.context.platform.clock.now();
     const workers = this.#workers();
     if (workers >= this.#recent.workers || now - this.#recent.atMs > recentMs)

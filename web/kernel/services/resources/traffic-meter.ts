@@ -16,6 +16,8 @@ import {
 
 const trafficKey = 'resources/traffic';
 const mebibyte = 1024 * 1024;
+/** So that an idle tab's few messages do not keep the disk busy. */
+const storeEveryBytes = 64 * 1024;
 const trafficSchema = v.strictObject({ day: natural, upBytes: amount, downBytes: amount });
 
 export class TrafficMeter {
@@ -54,7 +56,8 @@ export class TrafficMeter {
     const reply = await this.context.ask(networkContract, 'links', 'query', {});
     if (this.context.scope.isClosed || !reply.ok) return;
     this.#count(reply.value.body.links);
-    const stored = JSON.stringify(this.#traffic);
+    const { day, upBytes, downBytes } = this.#traffic;
+    const stored = `${day} ${Math.floor((upBytes + downBytes) / storeEveryBytes)}`;
     if (stored === this.#lastStored) return;
     this.#lastStored = stored;
     // If this write is lost, the next reload counts from the last stored totals. No user data is
