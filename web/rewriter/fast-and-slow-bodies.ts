@@ -2,7 +2,7 @@
 // bodies: the fast one omits the checks, and delegates to the slow one during a rewind. It uses a
 // tail call, so that a stack of maximum depth still fits when it is rewound.
 import { WasmReader, unsignedLeb, WasmWriter } from './wasm-bytes.ts';
-import { InstructionReader, op } from './instruction-reader.ts';
+import { InstructionReader, op, skipLocals } from './instruction-reader.ts';
 import { readModule, section, type WasmModule } from './read-module.ts';
 import { writePeeled } from './loop-peeling.ts';
 
@@ -53,7 +53,7 @@ export function withFastAndSlowBodies(program: Uint8Array): Uint8Array {
 }
 
 /** The index of asyncify's state global, found in the getter that asyncify adds. */
-function stateOf({ bytes, exports, bodies, importedFunctions }: WasmModule): number {
+export function stateOf({ bytes, exports, bodies, importedFunctions }: WasmModule): number {
   const read = new InstructionReader(
     bytes,
     bodies[exports.get('asyncify_get_state')! - importedFunctions]!.from,
@@ -86,13 +86,6 @@ function readsOf({ bytes, bodies }: WasmModule, place: number, state: number): S
     if (!isUnwinding) reads.push({ from: read.from, to: read.at });
   }
   return reads;
-}
-
-function skipLocals(read: WasmReader): void {
-  for (let left = read.leb(); left > 0; left--) {
-    read.skipLeb();
-    read.at++;
-  }
 }
 
 interface Doubled {

@@ -78,6 +78,8 @@ export class InstructionReader extends WasmReader {
   offset = 0;
   /** True in a constant expression, where a function reference is harmless. */
   initial = false;
+  /** True in the rewriter's own output, which has tail calls. */
+  rewritten = false;
 
   next(): void {
     this.from = this.at;
@@ -140,6 +142,8 @@ export class InstructionReader extends WasmReader {
       case op.refNull:
       case op.refFunc:
         return this.initial ? this.number() : this.refuse();
+      case op.returnCall:
+        return this.rewritten ? this.number() : this.refuse();
       default:
         this.refuse();
     }
@@ -176,5 +180,13 @@ export class InstructionReader extends WasmReader {
     if (code === 0xfb) throw new NotStoppable(unsupportedFeatures.collected);
     const reason = unsupportedOpcodes.find(([from, to]) => code >= from && code <= to)?.[2];
     throw new NotStoppable(reason ?? `uses an unsupported instruction (0x${code.toString(16)}).`);
+  }
+}
+
+/** Moves from the start of a function body to its first instruction. */
+export function skipLocals(read: WasmReader): void {
+  for (let left = read.leb(); left > 0; left--) {
+    read.skipLeb();
+    read.at++;
   }
 }

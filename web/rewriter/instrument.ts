@@ -17,6 +17,8 @@ import {
 } from './read-module.ts';
 import { NanFinder, writeCanonical, type FloatType } from './canonical-nans.ts';
 import { recursiveFunctions } from './find-recursive-functions.ts';
+import { inlinePoll, isLeafLoop, leafLoop, nesting } from './polls.ts';
+import { isBranch, writeBranch } from './relabel-branch.ts';
 
 export interface InstrumentedProgram {
   readonly program: Uint8Array;
@@ -25,7 +27,6 @@ export interface InstrumentedProgram {
 
 const i32 = 0x7f;
 const i64 = 0x7e;
-const none = 0x40;
 const signature = (params: readonly number[], results: readonly number[]) => [
   0x60,
   params.length,
@@ -314,33 +315,10 @@ function writeBody(
     write.copy(bytes.subarray(copied, at));
     copied = at;
   };
-  const poll = () => {
-    write.put(
-      op.globalGet,
-      ...unsignedLeb(counter),
-      op.i32Const,
-      1,
-      op.i32Sub,
-      op.globalSet,
-      ...unsignedLeb(counter),
-    );
-    write.put(
-      op.globalGet,
-      ...unsignedLeb(counter),
-      op.i32Const,
-      0,
-      op.i32LessSigned,
-      op.if,
-      none,
-      op.call,
-      ...unsignedLeb(first),
-      op.end,
-    );
-  };
 
   const groups = read.leb();
   const floats = [...new Set(site.nans.values())];
-  write.leb(groups + floats.length);
+  write.leb(groups + floats.length + 1);
   copied = read.at;
   let locals = signatures[functions[importedFunctions + position]!]!.params;
   for (let left = groups; left > 0; left--) {
@@ -349,7 +327,11 @@ function writeBody(
   }
   copyTo(read.at);
   for (const type of floats) write.put(1, { f32: 0x7d, f64: 0x7c, f32x4: 0x7b, f64x2: 0x7b }[type]);
-  if (site.recurs) poll();
+  write.put(1, i32);
+  const polling = { counter, poll: first, local: locals + floats.length };
+  if (site.recurs) write.put(...inlinePoll(polling));
+  /** The open labels of the current leaf loop, including its own; 0 outside of one. */
+  let leafLabels = 0;
 
   while (read.at < to) {
     read.next();
@@ -367,9 +349,21 @@ function writeBody(
     } else if (code === op.memorySize) {
       copyTo(read.at);
       write.put(op.i32Const, hiddenPages, op.i32Sub);
+    } else if (code === op.loop && isLeafLoop(read)) {
+      copyTo(read.from);
+      write.put(...leafLoop.start(polling));
+      copied = read.at;
+      leafLabels = 1;
     } else if (code === op.loop) {
       copyTo(read.at);
-      poll();
+      write.put(...inlinePoll(polling));
+    } else if (leafLabels > 0 && isBranch(code)) {
+      copyTo(read.from);
+      writeBranch(write, read, (depth) => (depth < leafLabels ? depth : depth + leafLoop.labels));
+      copied = read.at;
+    } else if (leafLabels > 0 && (leafLabels += nesting(code)) === 0) {
+      copyTo(read.at);
+      write.put(...leafLoop.end(polling));
     }
     const nan = site.nans.get(read.at);
     if (nan !== undefined) {

@@ -5,6 +5,7 @@
 //   loop { slow }   becomes   block $exit { block $next { slow; br $exit } loop { fast } }
 import type { WasmWriter } from './wasm-bytes.ts';
 import { InstructionReader, op } from './instruction-reader.ts';
+import { isBranch, writeBranch } from './relabel-branch.ts';
 
 const none = 0x40;
 
@@ -21,7 +22,7 @@ export function writePeeled(
   const read = new InstructionReader(bytes, from);
   /** For each open label of the original, its nesting level in the copy. */
   const levels: number[] = [];
-  const label = (depth: number) => write.leb(levels.at(-1)! - levels.at(-1 - depth)!);
+  const relabel = (depth: number) => levels.at(-1)! - levels.at(-1 - depth)!;
 
   /** Up to the `end` of a block whose label is at `level`. */
   function block(level: number, isFast: boolean): void {
@@ -33,16 +34,8 @@ export function writePeeled(
         write.copy(bytes.subarray(start, end));
         block(level + 1, isFast);
         write.put(op.end);
-      } else if (code === op.br || code === op.brIf) {
-        write.put(code);
-        label(read.index);
-      } else if (code === op.brTable) {
-        read.at = start + 1;
-        const count = read.leb();
-        write.put(code);
-        write.leb(count);
-        for (let left = count; left >= 0; left--) label(read.leb());
-      } else if (isFast && rewindChecks.has(start)) write.put(op.i32Const, 0);
+      } else if (isBranch(code)) writeBranch(write, read, relabel);
+      else if (isFast && rewindChecks.has(start)) write.put(op.i32Const, 0);
       else write.copy(bytes.subarray(start, end));
     }
     levels.pop();

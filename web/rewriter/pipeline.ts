@@ -2,6 +2,7 @@
 // Binaryen's asyncify lets a program unwind its stack and rewind it later; the stages before and
 // after it are ours.
 import { stoppableVersion, appendStoppableMetadata } from '../values/wasi/stoppable-format.ts';
+import { withBranchHints } from './branch-hints.ts';
 import { instrumentProgram } from './instrument.ts';
 import { withFastAndSlowBodies } from './fast-and-slow-bodies.ts';
 
@@ -27,7 +28,8 @@ export function rewriteWith(
   onProgress?.(0.05);
   const stoppable = passes.asyncify(prepared);
   onProgress?.(0.6);
-  return appendStoppableMetadata(passes.optimize(withFastAndSlowBodies(stoppable)), {
+  const optimized = passes.optimize(withFastAndSlowBodies(stoppable));
+  return appendStoppableMetadata(withBranchHints(optimized, facts.counter), {
     version: stoppableVersion,
     ...facts,
   });

@@ -4,6 +4,7 @@ import { InstructionReader, unsupportedFeatures, NotStoppable, op } from './inst
 
 export const section = {
   ...{
+    custom: 0,
     type: 1,
     import: 2,
     function: 3,
@@ -37,6 +38,7 @@ export interface WasmModule {
   readonly importedFunctions: number;
   /** Whether each global is mutable. */
   readonly globals: readonly boolean[];
+  /** The indexes of exported functions and globals. */
   readonly exports: ReadonlyMap<string, number>;
   /** Functions that can be called through a table. */
   readonly inTables: readonly number[];
@@ -75,7 +77,7 @@ export function readModule(bytes: Uint8Array): WasmModule {
         const name = read.text();
         const kind = read.byte();
         const index = read.leb();
-        if (kind === 0) exports.set(name, index);
+        if (kind === 0 || kind === 3) exports.set(name, index);
       }),
     [section.element]: () => each(() => readElementSegment(read, (index) => inTables.push(index))),
     [section.code]: () =>

@@ -71,6 +71,55 @@ test('nested loops resume at every poll, and branch to the right labels afterwar
   for (const every of [1, 2, 3, 5, 11, 50]) expect(hashOf(every)).toEqual(hashOf());
 });
 
+test('a loop without calls computes what the original does, and polls once per iteration', () => {
+  const original = fromText(`(module
+    (memory (export "memory") 1)
+    (func $walk (param $i i32) (result i32)
+      (block $done (result i32)
+        (loop $outer
+          (block $after
+            (loop $leaf
+              (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
+              (local.set $i (i32.add (local.get $i) (i32.const 1)))
+              (drop (br_if $done (i32.const 7) (i32.eq (local.get $i) (i32.const 40))))
+              (if (i32.eq (local.get $i) (i32.const 90)) (then (br $done (i32.const 5))))
+              (if (i32.eq (local.get $i) (i32.const 130)) (then (return (i32.const 3))))
+              (block $through (br_table $leaf $leaf $through $after $leaf (i32.rem_u (local.get $i) (i32.const 5)))))
+            (i32.store (i32.const 4) (i32.add (i32.load (i32.const 4)) (local.get $i))))
+          (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
+          (br $outer))
+        (unreachable)))
+    (func (export "_start")
+      (i32.store (i32.const 8) (call $walk (i32.const 0)))
+      (i32.store (i32.const 12) (call $walk (i32.const 50)))
+      (i32.store (i32.const 16) (call $walk (i32.const 100)))))`);
+  const { exports } = new WebAssembly.Instance(new WebAssembly.Module(original));
+  (exports['_start'] as () => void)();
+  const expected = new Uint8Array((exports['memory'] as WebAssembly.Memory).buffer).slice(0, 20);
+  // The program counts all iterations but the first of each outer loop.
+  const iterations = expected[0]! + 3;
+  const program = rewrite(original);
+  for (const every of [1, 2, 3, 11, Infinity]) {
+    const { memory, stops } = runWithStops(program, every);
+    expect(memory.slice(0, 20)).toEqual(expected);
+    expect(stops).toBe(Math.floor(iterations / every));
+  }
+});
+
+test("hints that polls are unlikely, and leaves the program's own branches alone", () => {
+  const program = rewrite(
+    fromText(`(module
+      (memory (export "memory") 1)
+      (func (export "_start") (loop $again (br_if $again (i32.load (i32.const 0))))))`),
+  );
+  const module = binaryen.readBinary(program);
+  const text = module.emitText().replaceAll(/\s+/g, ' ');
+  module.dispose();
+  const hinted = text.split('(@metadata.code.branch_hint "\\00") ').slice(1);
+  const conditions = hinted.map((code) => /i32\.(?!const)\w+/.exec(code)![0]);
+  expect(new Set(conditions)).toEqual(new Set(['i32.eq', 'i32.lt_s']));
+});
+
 test('NaNs are canonical on every processor', async () => {
   // The unmodified program shows the NaN that this processor produces.
   const program = await compiled(
