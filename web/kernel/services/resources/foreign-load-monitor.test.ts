@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { Machine } from '../../platform.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
+import { ForeignLoadMonitor, type ForeignLoadDeps } from './foreign-load-monitor.ts';
 
 const turnMs = 3;
 
@@ -147,7 +147,7 @@ test('does not stop one worker on many cores because a scout is interrupted occa
 test('rests while no worker runs, and detects a competing program once one does', async () => {
   const clock = new VirtualClock();
   let running = 0;
-  const room = vi.fn(() => ({ cores: 2, full: 1, running }));
+  const room = vi.fn<ForeignLoadDeps['room']>(() => ({ cores: 2, full: 1, running }));
   const machine = {
     cores: 2,
     visible: () => true,
