@@ -6,6 +6,7 @@ import { failure, unwrap } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import { appsContract } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 import { impostor } from '../testing/impostor.ts';
@@ -580,4 +581,16 @@ test('a donor without spare storage is not chosen, and one who lowers the limit 
   expect(await done(app.call('all'))).toEqual([1]);
   await limitStorage(world, primary(), 0);
   await expect(done(owner.lull.host('second'))).rejects.toThrow(/free storage/);
+});
+
+test('a group does not become idle until its app has ended', async () => {
+  const { app, done, clock, donors } = await hostTestApp(3);
+  const idle = donors.map(() => false);
+  for (const [at, { kernel }] of donors.entries())
+    kernel.bus.watch(membershipContract, 'pace', (pace) => (idle[at] = pace.idle));
+  await clock.advance(25_000);
+  expect(idle).not.toContain(true);
+  await done(app.end());
+  await clock.advance(25_000);
+  expect(idle).not.toContain(false);
 });

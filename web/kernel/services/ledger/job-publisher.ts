@@ -2,6 +2,8 @@
 // delay, and progress at most every `jobsPublishEveryMs`.
 import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { reportWork } from '../../pace.ts';
 import type { Platform } from '../../platform.ts';
 import type { JobSummary, ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { trackerContract, type RunningJob } from '../../protocol/contracts/tracker.ts';
@@ -95,6 +97,7 @@ export class JobPublisher {
     this.#lastMs = this.platform.clock.now();
     const jobs = this.jobs();
     this.context.publish('jobs', { jobs });
+    reportWork(this.context, { kind: 'jobs', pending: jobs.some(isPending) });
     this.context.tell(
       trackerContract,
       'jobs',
@@ -105,6 +108,10 @@ export class JobPublisher {
     if (jobs.some((job) => job.ratePerSecond > 0)) this.#schedule(rateEveryMs);
   }
 }
+
+/** A partial copy may never learn that its job has ended, so it counts only while it has shards. */
+const isPending = (job: JobSummary): boolean =>
+  !hasEnded(job) && (!job.partial || (job.sharding?.here ?? 0) > 0);
 
 function asRunning({
   id,

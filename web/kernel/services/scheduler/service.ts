@@ -10,6 +10,7 @@
 import { FaultError } from '../../lib/outcome.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { pacedEvery } from '../../pace.ts';
 import { executorContract } from '../../protocol/contracts/executor.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
@@ -116,7 +117,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
     },
     start: () => {
       donor.start();
-      context.scope.every(republishEveryMs, changed);
+      pacedEvery(context, republishEveryMs, changed);
       context.watch(resourcesContract, 'state', (state) => {
         forcedJob = state.anyway?.job;
         stewardship.setWorkers(state.workersAllowed);

@@ -4,6 +4,7 @@ import type { PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { clockExchangeEveryMs } from '../../../limits.ts';
+import { pacedEvery } from '../../../pace.ts';
 import type { Platform } from '../../../platform.ts';
 import { forkNumbersMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
@@ -71,7 +72,7 @@ export class AntiEntropy {
     const { scope } = this.bus;
     // Jittered, so that tabs that started together do not stay in lockstep.
     const intervalMs = () => clockExchangeEveryMs * (0.75 + this.platform.random.fraction() / 2);
-    scope.every(intervalMs, () => this.#tick());
+    pacedEvery(this.bus, intervalMs, () => this.#tick());
     scope.defer(() => this.#waiting.clear());
   }
 

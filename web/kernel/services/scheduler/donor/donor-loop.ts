@@ -1,6 +1,7 @@
 // The donor's loop: claims parts ahead of need, hands them to the part runner, and ends their claims.
 // Claiming continues while other parts run and commit.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
+import { pacedEvery } from '../../../pace.ts';
 import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -163,7 +164,7 @@ export class DonorLoop {
 
   start(): void {
     void this.receipts.load();
-    this.context.scope.every(500, () => this.#tick());
+    pacedEvery(this.context, 500, () => this.#tick());
     this.context.scope.defer(() => this.#stop());
   }
 
