@@ -68,6 +68,14 @@ test('arms the Worker once for many timers, and again only for an earlier one', 
   expect(ticker.orders.length).toBe(2);
 });
 
+test('an immediate timer does not arm the Worker again', async () => {
+  const ticker = new FakeTicker();
+  const clock = made(ticker);
+  clock.after(50_000, () => undefined);
+  await new Promise<void>((resolve) => clock.after(0, resolve));
+  expect(ticker.orders.length).toBe(1);
+});
+
 test('a delay beyond the range of setTimeout does not fire immediately', async () => {
   const ticker = new FakeTicker();
   const clock = made(ticker);

@@ -34,13 +34,14 @@ const wakeMsMax = 2 ** 30;
 export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): BrowserClock {
   const heap: Timer[] = [];
   let order = 0;
+  /** When the waker fires. It stays armed during immediate timers: re-arming wakes a thread. */
   let armedFor = Infinity;
+  let isImmediatePending = false;
   let stopped = false;
   let wall = Date.now;
   let ticksFrom: 'worker' | 'page' = 'worker';
 
   const runDue = () => {
-    armedFor = Infinity;
     // Timers set by these callbacks wait for the next task, so that a chain of zero delays cannot
     // block the page.
     const last = order;
@@ -55,15 +56,22 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
     arm();
   };
   const immediate = new MessageChannel();
-  immediate.port1.onmessage = runDue;
-  let waker = pageWaker(runDue);
+  immediate.port1.onmessage = () => {
+    isImmediatePending = false;
+    runDue();
+  };
+  const onWake = () => {
+    armedFor = Infinity;
+    runDue();
+  };
+  let waker = pageWaker(onWake);
   try {
     if (makeWorker === null) throw new Error('no Worker factory');
-    const { port, failed } = workerWaker(makeWorker(), runDue);
+    const { port, failed } = workerWaker(makeWorker(), onWake);
     waker = port;
     failed(() => {
       waker.stop();
-      waker = pageWaker(runDue);
+      waker = pageWaker(onWake);
       ticksFrom = 'page';
       armedFor = Infinity;
       arm();
@@ -75,12 +83,16 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
   function arm(): void {
     while (heap[0] !== undefined && heap[0].run === undefined) popTimer(heap);
     const next = heap[0];
-    if (next === undefined || next.at >= armedFor || stopped) return;
-    armedFor = next.at;
+    if (next === undefined || isImmediatePending || stopped) return;
     const ms = next.at - performance.now();
-    if (ms <= 0) immediate.port2.postMessage(0);
-    // setTimeout fires immediately if the delay is longer than this.
-    else waker.wake(Math.min(ms, wakeMsMax));
+    if (ms <= 0) {
+      isImmediatePending = true;
+      immediate.port2.postMessage(0);
+    } else if (next.at < armedFor) {
+      armedFor = next.at;
+      // setTimeout fires immediately if the delay is longer than this.
+      waker.wake(Math.min(ms, wakeMsMax));
+    }
   }
 
   return {
