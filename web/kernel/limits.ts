@@ -241,8 +241,6 @@ export const jobsPerIdentityMax = 1_000;
 export const jobsInFlightPerIdentityMax = 700;
 /** Parts of one submitter's jobs whose labels a tab stores, whoever appended them. */
 export const partsPerSubmitterMax = 60_000;
-/** Events written within this time are sent together. */
-export const eventBatchMs = 3;
 export const eventsPerBatchMax = 128;
 export const batchesInFlightMax = 16;
 /** How long to wait for acknowledgements before continuing with those received. */

@@ -757,7 +757,10 @@ describe('a ledger', () => {
     ada!.bus.watch(ledgerContract, 'decided', (body) => void decided.push(body));
     await group.clock.advance(200);
     lists.length = 0;
-    for (let i = 0; i < 99; i++) await written(group, ada!, job, computed([10 * i, 10 * i + 10]));
+    for (let i = 0; i < 99; i++) {
+      await written(group, ada!, job, computed([10 * i, 10 * i + 10]));
+      await group.clock.advance(3);
+    }
     const gapsBefore = lists.slice(1).map(({ at }, i) => at - lists[i]!.at);
     expect(gapsBefore.length).toBeGreaterThan(1);
     expect(Math.min(...gapsBefore)).toBeGreaterThanOrEqual(jobsPublishEveryMs);

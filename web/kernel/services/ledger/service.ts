@@ -68,7 +68,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
-  const writer = new EventWriter(platform, scope, self, store, (log, events) =>
+  const writer = new EventWriter(platform, self, store, (log, events) =>
     members.broadcast(
       (peer) => send(peer, log, events),
       (peer) => context.tell(ledgerContract, 'events', 'insert', { job: log.id, ...events }, peer),

@@ -1,17 +1,11 @@
 // Writes this tab's own events: numbers them for each job, makes them durable, then broadcasts
-// them. Small parts commit often, so events requested within a few milliseconds are signed, written
-// and sent as one batch.
+// them. Small parts commit often, so events requested during a write are signed, written and
+// sent as the next batch (group commit).
 import type { EventId, JobId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import {
-  batchesInFlightMax,
-  eventBatchMs,
-  eventsPerBatchMax,
-  exchangeBytesMax,
-} from '../../../limits.ts';
+import { batchesInFlightMax, eventsPerBatchMax, exchangeBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import type { Scope } from '../../../runtime/scope.ts';
 import type { Self } from '../../../service.ts';
 import { jobDroppedReason, type LedgerStore } from '../storage/ledger-store.ts';
 import { validateEvent } from './validation.ts';
@@ -39,8 +33,6 @@ interface WriteQueue {
    */
   lastN: number;
   running: boolean;
-  /** When the last batch began. */
-  batchedAt: number;
   inFlight: number;
   /** Wakes the writer when a batch is acknowledged. */
   resume: (() => void) | undefined;
@@ -51,7 +43,6 @@ export class EventWriter {
 
   constructor(
     private readonly platform: Platform,
-    private readonly scope: Scope,
     private readonly self: Self,
     private readonly store: LedgerStore,
     /**
@@ -75,7 +66,6 @@ export class EventWriter {
             pending: [],
             lastN: 0,
             running: false,
-            batchedAt: -Infinity,
             inFlight: 0,
             resume: undefined,
           }),
@@ -83,10 +73,8 @@ export class EventWriter {
       queue.pending.push({ body, awaitsMembers, settle });
       if (queue.running) return;
       queue.running = true;
-      // The first event is not delayed, because a caller may be waiting for it alone.
-      const waitMs = Math.max(0, queue.batchedAt + eventBatchMs - this.platform.clock.now());
-      // Closing the scope ends the sleep, so that pending events are still written.
-      void this.scope.sleep(waitMs).then(() => this.#drain(log, queue));
+      // Events that are requested together share the first batch.
+      void Promise.resolve().then(() => this.#drain(log, queue));
     });
   }
 
@@ -99,7 +87,6 @@ export class EventWriter {
       while (queue.pending.length > 0) {
         if (queue.inFlight >= batchesInFlightMax)
           await new Promise<void>((resolve) => (queue.resume = resolve));
-        queue.batchedAt = this.platform.clock.now();
         await this.#writeBatch(log, queue, queue.pending.splice(0, eventsPerBatchMax));
       }
     } catch (error) {
