@@ -43,9 +43,9 @@ describe('the size of a part', () => {
     },
   );
 
-  it('reaches tens of thousands within seven parts where items do nothing', () => {
+  it('reaches tens of thousands within four parts where items do nothing', () => {
     const recent: PartTiming[] = [];
-    for (let i = 0; i < 7; i++) {
+    for (let i = 0; i < 4; i++) {
       const size = nextPartSize(recent, 10_000_000, 1, 0);
       recent.push({ items: size, tookMs: 0 });
     }
@@ -63,7 +63,7 @@ describe('the size of a part', () => {
 
   it('grows step by step however many brief parts were measured', () => {
     const brief = Array.from({ length: timingsMax }, () => ({ items: 4, tookMs: 0.2 }));
-    expect(nextPartSize(brief, 1e6, 8, 0)).toBe(8 * 16);
+    expect(nextPartSize(brief, 1e6, 8, 0)).toBe(64 * 16);
   });
 
   it('gives a lone worker the end of a job in one part', () => {
