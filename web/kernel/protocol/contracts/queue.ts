@@ -219,7 +219,7 @@ export const queueContract = contract({
     claims: {
       /**
        * Claims the next part of `jobs`, which are in order of preference; null if none was
-       * available. `tried`: there was one, but another peer had it or was faster. `delaysMs`: for
+       * available. `tried`: holders were asked for one, whatever they replied. `delaysMs`: for
        * each job, how long a newly free part is left to others.
        */
       create: operation(

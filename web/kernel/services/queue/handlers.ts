@@ -13,7 +13,7 @@ const headStartMs = 1_500;
 
 export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
   const { context, records, jobs, group, holder, claimant, appender, hints, checkpoints } = deps;
-  const { whenLoaded, changed, remove } = deps;
+  const { whenLoaded, changed, appended, remove } = deps;
   const { clock } = context.platform;
 
   /**
@@ -65,7 +65,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           call.identity,
           call.local,
         );
-        if (added.length > 0) changed();
+        if (added.length > 0) appended();
         return { kept, refused, why };
       },
       query: ({ job }) => {

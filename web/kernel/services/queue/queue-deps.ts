@@ -25,6 +25,8 @@ export interface QueueDeps {
   readonly whenLoaded: () => Promise<void>;
   /** Schedules a publication of the backlog. */
   readonly changed: () => void;
+  /** Like `changed`, but as soon as the new records can be claimed. */
+  readonly appended: () => void;
   /** Removes records from memory and storage. With `ended`, they are not accepted again. */
   readonly remove: (ids: readonly RecordId[], ended: boolean) => void;
 }

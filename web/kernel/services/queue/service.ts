@@ -17,6 +17,7 @@ import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
+import { medianRttMs } from '../../protocol/median-rtt.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 import { RecordAppender } from './records/appender.ts';
@@ -116,7 +117,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
   });
   const appender = new RecordAppender(context, group, (entries) => {
     for (const entry of entries) if (!records.hasEnded(entry.id)) records.add(entry);
-    changed();
+    appended();
   });
 
   const ownerOf = (entry: QueuedRecord) =>
@@ -152,7 +153,6 @@ export const queueService: ServiceFactory<typeof queueContract> = (
 
   let ready: Promise<void> = Promise.resolve();
   const backlogTimer = new Timer(scope, publishBacklog);
-  let publishedAt = -Infinity;
 
   const whenLoaded = () => ready;
   const deps: QueueDeps = {
@@ -167,23 +167,24 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     checkpoints,
     whenLoaded,
     changed,
+    appended,
     remove,
   };
   const sync = new RecordSync(context, group, holder, appender, changed);
   const sweeper = new RecordSweeper(deps, sync);
 
-  /**
-   * Publishes changes in batches. With other claimants even the first change is delayed, because
-   * its holders may not have the part yet and would refuse the claim.
-   */
   function changed(): void {
-    backlogTimer.start(
-      group.claimants().length > 1 ? changedDelayMs : publishedAt + changedDelayMs - clock.now(),
-    );
+    backlogTimer.start(changedDelayMs);
+  }
+
+  /** With other claimants there are other holders, who refuse a claim that overtakes its part. */
+  function appended(): void {
+    const lagMs = group.claimants().length > 1 ? medianRttMs(group.others()) : 0;
+    backlogTimer.startWithin(Math.min(lagMs, changedDelayMs));
   }
 
   function publishBacklog(): void {
-    publishedAt = clock.now();
+    claimant.onQueueChanged();
     const open = records.jobs().filter((id) => {
       const summary = jobs.get(id);
       return summary === undefined || (!hasEnded(summary) && summary.state !== 'paused');

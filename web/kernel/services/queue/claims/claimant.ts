@@ -79,6 +79,8 @@ export class Claimant {
   /** Since when a record has been free without a break. */
   readonly #freeSince = new Map<RecordId, number>();
   readonly #senderBackoff = new SenderBackoff();
+  /** Wakes the claims that wait for their slot. */
+  readonly #slotWaiters = new Set<(isOpen: boolean) => void>();
   readonly #releases: LeaseReleaser;
 
   constructor(
@@ -146,8 +148,8 @@ export class Claimant {
   }
 
   /**
-   * Claims the next part among `jobs`, or null. `tried`: there was a candidate, though another peer
-   * may have won it. `delayMsOf`: how long a newly free part is left to others.
+   * Claims the next part among `jobs`, or null. `tried`: whether holders were asked. `delayMsOf`:
+   * how long a newly free part is left to others.
    */
   async claim(
     jobs: readonly JobId[],
@@ -158,17 +160,34 @@ export class Claimant {
     for (let tries = 0; tries < attemptsPerCallMax && this.#claims.size < ownClaimsMax; tries++) {
       if (tries > 0 && !(await scope.sleep(platform.random.fraction() * claimRetryMsMax))) break;
       let entry = this.#next(jobs, delayMsOf);
-      tried ||= entry !== undefined;
-      for (let slots = 0; entry === 'soon' && slots <= claimSlotsMax; slots++) {
-        if (!(await scope.sleep(claimSlotMs))) break;
+      const lastSlotAt = scope.now() + claimSlotsMax * claimSlotMs;
+      while (entry === 'soon' && scope.now() <= lastSlotAt && (await this.#nextSlot())) {
         entry = this.#next(jobs, delayMsOf);
       }
       if (entry === 'soon') continue;
       if (entry === undefined) break;
+      tried = true;
       const claim = await this.#tryClaim(entry);
       if (claim !== undefined) return { claim: claimOf(claim), tried };
     }
     return { claim: null, tried };
+  }
+
+  /** This tab may rank first on a new record, so claims that wait for their slot look again. */
+  onQueueChanged(): void {
+    for (const wake of this.#slotWaiters) wake(true);
+  }
+
+  /** Resolves to false once the service has stopped. */
+  #nextSlot(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const wake = (isOpen: boolean) => {
+        this.#slotWaiters.delete(wake);
+        resolve(isOpen);
+      };
+      this.#slotWaiters.add(wake);
+      void this.context.scope.sleep(claimSlotMs).then(wake);
+    });
   }
 
   /**

@@ -11,13 +11,14 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
-import { medianRttMs } from '../median-rtt.ts';
+import { medianRttMs } from '../../../protocol/median-rtt.ts';
 import {
   spansBefore,
   splitIntoParts,
   endAfter,
   spansFrom,
   planShedding,
+  shedMsMin,
   type PartProgress,
   type RoundRange,
 } from './shedding-plan.ts';
@@ -86,6 +87,11 @@ export class WorkShedder<T extends SheddablePart> {
 
   hasBegun(record: RecordId): boolean {
     return this.#runningSince.has(record);
+  }
+
+  /** Whether every core is in a long run, so that a part behind them would be shed. */
+  get isBlocked(): boolean {
+    return this.#busyMs(this.context.platform.clock.now()) >= shedMsMin;
   }
 
   /** How long the part has had a core; undefined if it has none yet. */

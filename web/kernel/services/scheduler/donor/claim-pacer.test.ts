@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest';
 import { Scope } from '../../../runtime/scope.ts';
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
-import {
-  localMissPauseMs,
-  ClaimPacer,
-  emptyQueuePauseMs,
-  failedClaimPauseMs,
-} from './claim-pacer.ts';
+import { ClaimPacer, emptyQueuePauseMs, failedClaimPauseMs } from './claim-pacer.ts';
 
 function paced() {
   const clock = new VirtualClock();
@@ -44,16 +39,13 @@ test('a new part ends the pause, but not before the minimum pause', async () => 
   expect(went).toEqual([began + failedClaimPauseMs]);
 });
 
-test('claims new parts almost immediately, every time, if no holder was contacted', async () => {
-  const { clock, pace, went, began } = paced();
-  for (let turn = 1; turn <= 3; turn++) {
-    pace.onClaimFailed({ waiting: 0, tried: false });
-    pace.onQueueChanged(4);
+test('claims new parts immediately, every time, if no holder was contacted', () => {
+  const { pace } = paced();
+  for (const waiting of [0, 0, 1]) {
+    pace.onClaimFailed({ waiting, tried: false });
     expect(pace.ready()).toBe(false);
-    await clock.advance(localMissPauseMs);
-    expect(went.map((at) => at - began)).toEqual(
-      Array.from({ length: turn }, (_, i) => (i + 1) * localMissPauseMs),
-    );
+    pace.onQueueChanged(4);
+    expect(pace.ready()).toBe(true);
   }
 });
 

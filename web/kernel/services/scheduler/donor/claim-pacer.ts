@@ -1,13 +1,11 @@
 // Paces claim attempts. A failed claim costs the holders work, so a pause follows. If the queue was
-// empty the pause is longer, but ends when a part becomes claimable: almost immediately if no
-// holder was contacted, as when a job is known before its parts.
+// empty the pause is longer, but ends when a part becomes claimable. If no holder was contacted,
+// a claimable part ends any pause immediately.
 import type { Clock } from '../../../platform.ts';
 import { Timer } from '../../../runtime/timer.ts';
 
 /** The minimum pause after a failed claim. */
 export const failedClaimPauseMs = 60;
-/** The minimum pause if no holder had to be contacted. */
-export const localMissPauseMs = 10;
 /** The pause if the queue was empty and stays so. */
 export const emptyQueuePauseMs = 250;
 
@@ -15,8 +13,8 @@ export class ClaimPacer {
   #notBefore = -Infinity;
   #until = -Infinity;
   /**
-   * The queue was empty, so an update may end the pause. If holders were contacted, this applies
-   * only if the previous pause did not end early too: the new parts may not be for this tab.
+   * Whether an update may end the pause. If holders were contacted, the queue must have been empty,
+   * and the previous pause must not have ended early too: the new parts may not be for this tab.
    */
   #mayEndEarly = false;
   #endedEarly = false;
@@ -40,14 +38,10 @@ export class ClaimPacer {
     const now = this.clock.now();
     this.mayHaveParts = (found?.waiting ?? 0) > 0;
     const isLocalMiss = found?.tried === false;
-    // A concurrent claim may have set a longer pause.
-    this.#notBefore = Math.max(
-      this.#notBefore,
-      now + (isLocalMiss ? localMissPauseMs : failedClaimPauseMs),
-    );
+    if (!isLocalMiss) this.#notBefore = now + failedClaimPauseMs;
     this.#until =
       now + (found !== undefined && found.waiting > 0 ? failedClaimPauseMs : emptyQueuePauseMs);
-    this.#mayEndEarly = found?.waiting === 0 && (isLocalMiss || !this.#endedEarly);
+    this.#mayEndEarly = isLocalMiss || (found?.waiting === 0 && !this.#endedEarly);
     this.#endedEarly = false;
   }
 

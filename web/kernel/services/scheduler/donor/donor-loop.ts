@@ -35,6 +35,8 @@ import { idleReasonOf } from './idle-reason.ts';
 import { claimEndingOf, type PartOutcome } from './claim-ending.ts';
 
 const claimsInFlightMax = 4;
+/** How long a tab whose cores are all in long runs leaves a new part to donors of any rank. */
+const blockedClaimDelayMs = 1_000;
 /**
  * How many parts may be committing while others run. With more than that, no further ones are
  * claimed.
@@ -153,6 +155,7 @@ export class DonorLoop {
         pendingItems: (id) => this.#pendingItems(id),
         onRunEnded: (id, blobs) => {
           this.#memory.measure(id, blobs);
+          this.#pacer.onQueueChanged(this.#waiting);
           this.#pump();
         },
         releaseUnstarted: (id) =>
@@ -389,11 +392,13 @@ export class DonorLoop {
 
   async #claim(preference: readonly BackloggedJob[], isBusy: boolean): Promise<void> {
     const jobs = preference.map(({ id }) => id);
+    const delayMsMin = isBusy && this.#shedder.isBlocked ? blockedClaimDelayMs : 0;
+    const delaysMs = jobs.map((id) => Math.max(delayMsMin, this.advice.claimDelayMs(id, isBusy)));
     const reply = await this.context.ask(
       queueContract,
       'claims',
       'create',
-      { jobs, delaysMs: jobs.map((id) => this.advice.claimDelayMs(id, isBusy)) },
+      { jobs, delaysMs },
       { timeoutMs: 30_000 },
     );
     const claim = reply.ok ? reply.value.body.claim : null;

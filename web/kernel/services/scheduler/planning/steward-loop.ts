@@ -15,7 +15,7 @@ import type { Range } from '../../../protocol/schemas.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { Allocator, type Allocations } from './member-allocation.ts';
-import { medianRttMs } from '../median-rtt.ts';
+import { medianRttMs } from '../../../protocol/median-rtt.ts';
 import { favoursFastDonors, isJobActive } from '../job-predicates.ts';
 import { timingsMax, type PartTiming } from './part-sizing.ts';
 import {
@@ -30,17 +30,13 @@ import { DonorSpeeds } from '../balancing/donor-speeds.ts';
 import { copyAfterMs, findStragglers } from '../balancing/speculative-execution.ts';
 
 const checkEveryMs = 1_000;
-/**
- * How soon the first steward checks again after items were decided, because short parts are used up
- * quickly.
- */
-const checkSoonMs = 15;
 const appendTimeoutMs = 30_000;
 const lookupMax = 10_000;
-/** A tab that has just started or changed groups knows no records yet, and lets others act. */
+/**
+ * A tab that has just started or changed groups knows no records yet, and lets others act. They
+ * leave it out of the ranking for as long.
+ */
 const warmUpMs = 2_000;
-/** How long others leave a new member out of the ranking. By then it has caught up. */
-const newcomerMs = warmUpMs / 2;
 const firstSeenMax = 4_096;
 /**
  * The submitter appends a job's first parts itself. Others that learn of the job before its parts
@@ -57,7 +53,8 @@ interface StewardedJob {
   /** Since when each record has existed while there were workers. */
   readonly since: Map<RecordId, number>;
   readonly speeds: DonorSpeeds;
-  checkedAt: number;
+  /** When the next check is due. */
+  checkAt: number;
   /** Since when parts have been missing; undefined while none are. */
   missingSince: number | undefined;
   busy: boolean;
@@ -78,7 +75,6 @@ export class Stewardship {
   /** When this tab joined its current group. */
   #joinedAt = -Infinity;
   readonly #timer: Timer;
-  readonly #pendingChecks = new Set<JobId>();
 
   readonly #allocator: Allocator;
 
@@ -168,7 +164,7 @@ export class Stewardship {
       await this.#append(job, plan);
       return queued + countOf(plan);
     } finally {
-      stewarded.busy = false;
+      this.#endCheck(stewarded);
     }
   }
 
@@ -195,7 +191,7 @@ export class Stewardship {
           recent: [],
           since: new Map(),
           speeds: new DonorSpeeds(),
-          checkedAt: -Infinity,
+          checkAt: -Infinity,
           missingSince: undefined,
           busy: false,
         }),
@@ -221,7 +217,7 @@ export class Stewardship {
     const now = this.context.platform.clock.now();
     const counts = ({ peer, status }: Member) =>
       status === 'alive' &&
-      (peer === self || this.#isWarmingUp || now - this.#firstSeenAt.get(peer)! >= newcomerMs);
+      (peer === self || this.#isWarmingUp || now - this.#firstSeenAt.get(peer)! >= warmUpMs);
     return rendezvousRank(
       `steward ${job}`,
       self,
@@ -238,18 +234,20 @@ export class Stewardship {
     this.#schedule();
     const now = this.context.platform.clock.now();
     for (const id of this.#jobs.keys()) {
-      if (this.#isOpen(id) && now - this.#stewardedFor(id).checkedAt >= checkEveryMs)
-        void this.#check(id);
+      if (this.#isOpen(id) && now >= this.#stewardedFor(id).checkAt) void this.#check(id);
     }
   }
 
+  /** Short parts are used up long before the periodic check. */
   #checkSoon(job: JobId): void {
-    if (this.#pendingChecks.has(job)) return;
-    this.#pendingChecks.add(job);
-    this.context.scope.after(checkSoonMs, () => {
-      this.#pendingChecks.delete(job);
-      void this.#check(job);
-    });
+    this.#stewardedFor(job).checkAt = -Infinity;
+    this.#timer.startWithin(0);
+  }
+
+  #endCheck(stewarded: StewardedJob): void {
+    stewarded.busy = false;
+    // Another check was requested during this one.
+    if (stewarded.checkAt === -Infinity) this.#timer.startWithin(0);
   }
 
   async #check(job: JobId): Promise<void> {
@@ -257,7 +255,7 @@ export class Stewardship {
     const stewarded = this.#stewardedFor(job);
     if (stewarded.busy || !this.#isOpen(job) || this.#isWarmingUp) return;
     stewarded.busy = true;
-    stewarded.checkedAt = clock.now();
+    stewarded.checkAt = clock.now() + checkEveryMs;
     try {
       await this.#rehome(job);
       const planned = await this.#plan(job, stewarded);
@@ -280,13 +278,15 @@ export class Stewardship {
       if (!(error instanceof FaultError)) throw error;
       this.context.platform.report('warning', `No parts could be queued: ${error.message}`);
     } finally {
-      stewarded.busy = false;
+      this.#endCheck(stewarded);
     }
   }
 
   #isBeingSubmitted(job: JobId, stewarded: StewardedJob): boolean {
     const { committed, manifest } = this.#jobs.get(job)!;
-    if (committed > 0 || this.context.platform.clock.now() - stewarded.knownAt >= submitterFirstMs)
+    // The summary lags behind the results.
+    const hasResults = committed > 0 || stewarded.recent.length > 0;
+    if (hasResults || this.context.platform.clock.now() - stewarded.knownAt >= submitterFirstMs)
       return false;
     return this.#members.some(
       ({ identity, status }) => identity === manifest.submitter && status === 'alive',

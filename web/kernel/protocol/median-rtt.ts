@@ -1,4 +1,4 @@
-import type { Member } from '../../protocol/contracts/membership.ts';
+import type { Member } from './contracts/membership.ts';
 
 /** A longer round trip means that a page is busy, or wants to appear far away. */
 const rttMsMax = 1_000;
