@@ -52,18 +52,18 @@ describe('the size of a part', () => {
     expect(recent.at(-1)!.items).toBeGreaterThan(30_000);
   });
 
-  it('grows from all measurements: four parts of a lone worker are enough to reach a third of a second', () => {
+  it('grows from all measurements: four parts of a lone worker are enough to reach a second', () => {
     const probes = Array.from({ length: partsAhead(1, 0) }, () => nextPartSize([], 600, 1, 0));
     expect(probes).toEqual([1, 1, 1, 1]);
     const recent = probes.map((items) => ({ items, tookMs: 10 }));
-    expect(nextPartSize(recent, 600, 1, 0)).toBe(32);
-    expect(nextPartSize([...recent, { items: 32, tookMs: 320 }], 600, 1, 0)).toBe(99);
+    expect(nextPartSize(recent, 600, 1, 0)).toBe(99);
+    expect(nextPartSize([...recent, { items: 20, tookMs: 200 }], 600, 1, 0)).toBe(3 * 23);
     expect([partsAhead(1, timingsMax - 1), partsAhead(1, timingsMax)]).toEqual([4, 8]);
   });
 
   it('grows step by step however many brief parts were measured', () => {
     const brief = Array.from({ length: timingsMax }, () => ({ items: 4, tookMs: 0.2 }));
-    expect(nextPartSize(brief, 1e6, 8, 0)).toBe(64 * 16);
+    expect(nextPartSize(brief, 1e6, 8, 0)).toBe(32 * 16);
   });
 
   it('gives a lone worker the end of a job in one part', () => {

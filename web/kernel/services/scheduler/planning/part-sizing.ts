@@ -19,11 +19,11 @@ export const timingsMax = 16;
  */
 const itemOverheadMs = 0.005;
 /**
- * The next part may have three times as many items as the last few together. If those took less
- * than `briefMs`, overhead dominates, and it may grow to that duration, within `briefGrowth`.
+ * The next part may have three times as many items as the last few together, or 32 times if
+ * those took less than this, so that claiming and committing them took longer.
  */
 const briefMs = 100;
-const briefGrowth = { min: 8, max: 64 };
+const briefGrowth = 32;
 const normalGrowth = 3;
 /**
  * At the end of a job the work is spread over all workers, but not in parts that take less time
@@ -57,18 +57,14 @@ export function nextPartSize(
   // keeps everybody waiting for the last worker.
   const itemMs = Math.max(meanMs(timings), meanMs(timings.slice(-recentTimings))) + itemOverheadMs;
   const seen = totalOf(timings.slice(-growthTimings));
-  const target = Math.min(partMs / itemMs, seen.items * growthAfter(seen), recordItemsMax);
+  const growth = seen.tookMs < briefMs ? briefGrowth : normalGrowth;
+  const target = Math.min(partMs / itemMs, seen.items * growth, recordItemsMax);
   return Math.max(
     1,
     Math.floor(
       Math.min(target, Math.max(share, Math.max(tailPartMsMin, tailRoundTrips * rttMs) / itemMs)),
     ),
   );
-}
-
-function growthAfter({ tookMs }: PartTiming): number {
-  if (tookMs >= briefMs) return normalGrowth;
-  return Math.min(briefGrowth.max, Math.max(briefGrowth.min, briefMs / tookMs));
 }
 
 function totalOf(measured: readonly PartTiming[]): PartTiming {
