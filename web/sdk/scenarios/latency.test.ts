@@ -22,7 +22,7 @@ function timeEach(net: TestNetwork, times: number, work: () => Promise<unknown>)
 /** Returns a function that appends an item to an open job, and waits for its result. */
 async function openCalls(net: TestNetwork) {
   const job = await net.map(0, { open: true });
-  const results = job.asCompleted();
+  const results = job[Symbol.asyncIterator]();
   return () => Promise.all([job.append({ range: [0, 1] }), results.next()]);
 }
 
