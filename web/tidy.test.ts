@@ -115,7 +115,8 @@ const layers: readonly {
   },
   {
     layer: 'kernel',
-    files: /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration)\.ts$/,
+    files:
+      /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind)\.ts$/,
     uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
   },
   { layer: 'values', files: /^web\/values\//, uses: ['lib'] },
@@ -482,18 +483,18 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 3,
+  version: 4,
   hashes: {
     apps: '42885221fd6396d4',
     abuse: '832e4f19e6a30049',
     blocks: 'a29a1c3f0b4e74b1',
-    directory: 'c6e262e7663c12ec',
+    directory: '0a138d869cefe741',
     executor: '426456f9140a4117',
     frame: '8c93e7250dfad2cb',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: '180833f24a487eb8',
+    ledger: '57ac74abe08c1a8f',
     shards: '42ff6079511122ce',
     membership: '75eee461507335fd',
     names: '8d30799f801779e3',
@@ -502,7 +503,7 @@ const recorded = {
     tracker: '4417a0988d7bf716',
     resources: '2ad62772367ca51e',
     scheduler: '53a4949b014cc815',
-    signed: 'f9e50bdd77e73f22',
+    signed: 'b8818d71d2e662b6',
     usage: '10470af9394ff89e',
   },
 };

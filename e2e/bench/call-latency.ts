@@ -37,6 +37,6 @@ export async function calls(page: Page): Promise<void> {
   );
   const late = alone.toSorted((a, b) => a - b)[Math.floor(0.95 * alone.length)]!;
   const beside = `the first ${Math.round(first)} ms, of 100 the 95th ${Math.round(late)} ms, all ${inARow} in ${Math.round(alone.reduce((sum, ms) => sum + ms, 0) / 1_000)} s`;
-  report('a call of a wrapped function, ms', bootstrapMedian(alone), 30, beside, 'at most');
+  report('a call of a wrapped function, ms', bootstrapMedian(alone), 20, beside, 'at most');
   report(`${atOnce} calls at once, ms`, bootstrapMedian(together), 2_000, '', 'at most');
 }

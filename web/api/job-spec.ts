@@ -60,6 +60,11 @@ export interface JobSpec {
    * `{ items: [] }`.
    */
   readonly open?: boolean;
+  /**
+   * For a caller that waits for the results. Work is acknowledged before it is on disk, which is
+   * faster. What a crash loses is computed again only while the caller is there.
+   */
+  readonly transient?: boolean;
   readonly args?: unknown;
   /**
    * An ES module: `export default (values, task) => value`. It gets all values in input order and
@@ -137,6 +142,7 @@ export const jobOptions = {
   runtime: { ...oneOf(runtimes), description: 'The runtime that runs the code. Default: js.' },
   inputs: { ...inputs, required: true, description: 'The items. The code runs once for each.' },
   open: { ...boolean, description: 'More input may be appended until the job is closed.' },
+  transient: { ...boolean, description: 'Acknowledge work before it is on disk.' },
   args: { ...anything, description: 'task.args for every item.' },
   reduce: {
     schema: v.string(),

@@ -151,7 +151,7 @@ export class EmbedHost {
       }),
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
-    const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed'];
+    const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed', 'transient'];
     this.#send({
       t: 'up',
       kept: this.options.kept,

@@ -24,6 +24,7 @@ import {
   type ServiceCatalogue,
 } from './service-catalogue.ts';
 import type { Bus, Self, Service } from './service.ts';
+import { WriteBehindStorage } from './write-behind.ts';
 
 export interface KernelOptions {
   /** The text of boot.xml. */
@@ -116,8 +117,10 @@ class Boot {
   async run(plan: BootPlan): Promise<Outcome<Kernel>> {
     const security = new SecurityManager(this.#self.identity);
     const local = plan.bindings.length === 0;
+    const storage = new WriteBehindStorage(this.platform.storage, this.platform.clock);
+    this.#stops.push({ what: 'storage', stop: () => storage.flush() });
     const dispatcher = new Dispatcher(
-      local ? offlinePlatform(this.platform) : this.platform,
+      { ...(local ? offlinePlatform(this.platform) : this.platform), storage },
       security,
       this.#self,
     );

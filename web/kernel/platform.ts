@@ -235,6 +235,11 @@ export type WriteOp =
       readonly delete: true;
     };
 
+export interface WriteOptions {
+  /** The write may resolve before it is durable, and a crash or a failing disk may then lose it. */
+  readonly transient?: boolean | undefined;
+}
+
 /**
  * A durable map from (table, key) to values that can be cloned. `write` is atomic, and durable when
  * it resolves. It fails with 'storage' when the disk is full or the database refuses. Reads see
@@ -249,7 +254,7 @@ export interface Storage {
   entries(table: Table, prefix: string): Promise<Outcome<readonly (readonly [string, unknown])[]>>;
   /** Keys only, by key order. */
   keys(table: Table, prefix: string): Promise<Outcome<readonly string[]>>;
-  write(ops: readonly WriteOp[]): Promise<Outcome<void>>;
+  write(ops: readonly WriteOp[], options?: WriteOptions): Promise<Outcome<void>>;
   /** Bytes used and allowed by the host, both estimates. */
   estimate(): Promise<{ usedBytes: number; quotaBytes: number }>;
   close(): void;

@@ -20,6 +20,7 @@ const usage = `Simulates groups of tabs under faults.
   --seeds N    number of seeds to run (default 100)
   --first N    first seed (default 0)
   --peers N    tabs per run, 5 to 30 (default 20)
+  --transient  make every job transient
   --plants     inject each known bug and report how many seeds catching it took (6 tabs, up to --seeds)
   --liars      report wrong results and the cost of checking when one donor in five lies
   --apps       check an app's linearizability under partitions, crashes, moves and upgrades; takes --seeds, --first, --plants
@@ -43,6 +44,7 @@ const { values } = parseOrExit(() =>
       churn: { type: 'string', default: '0.3' },
       jobs: { type: 'string', default: String(availableParallelism()) },
       trace: { type: 'boolean', default: false },
+      transient: { type: 'boolean', default: false },
       plants: { type: 'boolean', default: false },
       apps: { type: 'boolean', default: false },
       sharded: { type: 'boolean', default: false },
@@ -70,6 +72,13 @@ function parseOrExit<T>(parse: () => T): T {
 // thirds of the messages. A newer Node is 10 to 20 % faster.
 
 const plantPeers = 6;
+
+/** The flags that, with a seed, determine a run. */
+const runFlags = (peers: number): string[] => [
+  '--peers',
+  String(peers),
+  ...(values.transient ? ['--transient'] : []),
+];
 
 const scaleJobsPerGroup = 2;
 
@@ -101,7 +110,11 @@ async function runSeed(
     return (user + system) / 1_000;
   };
   try {
-    const result = await runSimulation(seed, { peers, ...(trace === undefined ? {} : { trace }) });
+    const result = await runSimulation(seed, {
+      peers,
+      transient: values.transient,
+      ...(trace === undefined ? {} : { trace }),
+    });
     return { ...result, cpuMs: cpuMs() };
   } catch (error) {
     const threw = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -135,7 +148,7 @@ function printFailure(result: SeedResult, peers: number): void {
           )
       : [`    ${result.threw}`];
   process.stdout.write(
-    `seed ${result.seed} FAILS (faults: ${result.faults.join(', ')}); replay: npm run sim -- --peers ${peers} --seed ${result.seed} --trace\n${lines.join('\n')}\n`,
+    `seed ${result.seed} FAILS (faults: ${result.faults.join(', ')}); replay: npm run sim -- ${runFlags(peers).join(' ')} --seed ${result.seed} --trace\n${lines.join('\n')}\n`,
   );
 }
 
@@ -176,7 +189,7 @@ async function runSeedsInParallel(
       // time.
       const child = spawn(
         process.execPath,
-        ['--max-semi-space-size=64', program.path, '--part', '--peers', String(peers)],
+        ['--max-semi-space-size=64', program.path, '--part', ...runFlags(peers)],
         {
           stdio: ['pipe', 'pipe', 'inherit'],
         },

@@ -20,6 +20,8 @@ import type { SimJob, SimObject } from './scenario/sim-job.ts';
 export interface SimRunOptions {
   /** Tabs, 5 to 30. */
   readonly peers: number;
+  /** Makes every job transient. */
+  readonly transient?: boolean;
   /** A planted bug, for testing the checkers. */
   readonly plant?: PlantedBug;
   readonly trace?: (line: string) => void;
@@ -46,8 +48,13 @@ const forgeryReportMs = 500;
 
 export async function runSimulation(seed: string, options: SimRunOptions): Promise<SimRunResult> {
   const plan = simPlanOf(seed, options.peers);
-  const jobs = simJobsOf(seed, plan.jobs);
+  const { transient = false } = options;
+  const jobs = simJobsOf(
+    seed,
+    plan.jobs.map((job) => ({ ...job, transient })),
+  );
   const world = new SimWorld(seed, plan, options, itemScriptOf(jobs));
+  if (transient) world.violations.waived.add('S4');
   const { clock } = world;
   const objects: SimObject[] = [];
   const faults = new FaultInjector(world, jobs);
@@ -103,7 +110,8 @@ export async function runSimulation(seed: string, options: SimRunOptions): Promi
     oneGroup: world,
   });
   await clock.advance(forgeryReportMs);
-  world.queueChecker.finish();
+  // A crash may undo a transient lock, which the lock model does not allow.
+  if (!transient) world.queueChecker.finish();
   world.forgeryChecker.finish((peer) => world.processes.has(peer));
   return {
     seed,

@@ -11,6 +11,10 @@ describe('a group of tabs under faults', () => {
     expect(violations).toEqual([]);
   });
 
+  it.each(seeds.slice(0, 3))('finishes transient jobs too (seed %s)', async (seed) => {
+    expect((await runSimulation(seed, { peers: 5, transient: true })).violations).toEqual([]);
+  });
+
   it.each([
     ['a refused delete is retried', '3', 10],
     ['a delete that is refused seven times is retried', '31', 8],

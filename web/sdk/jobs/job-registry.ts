@@ -4,6 +4,7 @@ import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts
 import type { Bus } from '../../kernel/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
+import type { PutSource } from '../storage/put-get-objects.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle, type JobHost } from './job-handle.ts';
@@ -36,10 +37,12 @@ export class JobRegistry {
       now: () => host.clock.now(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, { expires, memoryMiB }) =>
+      upload: (inputs, { expires, memoryMiB, transient }) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host);
-          const context = { bus: bus(), put: uploads.put, codec: host.codec, expires, memoryMiB };
+          const put: PutSource = (source, settings) =>
+            uploads.put(source, { ...settings, transient });
+          const context = { bus: bus(), put, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
             return { ...uploaded, copies: (await uploads.finish()) ?? uploaded.copies };

@@ -78,7 +78,7 @@ export class PortCalls {
   }
 
   /** An installed package may be newer than the site. */
-  supports(method: JobMethod | NetMethod | 'encoded-completed'): boolean {
+  supports(method: JobMethod | NetMethod | 'encoded-completed' | 'transient'): boolean {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 

@@ -76,6 +76,7 @@ export const laterMethods: readonly string[] = [
   'findApps',
   'findJobs',
   'encoded-completed',
+  'transient',
 ];
 
 /**

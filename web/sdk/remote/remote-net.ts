@@ -160,6 +160,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const start = async () => {
       checkOptions(spec);
       await up;
+      // An older site would refuse the option, and its jobs are merely slower.
+      if (!calls.supports('transient')) delete plain.transient;
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
       await quota

@@ -44,6 +44,8 @@ export interface PutSettings {
   readonly onSegment?: ((bytes: number) => void) | undefined;
   /** Stages the object. This nonce sets it apart from another upload of the same data. */
   readonly staged?: Uint8Array;
+  /** A small object may be acknowledged before it is on disk. */
+  readonly transient?: true | undefined;
 }
 
 export type SegmentSource = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -59,13 +61,13 @@ export async function putSegments(
   segments: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   settings: PutSettings,
 ): Promise<StoredObject> {
-  const { name, type, expires, signal, staged } = settings;
+  const { name, type, expires, signal, staged, transient } = settings;
   const rest = chained(segments);
   const { segments: head, isAll } = await readHead(rest, smallBytesMax);
   throwIfAborted(signal);
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
-    const request = { name, type, expires, segments: [0], coded: true };
+    const request = { name, type, expires, transient, segments: [0], coded: true };
     const placing = bus.ask(blocksContract, 'objects', 'insert', request, {
       buffers: head,
       timeoutMs: slowTransferMsMax,

@@ -24,6 +24,7 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
     ...fields,
     name: spec.name.trim(),
     ...(open && { open }),
+    ...(spec.transient === true && { transient: true }),
     runtime,
     redundancy: redundancyOf(spec, files),
     priority: spec.priority ?? 0,

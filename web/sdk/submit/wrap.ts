@@ -2,8 +2,7 @@
 // Calls made in the same tick share an append. A job accepts a limited number of appends, so calls
 // roll over to a new job before that limit.
 //
-// A call waits for messages and the disk, never for a timer: a holder that gets a part before its
-// append waits for that append, the queue notifies donors, and the ledger notifies readers.
+// The jobs are transient, so a call waits for messages, never for the disk or a timer.
 import { appendsPerJobMax } from '../../kernel/limits.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
@@ -49,6 +48,7 @@ export function wrap(
     throw badInput('wrap() takes a function. For module source, use map().');
   const calls = new CallBatcher(map, now, callsModuleSourceOf(fn), {
     name: fn.name || 'wrap',
+    transient: true,
     ...options,
   });
   return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });

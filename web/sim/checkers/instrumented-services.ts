@@ -72,6 +72,13 @@ function instrumentQueue(
         );
       context.publish(publication, body);
     };
+    // A holder drops a transient record well before its disk sees the deletion.
+    const { storage } = context.platform;
+    const write = storage.write.bind(storage);
+    storage.write = (ops, options) => {
+      if (options?.transient === true) checker.deleting(store, ops);
+      return write(ops, options);
+    };
     const service = factory({
       ...context,
       publish,

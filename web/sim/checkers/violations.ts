@@ -30,6 +30,8 @@ const violationsMax = 50;
 
 export class Violations {
   readonly list: Violation[] = [];
+  /** Invariants that this run's jobs do not promise. */
+  readonly waived = new Set<Invariant>();
 
   constructor(
     private readonly log: SimEventHash,
@@ -37,6 +39,7 @@ export class Violations {
   ) {}
 
   add(invariant: Invariant, what: string): void {
+    if (this.waived.has(invariant)) return;
     const atMs = Math.round(this.now());
     this.log.note(`${atMs} VIOLATION ${invariant} ${what}`);
     if (this.list.length < violationsMax) this.list.push({ invariant, atMs, what });

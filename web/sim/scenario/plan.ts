@@ -104,6 +104,7 @@ export interface JobPlan {
   readonly saves: boolean;
   /** Items save incremental checkpoints on request, and the first item takes `stoppableItemMs`. */
   readonly stoppable: boolean;
+  readonly transient?: boolean;
   /** Selects a manifest version that can be sharded. */
   readonly shardable?:
     | { readonly v: 3; readonly redundancy: 1 | 2 }

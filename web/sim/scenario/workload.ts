@@ -99,6 +99,7 @@ export async function submitSimJob(
                 bytes: job.plan.source.itemBytes,
               },
         ...(job.plan.appends.length > 0 ? { open: true as const } : {}),
+        ...(job.plan.transient && { transient: true as const }),
         runtime: 'js' as const,
         redundancy: 1 as const,
         priority: job.plan.priority,

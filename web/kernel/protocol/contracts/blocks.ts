@@ -84,6 +84,7 @@ const putSettings = {
   name: text(200),
   type: text(100),
   metadata: objectMetadataSchema,
+  transient: v.optional(v.literal(true)),
   expires: amount,
   /**
    * The object's owner, if not this tab's identity. Their store is tried first, and stores it even

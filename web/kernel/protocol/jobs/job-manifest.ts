@@ -150,6 +150,8 @@ export const jobManifestSchema = v.strictObject({
   input: jobInputSchema,
   /** The submitter may append more input until closing the job. */
   open: v.optional(v.literal(true)),
+  /** Its submitter waits for the results, so stores acknowledge its work before it is on disk. */
+  transient: v.optional(v.literal(true)),
   runtime: v.picklist(runtimes),
   redundancy: redundancySchema,
   priority: v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax)),

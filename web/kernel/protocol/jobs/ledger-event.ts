@@ -27,7 +27,7 @@ import {
   teamMarkSchema,
   text,
 } from '../schemas.ts';
-import { jobInputSchema } from './job-manifest.ts';
+import { jobInputSchema, type JobManifest } from './job-manifest.ts';
 import { laneSchema } from '../checkpoints/lane.ts';
 import { layerSchema, layersMax } from './layers.ts';
 import {
@@ -307,3 +307,7 @@ export const clockSchema = v.pipe(
   v.check((clock) => Object.keys(clock).length <= actorsPerJobMax, 'too many actors'),
 );
 export type VectorClock = v.InferOutput<typeof clockSchema>;
+
+/** Whether stores may acknowledge the event before it is on disk. A pause or a cancel must last. */
+export const isTransientEvent = (job: Pick<JobManifest, 'transient'>, body: EventBody): boolean =>
+  job.transient === true && (body.kind !== 'setting' || body.append !== undefined);

@@ -39,6 +39,8 @@ export const objectManifestSchema = v.strictObject({
   name: text(200),
   type: text(100),
   metadata: objectMetadataSchema,
+  /** An input or result of a transient job. Stores may acknowledge it before it is on disk. */
+  transient: v.optional(v.literal(true)),
   /** In ms since 1970. */
   expires: amount,
   /** Who stored it. This is shown and charged; nothing else depends on it. */

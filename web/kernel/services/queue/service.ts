@@ -70,6 +70,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     group,
     (job) => jobs.get(job)?.items,
     quotaLeft,
+    (job) => jobs.get(job)?.manifest.transient === true,
   );
   const hints = new HintBatcher(clock, (message) => {
     for (const { peer, status } of group.others())

@@ -31,6 +31,8 @@ export interface HoldingsView {
 }
 
 export interface StoreSliceOptions {
+  /** As in `WriteOptions`. */
+  readonly transient?: boolean | undefined;
   readonly expires: number;
   /** Marks a cached copy, which is evicted first when space is needed. */
   readonly pinned?: boolean;

@@ -168,6 +168,7 @@ export class ObjectReader {
       const segment = joinBuffers(chunks ?? (await this.chunks(id, index, false)));
       await this.store.storeSlice(hash, segment, {
         expires: manifest.expires,
+        transient: manifest.transient,
         pinned: true,
         object: id,
       });
@@ -496,9 +497,9 @@ export class ObjectReader {
     if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
-    const transient =
+    const isOnlyCached =
       this.remoteReader.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
-    if (transient || !(await this.store.storeManifest(id, bytes, manifest)).ok)
+    if (isOnlyCached || !(await this.store.storeManifest(id, bytes, manifest)).ok)
       this.#unstored.put(id, [bytes]);
     return found;
   }

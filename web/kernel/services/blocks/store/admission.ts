@@ -118,7 +118,7 @@ export function createAdmission(
     );
   };
 
-  /** Stores a slice that a member has sent. It is durable when this resolves. */
+  /** Stores a slice that a member has sent. Unless transient, it is durable when this resolves. */
   const admitSlice = async (
     { hash, expires, size, data, owner, object, manifest }: SliceInsert,
     call: Call,
@@ -150,6 +150,7 @@ export function createAdmission(
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
       expires,
+      transient: parsed?.transient,
       orphan: named === undefined && !hasManifest,
       ...(hasManifest ? { object } : {}),
     };

@@ -5,7 +5,7 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import { expiryGraceMs, smallBytesMax } from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
+import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import { ByteCache } from './byte-cache.ts';
 import { indexesOf, layoutOf } from '../coding/layout.ts';
@@ -215,8 +215,8 @@ export class SliceStore {
 
   /**
    * Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash.
-   * Durable when it resolves. Faults: 'storage' if the store is full or the browser refuses;
-   * 'overloaded' if there are too many manifests.
+   * Durable when it resolves, unless transient. Faults: 'storage' if the store is full or the
+   * browser refuses; 'overloaded' if there are too many manifests.
    */
   async storeSlice(
     hash: string,
@@ -269,7 +269,7 @@ export class SliceStore {
       last.push({ table: 'objects', key: named![0], value: ownBytes(named![1]) });
     }
     const writes = held === undefined ? sliceWrites(hash, bytes, last) : [last];
-    const written = await this.#writeNew(added, writes);
+    const written = await this.#writeNew(added, writes, options);
     if (!written.ok) {
       if (held === undefined && writes.length > 1)
         await this.platform.storage.write(sliceDeletes(hash, bytes.length));
@@ -307,9 +307,11 @@ export class SliceStore {
     if (!this.#catalog.has(id)) {
       if (!(await this.#evictManifestsFor(bytes.length)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
-      const written = await this.#writeNew(bytes.length, [
-        [{ table: 'objects', key: id, value: ownBytes(bytes) }],
-      ]);
+      const written = await this.#writeNew(
+        bytes.length,
+        [[{ table: 'objects', key: id, value: ownBytes(bytes) }]],
+        manifest,
+      );
       if (!written.ok) return written;
       this.#addToCatalog(bytes.length, () => this.#catalog.add(id, ownBytes(bytes), manifest));
     }
@@ -505,7 +507,11 @@ export class SliceStore {
   }
 
   /** Writes data that grows the store. If the browser is out of space, evicts and retries once. */
-  async #writeNew(bytes: number, writes: readonly (readonly WriteOp[])[]): Promise<Outcome<void>> {
+  async #writeNew(
+    bytes: number,
+    writes: readonly (readonly WriteOp[])[],
+    options?: WriteOptions,
+  ): Promise<Outcome<void>> {
     if (this.#gone)
       return failure('storage', 'The browser has cleared the data that Lull stored here.');
     const evicted = this.#chooseEvictions(bytes);
@@ -515,7 +521,7 @@ export class SliceStore {
     await this.#drop(evicted);
     let written: Outcome<void> = success(undefined);
     for (let at = 0, tries = 0; at < writes.length; at++) {
-      written = await this.#write(writes[at]!);
+      written = await this.#write(writes[at]!, options);
       if (written.ok) continue;
       if (written.fault.full !== true || tries++ > 0) break;
       this.#quota.shrink(bytes);
@@ -635,8 +641,8 @@ export class SliceStore {
     if (hashes.length > 0) this.changed();
   }
 
-  async #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
-    const written = await this.platform.storage.write(ops);
+  async #write(ops: readonly WriteOp[], options?: WriteOptions): Promise<Outcome<void>> {
+    const written = await this.platform.storage.write(ops, options);
     this.#quota.setError(written.ok ? '' : written.fault.message);
     return written;
   }

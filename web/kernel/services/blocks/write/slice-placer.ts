@@ -27,6 +27,7 @@ export interface PutSettings {
   readonly name: string;
   readonly type: string;
   readonly metadata?: ObjectManifest['metadata'];
+  readonly transient?: ObjectManifest['transient'];
   readonly expires: number;
   readonly owner?: IdentityId | undefined;
   /** The object is only written to this store. The seeder uploads it afterwards. */
@@ -166,7 +167,7 @@ export class SlicePlacer {
     settings: PutSettings,
     coder?: Coder,
   ): Promise<Outcome<PlacedObject>> {
-    const { expires } = settings;
+    const { expires, transient } = settings;
     const hash = await this.hash(segment);
     const { coding, slots, storesLocally, order } = this.plan(hash, coder === undefined, settings);
     const { k, n } = coding;
@@ -188,13 +189,13 @@ export class SlicePlacer {
     const written = this.store.storeSlice(
       hash,
       segment,
-      { expires, pinned: k > 1 || !storesLocally },
+      { expires, transient, pinned: k > 1 || !storesLocally },
       [id, bytes],
     );
     const ownSlot = written.then((whole) => {
       // Even if the segment does not fit, its manifest may.
       if (!whole.ok) return this.store.storeManifest(id, bytes, manifest);
-      return storesLocally && k > 1 ? this.#storeOwnSlot(slices[0]!, expires, id) : whole;
+      return storesLocally && k > 1 ? this.#storeOwnSlot(slices[0]!, settings, id) : whole;
     });
     const stragglers = this.stragglers(named.length, segment.length);
     const placeOn = async (
@@ -243,10 +244,10 @@ export class SlicePlacer {
 
   #storeOwnSlot(
     { hash, bytes }: HashedSlice,
-    expires: number,
+    { expires, transient }: PutSettings,
     object: ObjectId,
   ): Promise<Outcome<void>> {
-    return this.store.storeSlice(hash, bytes, { expires, object, orphan: true });
+    return this.store.storeSlice(hash, bytes, { expires, transient, object, orphan: true });
   }
 
   /**
@@ -299,7 +300,7 @@ export class SlicePlacer {
   }
 
   private manifestOf(
-    { name, type, metadata, expires }: PutSettings,
+    { name, type, metadata, transient, expires }: PutSettings,
     { k, n }: Coding,
     segments: ObjectManifest['segments'],
     holders: readonly StoreId[],
@@ -311,6 +312,7 @@ export class SlicePlacer {
       name,
       type,
       ...(metadata && { metadata }),
+      ...(transient && { transient }),
       expires,
       by: this.bus.self.identity,
       k,

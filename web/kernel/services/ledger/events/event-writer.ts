@@ -55,7 +55,8 @@ export class EventWriter {
   write(
     log: JobLog,
     body: EventBody,
-    awaitsMembers = body.kind !== 'accepted' || !this.platform.storage.durable,
+    awaitsMembers = body.kind !== 'accepted' ||
+      !(this.platform.storage.durable || log.manifest.transient),
   ): Promise<Outcome<WrittenEvent>> {
     return new Promise((settle) => {
       let queue = this.#queues.get(log.id);

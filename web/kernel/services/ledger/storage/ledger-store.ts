@@ -1,5 +1,5 @@
 // Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded
-// or acknowledged before it is durable.
+// or acknowledged before it is durable, except the work of transient jobs.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { type EventId, type IdentityId, type JobId, type PeerId } from '../../../lib/ids.ts';
@@ -16,7 +16,7 @@ import {
   ledgerBytesPerIdentityMax,
 } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
-import type { SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
+import { isTransientEvent, type SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import {
   tooManyJobsMessage,
@@ -359,7 +359,8 @@ export class LedgerStore {
       key: eventKey(log.id, id),
       value: encodeWire(signed),
     }));
-    const written = await this.platform.storage.write(ops);
+    const transient = events.every(({ event }) => isTransientEvent(log.manifest, event.body));
+    const written = await this.platform.storage.write(ops, { transient });
     if (!written.ok) return written;
     if (!this.#logs.has(log.id))
       void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));

@@ -34,6 +34,7 @@ test("limits one submitter's queued parts, whoever appends them, and gives the r
     group,
     () => 1_000,
     () => partsMax - book.size,
+    () => false,
   );
   const append = (steward: number, first: number, count: number) => {
     const functions = Array.from({ length: count }, (_, i) => ({
@@ -84,6 +85,7 @@ function onItsWay() {
     group,
     () => 1_000,
     () => 1_000,
+    () => false,
   );
   const id = recordId(hexOf(platform.random.bytes(32)));
   const inserted = holder.insert(
@@ -150,6 +152,7 @@ async function holding(count: number) {
       group,
       () => count,
       () => count,
+      () => false,
     );
     await holder.load();
     return holder;

@@ -1,5 +1,5 @@
 // The holder's side of the queue: stores the slices and locks of the records that name this store,
-// and makes them durable before it replies.
+// and makes them durable before it replies, unless their job is transient.
 import { assert } from '../../../lib/assert.ts';
 import {
   isHex64,
@@ -109,6 +109,7 @@ export class RecordHolder {
     private readonly itemsOf: (job: JobId) => number | undefined,
     /** How many more parts of all jobs by the same submitter may be kept here. */
     private readonly quotaLeft: (job: JobId) => number,
+    private readonly isTransient: (job: JobId) => boolean,
   ) {
     this.#isLeaderTab = platform.profileRole !== 'second';
   }
@@ -252,7 +253,7 @@ export class RecordHolder {
       ops.push({ table: 'records', key: id, value: encodeWire({ v: 2, ...record, slice }) });
       this.#pendingDeletes.delete(id);
     }
-    if (ops.length > 0) unwrap(await this.#write(ops));
+    if (ops.length > 0) unwrap(await this.#write(ops, this.isTransient(head.job)));
     const added: QueuedRecord[] = [];
     for (const entry of fresh) {
       // It ended during the write; the next sweep deletes it.
@@ -347,9 +348,10 @@ export class RecordHolder {
     // Set in memory first, to exclude concurrent claimants. The fencing number is not revealed
     // before it is durable.
     this.#set(id, after);
-    const written = await this.#write([
-      { table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } },
-    ]);
+    const written = await this.#write(
+      [{ table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } }],
+      this.isTransient(entry.record.job),
+    );
     if (!written.ok) {
       if (this.#locks.get(id) === after)
         this.#set(id, { fence: after.fence, owner: null, until: 0 });
@@ -426,8 +428,10 @@ export class RecordHolder {
    * deletions, so that no ended record stays on disk.
    */
   async remove(ids: readonly RecordId[], ended: boolean): Promise<void> {
+    let transient = this.#pendingDeletes.size === 0;
     for (const id of ids) {
       const entry = this.records.remove(id, ended);
+      transient &&= entry !== undefined && this.isTransient(entry.record.job);
       if (entry !== undefined && this.holds(entry)) this.#pendingDeletes.add(id);
       if (this.#locks.has(id)) {
         this.#set(id, undefined);
@@ -442,15 +446,16 @@ export class RecordHolder {
         { table: 'records', key, delete: true },
         { table: 'locks', key, delete: true },
       ]),
+      transient,
     );
     if (!written.ok)
       for (const id of deletes.slice(0, pendingDeletesMax)) this.#pendingDeletes.add(id);
   }
 
   /** A second tab of the profile does not write to the store: what it holds ends with its page. */
-  #write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+  #write(ops: readonly WriteOp[], transient = false): Promise<Outcome<void>> {
     return this.#isLeaderTab
-      ? this.platform.storage.write(ops)
+      ? this.platform.storage.write(ops, { transient })
       : Promise.resolve(success(undefined));
   }
 

@@ -194,6 +194,7 @@ export class Committer {
       type: resultType,
       metadata: encodeResultMetadata(run),
       expires: manifest.expires + expiryGraceMs,
+      transient: manifest.transient,
       owner: manifest.submitter,
       segments: buffers.map((_, i) => i),
     };

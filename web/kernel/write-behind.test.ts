@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import { failure, unwrap } from './lib/outcome.ts';
+import { memoryStorage } from './memory-storage.ts';
+import type { Storage, WriteOp } from './platform.ts';
+import { seededRandom } from './testing/seeded-random.ts';
+import { storageContract } from './testing/storage-contract.ts';
+import { VirtualClock } from './testing/virtual-clock.ts';
+import { vitestSuite } from './testing/vitest-suite.ts';
+import { bufferedBytesMax, writeBehindMs, WriteBehindStorage } from './write-behind.ts';
+
+const transient = { transient: true };
+const put = (key: string, value: unknown): WriteOp[] => [{ table: 'meta', key, value }];
+const read = async (storage: Storage, key: string) => unwrap(await storage.get('meta', key));
+
+function open() {
+  const clock = new VirtualClock();
+  const memory = memoryStorage(seededRandom('disk'), { durable: true });
+  const transactions: string[][] = [];
+  const faults = { refusals: 0 };
+  const write: Storage['write'] = async (ops) => {
+    if (faults.refusals-- > 0) return failure('storage', 'The disk is full.');
+    transactions.push(ops.map(({ key }) => key));
+    return memory.write(ops);
+  };
+  const disk = { ...memory, write };
+  return { clock, disk, transactions, faults, storage: new WriteBehindStorage(disk, clock) };
+}
+
+storageContract(vitestSuite(), async () => {
+  const storage = new WriteBehindStorage(memoryStorage(seededRandom('disk')), new VirtualClock());
+  return { storage, dispose: async () => storage.close() };
+});
+
+test('transient writes are readable at once, and reach the disk in one transaction', async () => {
+  const { clock, disk, transactions, storage } = open();
+  for (const ops of [put('a', 1), put('b', 2), put('a', 3)]) await storage.write(ops, transient);
+  expect([await read(storage, 'a'), transactions]).toEqual([3, []]);
+  await clock.advance(writeBehindMs);
+  expect([await read(disk, 'a'), transactions]).toEqual([3, [['b', 'a']]]);
+});
+
+test('reads and listings see transient deletions', async () => {
+  const { storage } = open();
+  await storage.write(put('a', 1));
+  await storage.write([{ table: 'meta', key: 'a', delete: true }, ...put('b', 2)], transient);
+  expect(await read(storage, 'a')).toBeUndefined();
+  expect(unwrap(await storage.keys('meta', ''))).toEqual(['b']);
+});
+
+test('a durable write, or one that overflows the buffer, follows the earlier ones to disk', async () => {
+  const { transactions, storage } = open();
+  await storage.write(put('a', 1), transient);
+  await storage.write(put('b', 2));
+  await storage.write(put('c', 3), transient);
+  await storage.write(put('d', new Uint8Array(bufferedBytesMax)), transient);
+  expect(transactions).toEqual([['a'], ['b'], ['c'], ['d']]);
+});
+
+test('what the disk refuses stays readable and is retried, and new writes get the fault', async () => {
+  const { clock, disk, faults, storage } = open();
+  faults.refusals = Infinity;
+  await storage.write(put('a', 1), transient);
+  await clock.advance(writeBehindMs);
+  expect(await storage.write(put('b', 2), transient)).toMatchObject({ ok: false });
+  expect(await read(storage, 'a')).toBe(1);
+  faults.refusals = 0;
+  await storage.write(put('b', 2), transient);
+  expect(await read(disk, 'a')).toBe(1);
+});
+
+test('a retry never overwrites a later write', async () => {
+  const { disk, faults, storage } = open();
+  await storage.write(put('a', 1), transient);
+  faults.refusals = 1;
+  const refused = storage.flush();
+  await Promise.all([storage.write(put('a', 2)), refused.then(() => storage.flush())]);
+  expect([await read(storage, 'a'), await read(disk, 'a')]).toEqual([2, 2]);
+});
