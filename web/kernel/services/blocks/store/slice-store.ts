@@ -4,7 +4,7 @@ import { assert } from '../../../lib/assert.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { expiryGraceMs, smallBytesMax } from '../../../limits.ts';
+import { expiryGraceMs } from '../../../limits.ts';
 import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import { ByteCache } from './byte-cache.ts';
@@ -284,8 +284,6 @@ export class SliceStore {
       return this.#storeSlice(hash, bytes, options, named);
     }
     this.#setMeta(hash, meta, held === undefined ? bytes.length : 0);
-    // A small input or result is usually read next.
-    if (parsed !== undefined && parsed.size <= smallBytesMax) this.#cache.put(hash, [bytes]);
     if (parsed !== undefined)
       this.#addToCatalog(named![1].length, () =>
         this.#catalog.add(named![0], ownBytes(named![1]), parsed),
