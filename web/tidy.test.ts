@@ -117,7 +117,7 @@ const layers: readonly {
     layer: 'kernel',
     files:
       /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind)\.ts$/,
-    uses: ['lib', 'protocol', 'platform', 'services', 'managers'],
+    uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'managers'],
   },
   { layer: 'values', files: /^web\/values\//, uses: ['lib'] },
   { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },

@@ -1,6 +1,6 @@
 // Tests the host with the SDK's client over an in-memory port, on real kernels.
 import { afterEach, describe, expect, it } from 'vitest';
-import { failure } from '../kernel/lib/outcome.ts';
+import { failure, unwrap } from '../kernel/lib/outcome.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
@@ -79,10 +79,21 @@ async function served(
   });
   closing.push(() => connection.net.close());
   await group.clock.finish(connection.up);
-  return { group, embedded, lull, net: connection.net, page, messages, givers };
+  return { group, embedded, lull, net: connection.net, page, host, messages, givers };
 }
 
 describe('an embedding page', () => {
+  it.each([true, false])('makes calls transient if the site can: %s', async (can) => {
+    const { group, embedded, net, host } = await served('embed transient', 1);
+    if (!can) host.postMessage({ t: 'up', kept: true, state: {} });
+    const double = net.wrap((n: number) => 2 * n, {
+      expiresAt: new Date(group.clock.wall() + 3_600_000),
+    });
+    expect(await group.clock.finish(double(0))).toBe(0);
+    const reply = await embedded.kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
+    expect(unwrap(reply).body.jobs[0]!.manifest.transient ?? false).toBe(can);
+  });
+
   it('runs a map, follows it, and reads results in order, as completed and one by one', async () => {
     const { group, net, lull } = await served('embed map', 2);
     const job = net.map((n: number) => 2 * n, [0, 1, 2, 3, 4, 5], {
