@@ -16,6 +16,7 @@ export const formats = new Map([
   [6, '871b50c'],
   [7, 'df9431dc'],
   [8, 'cb7bf849'],
+  [9, '2f1f28e9'],
 ]);
 
 /** The first format that has each of these. */
@@ -30,6 +31,7 @@ export const since = {
   pythonCalls: 5,
   forks: 6,
   packs: 8,
+  transientJobs: 9,
 } as const;
 
 /** Longer than one segment. */

@@ -178,6 +178,13 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
       inputs: { items: ['a line'] },
       checkpoints: false,
     });
+  if (has('transientJobs'))
+    await run({
+      name: 'Transient',
+      code: 'export default (n) => n + 1;',
+      inputs: { items: [1, 2] },
+      transient: true,
+    });
   if (has('pythonCalls')) await read(await callFromPython(page));
   if (has('shards')) {
     const table = await putText(page, 'gene,dose\nTP53,1.10\nBRCA1,2\n');
