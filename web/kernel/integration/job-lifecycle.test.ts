@@ -128,6 +128,10 @@ describe('a group of kernels', () => {
       ...label,
       functions: [{ record, range: [0, 200] as [number, number], slice: slices[0]! }],
     };
+    const hold = () => {
+      void bus.ask(queueContract, 'locks', 'create', { record });
+      group.clock.after(2_000, hold);
+    };
     for (const peer of [
       self.peer,
       submitter.kernel.self.peer,
@@ -137,12 +141,9 @@ describe('a group of kernels', () => {
         await group.clock.finish(bus.ask(queueContract, 'records', 'insert', labels, { peer })),
       );
       expect(told.body.refused).toBe(0);
+      // Before the donors know of the part, or one of them would claim it.
+      if (peer === self.peer) hold();
     }
-    const hold = () => {
-      void bus.ask(queueContract, 'locks', 'create', { record });
-      group.clock.after(2_000, hold);
-    };
-    hold();
     const began = group.clock.now();
     const summary = await group.ended(submitter, job, 300_000);
     expect(summary.state).toBe('done');
