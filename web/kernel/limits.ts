@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 3;
-export const wireVersionMin = 3;
+export const wireVersion = 4;
+export const wireVersionMin = 4;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -243,8 +243,6 @@ export const jobsPerIdentityMax = 1_000;
 export const jobsInFlightPerIdentityMax = 700;
 /** Parts of one submitter's jobs whose labels a tab stores, whoever appended them. */
 export const partsPerSubmitterMax = 60_000;
-/** Events written within this time are sent together. */
-export const eventBatchMs = 3;
 export const eventsPerBatchMax = 128;
 export const batchesInFlightMax = 16;
 /** How long to wait for acknowledgements before continuing with those received. */

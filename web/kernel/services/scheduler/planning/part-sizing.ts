@@ -19,11 +19,11 @@ export const timingsMax = 16;
  */
 const itemOverheadMs = 0.005;
 /**
- * The next part may have three times as many items as the last few together, or eight times if
- * those took less than this, which is too short to measure.
+ * The next part may have three times as many items as the last few together, or 32 times if
+ * those took less than this, so that claiming and committing them took longer.
  */
 const briefMs = 100;
-const briefGrowth = 8;
+const briefGrowth = 32;
 const normalGrowth = 3;
 /**
  * At the end of a job the work is spread over all workers, but not in parts that take less time
