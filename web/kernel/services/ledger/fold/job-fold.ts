@@ -307,7 +307,7 @@ export class JobFold {
             },
           }),
           ...(this.votes !== undefined &&
-            !body.shard && { checked: this.votes.checkOf(run.row, job) }),
+            !body.shard && { checked: this.votes.checkOf(run.row, { identity, body }, job) }),
           ...(isAudited(this.manifest) && { checked: auditCheckOf(run, body) }),
         });
         last = run;

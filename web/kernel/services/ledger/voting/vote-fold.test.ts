@@ -90,6 +90,14 @@ describe('voted results', () => {
     expect(fold.decidedSpans(0, 1)[0]!.checked!.others).toMatchObject([{ by: someIdentity(2) }]);
   });
 
+  it('stay agreed if the author of the accepted one repeats it with a smaller id', () => {
+    const votes = together(part(0), { 1: right, 2: right });
+    const [event, result] = votes[2]!;
+    const accepted = named({ kind: 'accepted', spans: [{ range: part(0), event }] }, 0);
+    const fold = foldFor(2, [...votes, accepted, [someEvent(1), { ...result, n: 1 }]]);
+    expect(fold.decidedSpans(0, 1)).toMatchObject([{ event, checked: { how: 'agreed' } }]);
+  });
+
   it('do not count if revealed before a quorum had sealed, or if they differ from their seal', () => {
     const first = sealBy(1, part(0));
     const early = openBy(1, part(0), [first]);

@@ -160,14 +160,17 @@ export class Votes {
   /** Who agrees with the computed event in `row`, which counts or was accepted. */
   checkOf(
     row: number,
+    { identity, body }: Pick<ComputedEvent, 'identity' | 'body'>,
     job: { readonly ended: boolean; readonly open: boolean },
   ): NonNullable<DecidedSpan['checked']> {
     const part = this.#rows.get(row)!;
     const { how, agreeing: winners = [] } = part.verdict ?? {};
-    const agreeing = winners.some((result) => result.row === row)
-      ? winners
-      : this.#rules.formerAgreement(part, row);
-    const own = agreeing.find((result) => result.row === row);
+    // If its author has repeated the result, the vote has only the one with the smaller id.
+    const key = resultKeyOf(this.manifest, body);
+    const isOwn = (result: DonorResult) =>
+      result.row === row || (result.event.identity === identity && result.key === key);
+    const agreeing = winners.some(isOwn) ? winners : this.#rules.formerAgreement(part, row);
+    const own = agreeing.find(isOwn);
     const others = own === undefined ? [] : agreeing.filter((result) => result !== own);
     const near = this.manifest.close === undefined ? undefined : own?.event.body.near;
     // An open job may never end, so there it is enough that the author has passed a later check.
