@@ -60,6 +60,11 @@ class Gateway:
         self._connect()
         return bool(self._info.get("attachedItems"))
 
+    @property
+    def takes_transient_jobs(self) -> bool:
+        self._connect()
+        return bool(self._info.get("transientJobs"))
+
     def is_private(self) -> bool:
         """Whether the donors are the user's own cores, or were invited."""
         self._connect()

@@ -26,6 +26,7 @@ export const routes: readonly GatewayRoute[] = [
         attachedResults: true,
         attachedFiles: true,
         attachedItems: true,
+        transientJobs: true,
         embedded,
         ...about,
       };

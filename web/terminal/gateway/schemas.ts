@@ -22,6 +22,7 @@ export interface GatewayNetworkInfo extends GatewayInfo {
   readonly attachedResults: boolean;
   readonly attachedFiles: boolean;
   readonly attachedItems: boolean;
+  readonly transientJobs: boolean;
   readonly embedded: boolean;
 }
 
@@ -249,6 +250,7 @@ const network: PropertiesOf<GatewayNetworkInfo> = {
   attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
   attachedFiles: { type: 'boolean', description: 'Shared files can follow a job in its request.' },
   attachedItems: { type: 'boolean', description: 'So can the bytes and files in its items.' },
+  transientJobs: { type: 'boolean', description: 'Jobs take the option `transient`.' },
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),

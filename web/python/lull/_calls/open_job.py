@@ -47,6 +47,8 @@ class OpenJob:
         self.key = key
         self._gateway = key.gateway
         spec = with_local_packages(key.gateway, key.spec, key.libraries)
+        if key.gateway.takes_transient_jobs:
+            spec = {**spec, "transient": True}
         self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)})
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open = True
