@@ -42,10 +42,12 @@ class EffectRecorder:
         self._of_initializer = self._take()
 
     def end_call(self, value: Any) -> Any:
-        earlier = self._of_initializer
+        earlier, own = self._of_initializer, self._take()
+        if earlier == own == NO_EFFECTS:
+            return value
         # A file that the initializer lacked may spoil every call.
         self._of_initializer = Effects(missing=earlier.missing)
-        pairs: Any = zip(Effects._fields, earlier, self._take())
+        pairs: Any = zip(Effects._fields, earlier, own)
         effects = {name: a + b if a and b else a or b for name, a, b in pairs if a or b}
         return ResultWithEffects(value, effects) if effects else value
 
@@ -110,7 +112,8 @@ class OutputRecorder(EffectRecorder):
         for stream in (self._stdout, sys.stdout):
             if getattr(stream, "buffer", None) is self._printed:
                 stream.flush()
-        printed = self._printed.getvalue()
+        if not (printed := self._printed.getvalue()):
+            return super()._take()
         self._printed.seek(0)
         self._printed.truncate()
         return super()._take()._replace(stdout=printed)

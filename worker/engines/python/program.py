@@ -510,7 +510,7 @@ def reseed_defaults() -> None:
         redraw(*pickle.loads(drawn))
 
 
-def run(index, item):
+def run(index, item, is_encoded):
     """Computes one item. What fails is told to program.ts."""
     task.index = index
     try:
@@ -518,7 +518,9 @@ def run(index, item):
             task.restored = worker.begin_item(index, resumed)
         else:
             reseed_defaults()
-        if type(item) not in PLAIN:
+        if is_encoded:
+            item = worker.decode_input(item.to_bytes())
+        elif type(item) not in PLAIN:
             item = arrived(item)
         value = entry(item, task) if takes_task else entry(item)
         return finished(value) if type(value) not in PLAIN and inspect.isawaitable(value) else result(value)

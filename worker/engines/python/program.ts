@@ -13,7 +13,7 @@ import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { PackedMount } from './packed-mount.ts';
-import { forPython } from './values.ts';
+import { encodedInputOf, forPython } from './values.ts';
 import { Meter } from '../../item/usage-meter.ts';
 
 /** The part of an item's task that this engine uses. */
@@ -44,7 +44,7 @@ interface ProgramModule extends PyProxy {
   ): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
-  run(index: number, item: unknown): unknown;
+  run(index: number, item: unknown, isEncoded: boolean): unknown;
 }
 
 /** What Pyodide's `loadPackage` does with a file that it has fetched. */
@@ -232,7 +232,8 @@ async function programIn(
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
-      value = run(task!.index, item);
+      const encoded = encodedInputOf(item);
+      value = run(task!.index, encoded ?? item, encoded !== undefined);
     } catch (thrown) {
       crash(thrown);
     }

@@ -39,6 +39,10 @@ export function forPython(value: unknown): unknown {
   return Promise.all(read).then(() => made);
 }
 
+/** The bytes of an item from Python. Pyodide's conversion would be a quarter of a short call. */
+export const encodedInputOf = (item: unknown): unknown =>
+  item instanceof Wrapped && item.kind === 'input' ? item.content : undefined;
+
 function wrap(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
