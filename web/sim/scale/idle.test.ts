@@ -30,7 +30,7 @@ async function idleGroup(options: ScaleOptions, jobs: readonly SimJob[] = []) {
   return { world, rates };
 }
 
-it('a member of an idle group of twenty sends at most 2 kB and 12 messages a second', async () => {
+it('a member of an idle group of twenty sends at most 100 bytes and one message a second', async () => {
   const { world, rates } = await idleGroup({
     seed: 'idle',
     peers: 20,
@@ -44,9 +44,9 @@ it('a member of an idle group of twenty sends at most 2 kB and 12 messages a sec
     `idle in a group of 20: each sends ${messages.toFixed(1)} messages and ${bytes.toFixed(0)} bytes a second`,
   );
   expect(world.violations.list).toEqual([]);
-  expect(messages).toBeLessThan(12);
-  expect(messages).toBeGreaterThan(4);
-  expect(bytes).toBeLessThan(2_000);
+  expect(messages).toBeLessThan(1);
+  expect(messages).toBeGreaterThan(0.2);
+  expect(bytes).toBeLessThan(100);
 });
 
 it('eighty ended jobs add little idle traffic', async () => {
