@@ -45,6 +45,7 @@ const env = { SOAK: '1' };
 export const soak = [
   { name: 'unit', command: [...unitTests], env },
   { name: 'seeds', command: [...simulator, '--seeds', '300'] },
+  { name: 'transient', command: [...simulator, '--transient', '--seeds', '100'] },
   { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
   { name: 'sharded', command: [...simulator, '--sharded', '--seeds', '100'] },
   { name: 'checked', command: [...simulator, '--checked', '--seeds', '50'] },

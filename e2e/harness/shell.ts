@@ -41,8 +41,10 @@ export class Shell {
   }
 
   async write(files: Readonly<Record<string, string | Uint8Array>>): Promise<void> {
-    for (const [name, data] of Object.entries(files))
+    for (const [name, data] of Object.entries(files)) {
+      await mkdir(join(this.folder, name, '..'), { recursive: true });
       await writeFile(join(this.folder, name), data);
+    }
   }
 
   start([program, ...args]: readonly string[], env: NodeJS.ProcessEnv = {}): RunningProgram {

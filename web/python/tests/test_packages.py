@@ -63,6 +63,12 @@ def test_pure_packages_travel_with_their_data_and_requirements(network, script, 
     assert not [name for name in names if "direct_url" in name or "bin/" in name]
 
 
+def test_an_edited_package_is_packed_again(network, install):
+    for value in (1, 20):
+        install("edited", {"edited.py": f"VALUE = {value}"})
+        assert lull.map("import edited\ndef run(_): return edited.VALUE", [0]) == [value]
+
+
 def test_the_site_supplies_what_it_has_and_compiled_packages_stay(network, install):
     install("wrapper", {"wrapper.py": ""}, ["on-site", "native"])
     install("on_site", {"on_site.py": ""})

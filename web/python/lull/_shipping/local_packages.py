@@ -23,7 +23,7 @@ _METADATA_FILES = ("entry_points.txt", "top_level.txt")
 _WHEEL_INFO = "Wheel-Version: 1.0\nGenerator: lull\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
 
 _announced_wheels: set[str] = set()
-_providers: dict[str, list[_LocalPackage]] = {}
+_providers: dict[str, list[str]] = {}
 
 
 class _LocalPackage:
@@ -32,6 +32,7 @@ class _LocalPackage:
         self.name = _canonical(distribution.metadata["Name"])
         self.version = distribution.version
         self._files = _installed_files(distribution)
+        self._packed: tuple[object, tuple[str, bytes]] | None = None
         self.is_pure = not any(_COMPILED_FILE.search(name) for name in self._files)
 
     def requirements(self) -> Iterator[_LocalPackage]:
@@ -41,15 +42,21 @@ class _LocalPackage:
             if not re.search(r";.*\bextra\b", requirement) and (found := _package_named(name)):
                 yield found
 
-    @functools.cached_property
+    @property
     def wheel(self) -> tuple[str, bytes]:
+        """Packed again after an edit, since a notebook may have reloaded it."""
+        root = pathlib.Path(str(self._distribution.locate_file("")))
+        paths = {name: path for name in self._files if (path := root / name).is_file()}
+        stamps = [(one.st_size, one.st_mtime_ns) for one in map(pathlib.Path.stat, paths.values())]
+        if self._packed is None or self._packed[0] != stamps:
+            self._packed = stamps, self._pack(paths)
+        return self._packed[1]
+
+    def _pack(self, paths: dict[str, pathlib.Path]) -> tuple[str, bytes]:
         read = self._distribution.read_text
         info = {name: text for name in _METADATA_FILES if (text := read(name)) is not None}
         info["METADATA"] = read("METADATA") or read("PKG-INFO") or ""
-        paths = {
-            name: pathlib.Path(str(self._distribution.locate_file(name))) for name in self._files
-        }
-        files = {name: path.read_bytes() for name, path in paths.items() if path.is_file()}
+        files = {name: path.read_bytes() for name, path in paths.items()}
         return _make_wheel(self.name, self.version, files, info)
 
 
@@ -120,17 +127,17 @@ def _packages_providing(module: str) -> list[_LocalPackage]:
     """There are several for a namespace package. A miss is not cached: notebooks install more."""
     if not _providers.get(module):
         _providers[module] = _find_providers(module)
-    return _providers[module]
+    return [package for name in _providers[module] if (package := _package_named(name))]
 
 
-def _find_providers(module: str) -> list[_LocalPackage]:
+def _find_providers(module: str) -> list[str]:
     pattern = re.compile(rf"^{re.escape(module)}(/|\.[\w.-]+,|$)", re.MULTILINE)
     names = {
         distribution.metadata["Name"]
         for distribution in importlib.metadata.distributions()
         if pattern.search(distribution.read_text("RECORD") or _top_level(distribution))
     }
-    return [package for name in sorted(filter(None, names)) if (package := _package_named(name))]
+    return sorted(filter(None, names))
 
 
 def _top_level(distribution: importlib.metadata.Distribution) -> str:
