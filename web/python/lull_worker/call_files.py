@@ -122,9 +122,9 @@ class CallFiles:
 
 
 def _is_present(path: str) -> bool:
-    """The user's modules are loaded without their files, whose paths code may still resolve."""
+    """Modules need no bytecode, and the user's need no files, though code may resolve those."""
     if not path.endswith(".py"):
-        return os.path.isdir(path)
+        return "/__pycache__/" in path or os.path.isdir(path)
     names = path, path.removeprefix(f"{os.getcwd()}/")
     modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
     return any(vars(module).get("__file__") in names for module in modules)
