@@ -4,6 +4,7 @@ import csv
 import hashlib
 import statistics
 import string
+from unittest import mock
 
 import dask
 import pytest
@@ -31,6 +32,7 @@ def test_maxsize_is_reported_when_the_users_code_reads_it(network, script, capsy
     assert capsys.readouterr().err.startswith("lull: item 1: Lull: sys.maxsize")
 
 
+@pytest.mark.filterwarnings("ignore:csv.field_size_limit is patched")
 def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
     for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
         monkeypatch.setattr(module, name, getattr(module, name))
@@ -47,6 +49,13 @@ def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeyp
         assert pool.apply(main.fn) == (2, False, 2**31 - 1)
         with pytest.warns(match="without the effect of `string.digits = .*initializer"):
             assert pool.apply(main.later) == "0123456789"
+
+
+@pytest.mark.parametrize("replacement", [mock.Mock(), lambda values: 0])
+def test_an_indirect_patch_is_reported(network, script, replacement):
+    fn = script("import statistics\ndef fn(x): return statistics.mean(x)").fn
+    with mock.patch("statistics.mean", replacement), pytest.warns(match="mean is patched here"):
+        lull.submit(fn, [[1]])
 
 
 def test_a_dask_task_that_changes_its_object_is_reported(open_gateway, script, capsys):
