@@ -33,6 +33,9 @@ def is_own_module(name: str) -> bool:
 
 @functools.cache
 def is_own_path(path: str) -> bool:
+    if sys.platform == "emscripten":
+        # A look at the disk would be reported as the job's own.
+        return not path.startswith("/lib/python")
     return not _is_package_path(path) and not _is_standard_path(path)
 
 

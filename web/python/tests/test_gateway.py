@@ -10,6 +10,8 @@ import subprocess
 import sys
 import threading
 
+import dask.base
+import joblib
 import pytest
 
 SITE, OTHER, KEY = "https://lab.example", "https://public.example", "ab" * 32
@@ -34,6 +36,9 @@ def lull(single_file, tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.chdir(tmp_path)
+    # This copy registers itself too, which must not outlast the test.
+    for registry in (joblib.parallel.BACKENDS, dask.base.named_schedulers):
+        monkeypatch.setitem(registry, "lull", None)
     spec = importlib.util.spec_from_file_location("client", single_file)
     module = importlib.util.module_from_spec(spec)
     monkeypatch.setitem(sys.modules, "client", module)

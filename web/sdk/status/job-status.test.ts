@@ -85,7 +85,8 @@ it('a waiting job reports how many members each constraint excludes, from any me
 
   // An eligible donor runs the job, and is not reported as excluded.
   const helper = await donor('helper', {});
-  await group.clock.until(() => job.progress.committed > 0, 20_000, 'work');
+  // Its first parts are so short that it is often between two.
+  await group.clock.until(() => job.progress.committed > 100, 20_000, 'work');
   const working = (await group.clock.finish(job.status())).members.find(
     ({ peer }) => peer === helper.kernel.self.peer,
   )!;
