@@ -280,6 +280,15 @@ export interface SandboxInstance {
    * Only for compiled programs.
    */
   setLayers(layers: readonly Layer[]): void;
+  /**
+   * Suspends the running span, and estimates the memory that it holds. Undefined if it has not
+   * verifiably stopped in time: it is then killed, as by `kill`. Events may arrive until this
+   * resolves. While paused, no job code runs, no time counts for the item, and `save` still works.
+   * A paused sandbox that shows activity or is lost ends with a 'dead' event.
+   */
+  pause(): Promise<{ readonly memoryBytes: number } | undefined>;
+  /** Continues after `pause` has resolved. */
+  resume(): void;
   /** After this returns, nothing runs and no event follows. Idempotent. */
   kill(): void;
 }

@@ -236,6 +236,8 @@ export function createInstance(
     setLayers(layers) {
       if (state !== 'dead') send({ t: 'layers', layers });
     },
+    pause: () => Promise.resolve(void kill()),
+    resume: () => undefined,
     kill,
   };
 }

@@ -72,6 +72,8 @@ export function listSandbox(clock: Clock): ListSandbox {
           run: (span: SandboxSpan) => void clock.after(1, () => void run(span)),
           save: () => Promise.resolve(undefined),
           setLayers: () => undefined,
+          pause: () => Promise.resolve(void alive.delete(host)),
+          resume: () => undefined,
           kill: () => void alive.delete(host),
         }),
       );

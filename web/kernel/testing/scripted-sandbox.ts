@@ -139,6 +139,8 @@ export function scriptedSandbox(
           runSpan(span, job, clock, script, hooks);
         },
         setLayers: () => undefined,
+        pause: () => Promise.resolve(void alive.delete(die)),
+        resume: () => undefined,
         save: (stay) => Promise.resolve(alive.has(die) ? hooks.save?.(stay) : undefined),
         kill: () => void alive.delete(die),
       };
