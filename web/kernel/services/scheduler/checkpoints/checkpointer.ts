@@ -46,6 +46,8 @@ export interface CheckpointedRun {
     readonly history: string;
     readonly receipts: Checkpoint[];
   }[];
+  /** Saves the state of a run that may continue, such as a paused one. Resolves like `end`. */
+  handOver(): Promise<void>;
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
   end(finalState: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void>;
 }
@@ -59,7 +61,11 @@ export interface ResumePolicy {
   originOf(item: number): Pick<Checkpoint, 'since' | 'lane'>;
 }
 
-const withoutCheckpoints: CheckpointedRun = { saved: [], end: async () => undefined };
+const withoutCheckpoints: CheckpointedRun = {
+  saved: [],
+  handOver: async () => undefined,
+  end: async () => undefined,
+};
 
 export class CheckpointManager {
   readonly #budget: CheckpointUploadBudget;
@@ -161,7 +167,7 @@ export class RunCheckpointer implements CheckpointedRun {
     private readonly deps: RunCheckpointerDeps,
     readonly saved: CheckpointedRun['saved'],
   ) {
-    this.#timer = new Timer(context.scope, () => void this.saveNow());
+    this.#timer = new Timer(context.scope, () => void this.#saveIfRunning());
     this.#schedule();
   }
 
@@ -183,18 +189,7 @@ export class RunCheckpointer implements CheckpointedRun {
     return this.#serialize(async () => {
       if (this.#stopped) return undefined;
       this.#timer.cancel();
-      const { record } = this.deps.claim;
-      const reply = await this.context.ask(
-        executorContract,
-        'states',
-        'get',
-        { record },
-        { timeoutMs: snapshotMsMax },
-      );
-      if (!reply.ok && reply.fault.code === 'not-found') this.stop();
-      const [state, buffers] = reply.ok
-        ? [reply.value.body.saved, reply.value.buffers]
-        : [null, []];
+      const [state, buffers] = await this.#takeState();
       const bytes = state === null ? 0 : this.#unsentBytes(state, buffers);
       const isStored = state !== null && (await this.#save(state, buffers));
       this.#schedule();
@@ -204,12 +199,44 @@ export class RunCheckpointer implements CheckpointedRun {
 
   async end(finalState: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void> {
     this.stop();
-    if (!finalState || this.#isStored(finalState)) return;
+    await this.#handOver(finalState, buffers);
+  }
+
+  async handOver(): Promise<void> {
+    if (this.#stopped) return;
+    await this.#handOver(...(await this.#takeState()));
+    this.#schedule();
+  }
+
+  /** A paused run has nothing new to save. */
+  async #saveIfRunning(): Promise<void> {
+    const reply = await this.context.ask(executorContract, 'runs', 'query', {});
+    const runs = reply.ok ? reply.value.body.running : [];
+    const run = runs.find(({ record }) => record === this.deps.claim.record);
+    if (run === undefined || run.phase === 'running') await this.saveNow();
+    else this.#schedule();
+  }
+
+  async #takeState(): Promise<[SavedState, readonly Uint8Array[]]> {
+    const { record } = this.deps.claim;
+    const reply = await this.context.ask(
+      executorContract,
+      'states',
+      'get',
+      { record },
+      { timeoutMs: snapshotMsMax },
+    );
+    if (!reply.ok && reply.fault.code === 'not-found') this.stop();
+    return reply.ok ? [reply.value.body.saved, reply.value.buffers] : [null, []];
+  }
+
+  async #handOver(state: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void> {
+    if (!state || this.#isStored(state)) return;
     // There is no later checkpoint to make up for this one, so it gets a second try.
     const saving = this.#serialize(
-      async () => (await this.#save(finalState, buffers)) || this.#save(finalState, buffers),
+      async () => (await this.#save(state, buffers)) || this.#save(state, buffers),
     );
-    await this.deps.handOvers.track(saving, () => this.#unsentBytes(finalState, buffers));
+    await this.deps.handOvers.track(saving, () => this.#unsentBytes(state, buffers));
   }
 
   stop(): void {
@@ -238,7 +265,7 @@ export class RunCheckpointer implements CheckpointedRun {
   #isStored({ item, step, data, inherited }: State): boolean {
     return (
       data.length === inherited.length ||
-      (this.#acknowledged?.item === item && this.#acknowledged.step === step)
+      (this.#acknowledged?.item === item && this.#acknowledged.step >= step)
     );
   }
 
