@@ -7,8 +7,9 @@ import type { PickedFile } from '../files/picked-file.ts';
 export const filesMax = 20_000;
 
 const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
-/** Hidden files and folder metadata. */
-const isSystemFile = ({ file }: PickedFile) => /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
+/** Hidden files, the contents of hidden subfolders, and folder metadata. */
+const isSystemFile = ({ path, file }: PickedFile) =>
+  path.includes('/.') || /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
 
 /**
  * Several files become one item each, a table one item per row, and any other file is split into
