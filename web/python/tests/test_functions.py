@@ -308,7 +308,9 @@ def test_local_modules_travel_in_their_current_state(network, script):
 def test_a_package_that_imports_by_computed_name(network, script):
     loader = "import importlib\ndef fn(x): return importlib.import_module(f'plugins.p{x}').N"
     files = {"plugins/__init__.py": loader, "plugins/p2.py": "N = 'two'"}
+    files["plugins/.secrets.py"] = "KEY = 1"
     assert_like_loop(script("from plugins import fn", files).fn, [2])
+    assert "plugins/.secrets.py" not in network.jobs[0]["shared"]
 
 
 def test_import_module_with_a_literal_name(network, script):

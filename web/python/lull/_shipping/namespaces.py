@@ -221,6 +221,9 @@ class Namespaces:
             for folder in getattr(sys.modules[top], "__path__", ()):
                 for file in pathlib.Path(folder).rglob("*.py"):
                     name = f"{top}/{file.relative_to(folder).as_posix()}"
+                    if "/." in name:
+                        # No import can name a hidden file.
+                        continue
                     self._requirements.files[name] = file.read_bytes()
                     for module in imported_modules(self._requirements.files[name]):
                         if module not in packages:
