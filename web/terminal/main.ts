@@ -7,6 +7,7 @@ import { cacheFolder } from '../node/folders.ts';
 import { LullError } from '../sdk/errors.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
 import { UsageError } from './commands/definition.ts';
+import { confirm } from './input/confirm.ts';
 import { StdoutWriter, OutputError } from './output/stdout-writer.ts';
 import { exitCodes, stderrReporter, type CommandContext } from './command-context.ts';
 
@@ -74,12 +75,14 @@ async function main(): Promise<number> {
         stderr,
         env,
         signal: shutdown.signal,
+        confirm: (question) => confirm(question, shutdown.signal),
         connect,
       })) ?? exitCodes.success
     );
   } catch (error) {
     if (error instanceof OutputError && error.isBrokenPipe) return exitCodes.brokenPipe;
-    if (error instanceof LullError && shutdown.signal.aborted)
+    const isAbort = error instanceof Error && error.name === 'AbortError';
+    if ((error instanceof LullError || isAbort) && shutdown.signal.aborted)
       return shutdown.signal.reason as number;
     const code = exitCodeOf(error);
     if (code === undefined) throw error;

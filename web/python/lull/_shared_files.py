@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import pathlib
 import posixpath
@@ -9,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._errors import LullError, warn
+from lull._hidden_files import screen_hidden_files, skips_hidden_files
 
 _SHARED_FILES_MAX = 100_000
 
@@ -17,13 +19,19 @@ def expand_folders(shared: dict[str, Any], with_hidden: bool = True) -> dict[str
     """Replaces each folder with the files below it."""
     files: dict[str, Any] = {}
     for name, source in shared.items():
-        is_folder = not isinstance(source, bytes) and os.path.isdir(source)
-        for path, file in (
-            _files_below(source, name, with_hidden) if is_folder else [(name, source)]
-        ):
-            files[path] = file
-            if len(files) > _SHARED_FILES_MAX:
-                raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
+        if isinstance(source, bytes) or not os.path.isdir(source):
+            files[name] = source
+            continue
+        walk = _files_below(source, "", with_hidden and not skips_hidden_files())
+        found = _within_limit(dict(itertools.islice(walk, _SHARED_FILES_MAX + 1)))
+        for path in screen_hidden_files(os.path.abspath(source), list(found)):
+            files[posixpath.normpath(posixpath.join(name, path))] = found[path]
+    return _within_limit(files)
+
+
+def _within_limit(files: dict[str, Any]) -> dict[str, Any]:
+    if len(files) > _SHARED_FILES_MAX:
+        raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
     return files
 
 
@@ -32,7 +40,7 @@ def _files_below(folder: str, name: str, with_hidden: bool) -> Iterator[tuple[st
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         if entry.name.startswith(".") and not with_hidden:
             continue
-        path = posixpath.normpath(posixpath.join(name, entry.name))
+        path = posixpath.join(name, entry.name)
         if entry.is_dir(follow_symlinks=False):
             yield from _files_below(entry.path, path, with_hidden)
         elif entry.is_file(follow_symlinks=False):

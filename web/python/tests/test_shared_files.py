@@ -1,3 +1,6 @@
+import io
+import sys
+
 import pytest
 
 from lull import LullError, _shared_files
@@ -32,3 +35,42 @@ def test_a_file_that_shrinks_meanwhile_is_reported(folder):
     (folder / "b").write_text("")
     with pytest.raises(LullError, match="was changed"):
         list(body)
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+EVERYTHING = [".env", ".git/HEAD", ".git/config", "a/.zarray", "b"]
+
+
+@pytest.mark.parametrize(
+    ("setting", "answer", "sent", "named"),
+    [
+        ("", None, EVERYTHING, ".env, .git/, a/.zarray"),
+        ("", "y\n", EVERYTHING, ".env, .git/, a/.zarray"),
+        ("", "\n", ["a/.zarray", "b"], "a/.zarray"),
+        ("send", "n\n", EVERYTHING, ".env, .git/, a/.zarray"),
+        ("skip", "y\n", ["b"], None),
+    ],
+)
+def test_hidden_files_are_never_sent_silently(tmp_path, monkeypatch, setting, answer, sent, named):
+    folder = tmp_path / ".data"
+    for name in EVERYTHING:
+        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).touch()
+    monkeypatch.setenv("LULL_HIDDEN_FILES", setting)
+    monkeypatch.setattr(sys, "stdin", Terminal(answer) if answer else io.StringIO())
+    monkeypatch.setattr(sys, "stderr", stderr := Terminal())
+    for _ in range(2):
+        assert list(expand_folders({".": folder, ".own": folder / ".env"})) == [*sent, ".own"]
+    text = stderr.getvalue()
+    assert text.count("credentials: .env, .git/. Send") == (1 if answer and not setting else 0)
+    assert text.count(f"{folder}: {named}. To leave them out") == 1 if named else text == ""
+
+
+def test_a_misspelt_setting_is_refused(folder, monkeypatch):
+    monkeypatch.setenv("LULL_HIDDEN_FILES", "skp")
+    with pytest.raises(LullError, match='"send" or "skip"'):
+        expand_folders({"d": folder})

@@ -55,7 +55,7 @@ async function host(command: HostCommand, context: CommandContext): Promise<numb
     const { code, shared, programs } = await loadProgram(
       { ...command, kind: isModule ? 'map' : 'run', packages: [], reduce: undefined },
       files,
-      context.env,
+      context,
       true,
     );
     const options = {

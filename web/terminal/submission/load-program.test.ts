@@ -27,9 +27,7 @@ async function program(...argv: string[]) {
   const { shared, programs, code, runtime } = await loadProgram(
     parseArguments(argv, {}) as SubmitCommand,
     files,
-    {
-      PATH: `/nowhere:${folder}`,
-    },
+    { env: { PATH: `/nowhere:${folder}` }, stderr: process.stderr },
   );
   const named = (refs: typeof shared) =>
     Object.fromEntries(Object.entries(refs).map(([name, file]) => [name, file.name]));

@@ -22,6 +22,7 @@ import {
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
+import { screenHiddenFiles, type SharingContext } from './hidden-files.ts';
 import type { Workspace } from './python-outputs.ts';
 import { pythonImportsOf } from './python-job-dependencies.ts';
 import {
@@ -60,12 +61,12 @@ export async function loadProgram(
     readonly workspace?: Workspace | undefined;
   },
   files: InputFiles,
-  env: Readonly<Record<string, string | undefined>>,
+  context: SharingContext,
   isApp = false,
 ): Promise<JobProgram> {
   const { workspace } = command;
   const shared = await openSharedFiles(
-    workspace ? Object.entries(workspace.files) : await listSharedFiles(command.shared),
+    workspace ? Object.entries(workspace.files) : await listSharedFiles(command.shared, context),
     files,
   );
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
@@ -79,7 +80,7 @@ export async function loadProgram(
     const { line, programs } = await resolvePrograms(
       command.code,
       command.programs,
-      env['PATH'] ?? '',
+      context.env['PATH'] ?? '',
       files,
     );
     return {
@@ -170,7 +171,10 @@ export const loadModule = async (file: string): Promise<BundledModule> =>
  * Files keep their paths relative to the working folder, so that a program finds them as it does
  * locally.
  */
-async function listSharedFiles(raw: readonly string[]): Promise<[name: string, file: string][]> {
+async function listSharedFiles(
+  raw: readonly string[],
+  context: SharingContext,
+): Promise<[name: string, file: string][]> {
   const sources = new Map<string, string>();
   for (const text of raw) {
     const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
@@ -178,8 +182,12 @@ async function listSharedFiles(raw: readonly string[]): Promise<[name: string, f
     const name =
       as ??
       (own === '' || own.startsWith('..') || resolve(own) === own ? basename(resolve(path)) : own);
-    for (const file of await listFilesUnder(path)) {
-      const under = join(name, relative(path, file)).split(sep).join('/');
+    const found = new Map(
+      (await listFilesUnder(path)).map((file) => [withSlashes(relative(path, file)), file]),
+    );
+    for (const inner of await screenHiddenFiles(path, [...found.keys()], context)) {
+      const file = found.get(inner)!;
+      const under = withSlashes(join(name, inner));
       if (sources.has(under))
         throw new UsageError(
           `Two shared files are named ${under}. Rename one with --shared ${file}=other.`,
@@ -193,6 +201,8 @@ async function listSharedFiles(raw: readonly string[]): Promise<[name: string, f
     );
   return [...sources];
 }
+
+const withSlashes = (path: string) => path.split(sep).join('/');
 
 async function openSharedFiles(
   sources: readonly [name: string, file: string][],

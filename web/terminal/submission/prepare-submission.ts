@@ -43,12 +43,12 @@ export async function prepareSubmission(
   files: InputFiles,
   workspace?: Workspace,
 ): Promise<PreparedSubmission> {
-  const { stdin, env } = context;
+  const { stdin } = context;
   if ('lines' in command.input && command.input.lines === '-' && stdin.isTTY === true)
     throw new UsageError(
       `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
     );
-  const program = await loadProgram({ ...command, workspace }, files, env);
+  const program = await loadProgram({ ...command, workspace }, files, context);
   if (
     descriptorOf(program.runtime).reducesIn !== 'js' &&
     program.reduce !== undefined &&

@@ -5,10 +5,9 @@ from __future__ import annotations
 import copy
 import os
 import pathlib
-import posixpath
 from typing import Any
 
-from lull._errors import LullError, warn
+from lull._errors import LullError
 from lull._files.paths import is_within
 from lull._shared_files import expand_folders, files_by_name
 
@@ -101,8 +100,6 @@ class Workspace:
                 except FileNotFoundError:
                     continue
                 file = file if is_strict else pathlib.Path(file).read_bytes()
-            if name != root and "/." in f"/{posixpath.relpath(name, root)}":
-                warn(f"The shared folder {root} has hidden files, which donors can read too.")
             self.files[name] = file
 
 
