@@ -33,6 +33,17 @@ def test_calls_made_together_travel_together_and_later_ones_join_the_job(open_ga
     assert ([len(batch) for batch in job.batches], job.ended_by) == ([300, 1], "close")
 
 
+@pytest.mark.parametrize("limits", [{}, {"itemMs": 5000}])
+def test_a_call_may_take_a_day_unless_limited(open_gateway, limits):
+    with lull.Executor(limits=limits) as executor:
+        executor.submit(abs, -1).result()
+    dask.delayed(abs)(-1).compute(scheduler="lull", limits=limits)
+    with joblib.parallel_config(backend="lull", limits=limits):
+        joblib.Parallel(n_jobs=2)([joblib.delayed(abs)(-1)])
+    for job in open_gateway.jobs:
+        assert job.spec["limits"] == {"itemMs": 86_400_000, **limits}
+
+
 def test_joblib_sends_all_calls_before_any_result_and_reuses_its_job(manual):
     for start in (0, 100):
         with joblib.parallel_config(backend="lull"):

@@ -12,6 +12,8 @@ CALL_OPTIONS = (
     *("compare", "expiresAt", "limits", "name", "outputs", "packages"),
     *("priority", "progress", "purpose", "redundancy", "shared", "unpickle"),
 )
+# Local workers have no time limit. This is the most that a job allows.
+_CALL_MS_DEFAULT = 24 * 3_600_000
 
 
 def checked_options(options: dict[str, Any]) -> dict[str, Any]:
@@ -21,7 +23,7 @@ def checked_options(options: dict[str, Any]) -> dict[str, Any]:
     if not isinstance(options.get("redundancy", 1), int):
         # The other checks hold results back until the job ends.
         raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")
-    checked = dict(options)
+    checked = {**options, "limits": {"itemMs": _CALL_MS_DEFAULT, **(options.get("limits") or {})}}
     if "packages" in options:
         checked["packages"] = {
             name: file if isinstance(file, bytes) else pathlib.Path(file).read_bytes()

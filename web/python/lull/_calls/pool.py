@@ -17,8 +17,6 @@ from lull._errors import LullError, warn
 
 _Function = Callable[..., Any]
 
-# The most that a job allows.
-_CALL_MS_DEFAULT = 24 * 3_600_000
 _CALLS_PER_MAP_MAX = 4096
 
 
@@ -51,8 +49,7 @@ class Pool:
         # Scripts read these two to decide how to split their data.
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
-        limits = {"itemMs": _CALL_MS_DEFAULT, **options.get("limits", {})}
-        options = {"outputs": (), **options, "limits": limits}
+        options = {"outputs": (), **options}
         start = None if initializer is None else Invocation(initializer, tuple(initargs), {})
         self._dispatcher = Dispatcher(options, start, shares_jobs=False, is_daemon=True)
         self._callback_lock = threading.RLock()
