@@ -1,6 +1,7 @@
 // A small job whose donors leave with its results: full kernels on a virtual clock.
 import { expect, test, vi } from 'vitest';
 import { unwrap } from '../../kernel/lib/outcome.ts';
+import { goneAfterMs } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
@@ -9,19 +10,21 @@ vi.setConfig({ testTimeout: 60_000 });
 
 const donors = [1, 2, 3, 4, 5, 6].map((n) => `donor ${n}`);
 
-async function abandonedJob(open: boolean) {
+async function abandonedJob(open: boolean, { transient = false, itemMs = 1_000 } = {}) {
   const net = await TestNetwork.open('lost results', {
     groups: 0,
     size: 24,
-    script: tripleIn(1_000),
+    script: tripleIn(itemMs),
   });
   const submitter = await net.join('submitter', false);
   for (const name of donors) await net.join(name, true);
   await net.clock.advance(10_000);
-  const job = await net.map(20, { open }, submitter);
+  const job = await net.map(20, { open, transient }, submitter);
   // Otherwise it would have a copy of every result.
   await net.setLimits([submitter], { storageMiB: 0 });
   await net.eventually(() => job.progress.committed === 20);
+  // Transient results reach the disks a moment later.
+  await net.clock.advance(1_000);
   await net.kill(net.tabs.slice(1));
   return { net, job };
 }
@@ -41,6 +44,30 @@ test.each([true, false])(
     expect(started.length).toBeGreaterThan(0);
   },
 );
+
+test.each([true, false])(
+  'only a waiting caller has results recomputed once their holders are gone (transient: %s)',
+  async (transient) => {
+    const { net, job } = await abandonedJob(false, { transient, itemMs: 100 });
+    await net.clock.advance(goneAfterMs);
+    await net.join('newcomer', true);
+    const [values, runs] = [job.values(), net.runs];
+    await net.clock.advance(goneAfterMs);
+    expect(net.runs > runs).toBe(transient);
+    expect(await net.settle(values, 120_000)).toEqual(tripled(20));
+  },
+);
+
+test("a waiting caller's costly results survive a reload of their holders", async () => {
+  const { net, job } = await abandonedJob(false, { transient: true, itemMs: 12_000 });
+  await net.clock.advance(goneAfterMs);
+  await net.join('newcomer', true);
+  const [values, runs] = [job.values(), net.runs];
+  await net.clock.advance(4_000);
+  for (const name of donors) await net.join(name, false);
+  expect(await net.settle(values)).toEqual(tripled(20));
+  expect(net.runs).toBe(runs);
+});
 
 test('results are not discarded while there are no donors, since their holders may return', async () => {
   const { net, job } = await abandonedJob(false);

@@ -5,6 +5,8 @@ import { union } from '../../kernel/lib/collections/range-list.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
+import { goneAfterMs } from '../../kernel/limits.ts';
+import { membershipContract, type Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { hasDonors, hasInputs, openRound } from './new-round.ts';
@@ -49,7 +51,7 @@ export class LostResults {
     // A tab that is offline, or alone at night, must not discard results whose holders will be back.
     const overdue =
       unreadable.length > 0 && !wasStopped(job) && (await hasDonors(bus, job.caught))
-        ? unreadable.filter((span) => this.#isOverdue(span))
+        ? await this.#overdueAmong(unreadable, job)
         : [];
     const lost = [...invalid, ...overdue];
     if (lost.length === 0) return;
@@ -80,12 +82,35 @@ export class LostResults {
     );
   }
 
-  #isOverdue({ shard }: DecidedSpan): boolean {
+  async #overdueAmong(spans: readonly DecidedSpan[], job: JobSummary): Promise<DecidedSpan[]> {
+    const group = await this.bus().ask(membershipContract, 'members', 'query', {});
+    if (!group.ok) return [];
+    const { members } = group.value.body;
+    return spans.filter((span) => this.#recordFailure(span) >= gracePeriodMs(span, job, members));
+  }
+
+  /** Returns for how long reads from the span's holders have been failing. */
+  #recordFailure({ shard }: DecidedSpan): number {
     const holders = shard?.groups.toSorted().join() ?? 'home';
     const now = this.now();
     const before = this.#failing.get(holders);
     const since = before === undefined || now - before.at > 4 * lostAfterMs ? now : before.since;
     this.#failing.set(holders, { since, at: now });
-    return now - since >= lostAfterMs;
+    return now - since;
   }
+}
+
+/** For how long reads of a result must fail before it counts as lost. */
+function gracePeriodMs(
+  { shard, actor, tookMs }: DecidedSpan,
+  { manifest }: JobSummary,
+  members: readonly Member[],
+): number {
+  // Only a transient job has a caller who is blocked meanwhile.
+  if (manifest.transient !== true) return lostAfterMs;
+  // Holders in other groups are not probed, so their silence is timed here (rule 15).
+  if (shard !== undefined) return goneAfterMs;
+  if (members.some(({ peer }) => peer === actor)) return lostAfterMs;
+  // Its donor is gone, and no member has a copy. A costly result is worth the wait for a reload.
+  return Math.min(tookMs, goneAfterMs);
 }
