@@ -1,11 +1,13 @@
 // Makes long runs yield to a submitter who has waited for a minute (core-shares.ts decides which).
 import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
+import type { ClaimedPart } from '../donor/claimed-part.ts';
+import type { ClaimedParts } from '../donor/claimed-parts.ts';
+import type { DonorView } from '../donor/donor-view.ts';
 import {
   coreShareOf,
   partsBeyondShare,
@@ -17,23 +19,6 @@ import {
 const patienceMs = 60_000;
 const checkEveryMs = 2_000;
 
-export interface LocalPart {
-  readonly record: RecordId;
-  readonly job: JobSummary;
-  /** Undefined until it has a core. */
-  readonly ranMs: number | undefined;
-  /** Stopping it again could keep it from ever finishing. */
-  readonly isProtected: boolean;
-}
-
-export interface PreemptorHost {
-  members(): readonly Member[];
-  /** The jobs that have work, and that this donor would run. */
-  runnableJobs(): readonly JobSummary[];
-  parts(): readonly LocalPart[];
-  preempt(records: readonly RecordId[]): void;
-}
-
 export class LongRunPreemptor {
   /** The submitters whose latest run here was long. */
   readonly #longRunners = new Set<IdentityId>();
@@ -44,7 +29,10 @@ export class LongRunPreemptor {
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
-    private readonly host: PreemptorHost,
+    private readonly view: DonorView,
+    private readonly parts: ClaimedParts,
+    /** The jobs that have work, and that this donor would run. */
+    private readonly runnableJobs: () => readonly JobSummary[],
   ) {}
 
   /** Whether the submitter's long runs hold their whole share, so that it gets no further core. */
@@ -54,9 +42,8 @@ export class LongRunPreemptor {
 
   /** While submitters compete, a part claimed ahead for one of these cores would only be stuck. */
   get blockedCores(): number {
-    return this.#isContended(this.host.runnableJobs())
-      ? this.host.parts().filter(isLong).length
-      : 0;
+    const { length } = this.#longRuns();
+    return length > 0 && this.#isContended(this.runnableJobs()) ? length : 0;
   }
 
   onPartFinished(submitter: IdentityId, workerMs: number): void {
@@ -67,14 +54,19 @@ export class LongRunPreemptor {
   async tick(): Promise<void> {
     const { clock } = this.context.platform;
     if (clock.now() < this.#checkAt) return;
-    const jobs = this.host.runnableJobs();
+    const jobs = this.runnableJobs();
     for (const submitter of this.#longRunners)
       if (!jobs.some((job) => submitterOf(job) === submitter)) this.#longRunners.delete(submitter);
-    for (const { job } of this.host.parts().filter(isLong)) this.#longRunners.add(submitterOf(job));
+    for (const { job } of this.#longRuns()) this.#longRunners.add(submitterOf(job));
     this.#checkAt = Infinity;
     const demands = await this.#survey(this.#isContended(jobs) ? jobs : []);
     this.#checkAt = clock.now() + checkEveryMs;
     this.#enforceShares(demands);
+  }
+
+  #longRuns(): ClaimedPart[] {
+    const now = this.context.scope.now();
+    return this.parts.needingCore().filter((part) => part.ranMs(now) >= patienceMs);
   }
 
   #isContended(jobs: readonly JobSummary[]): boolean {
@@ -115,8 +107,7 @@ export class LongRunPreemptor {
 
   #enforceShares(demands: readonly SubmitterDemand[]): void {
     const now = this.context.platform.clock.now();
-    const cores = this.host
-      .members()
+    const cores = this.view.members
       .filter(({ status }) => status === 'alive')
       .reduce((sum, { offer }) => sum + (offer?.sandbox.workersAllowed ?? 0), 0);
     const saturated = new Set<IdentityId>();
@@ -130,14 +121,16 @@ export class LongRunPreemptor {
       );
       if (!isOverdue) continue;
       const surplus = new Set(partsBeyondShare(held, share));
-      const yielding = this.host
-        .parts()
-        .filter((part) => surplus.has(part.record) && isLong(part) && !part.isProtected);
-      if (yielding.length > 0) this.host.preempt(yielding.map(({ record }) => record));
+      const yielding = this.#longRuns().filter(
+        (part) => surplus.has(part.record) && !isProtected(part),
+      );
+      this.parts.stop(yielding, 'preempted');
     }
     this.#saturated = saturated;
   }
 }
 
 const submitterOf = ({ manifest }: JobSummary) => manifest.submitter;
-const isLong = ({ ranMs = 0 }: LocalPart) => ranMs >= patienceMs;
+/** Stopping it again could keep it from ever finishing. */
+const isProtected = ({ job, wasPreempted }: ClaimedPart) =>
+  wasPreempted && !hasCheckpoints(job.manifest);

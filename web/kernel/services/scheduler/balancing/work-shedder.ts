@@ -4,16 +4,19 @@
 // Once the head is committed the old part ends, because each of its undecided items has another
 // part.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { JobId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { medianRttMs } from '../../../protocol/median-rtt.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import type { ClaimedPart } from '../donor/claimed-part.ts';
+import type { ClaimedParts } from '../donor/claimed-parts.ts';
+import type { DonorView } from '../donor/donor-view.ts';
 import {
-  spansBefore,
+  countSpanItems,
   splitIntoParts,
   endAfter,
   spansFrom,
@@ -23,34 +26,9 @@ import {
   type RoundRange,
 } from './shedding-plan.ts';
 
-/** The view of a claimed part that the shedder reads and updates. */
-export interface SheddablePart {
-  readonly job: { readonly id: JobId };
-  readonly claim: { readonly record: RecordId };
-  readonly phase: 'running' | 'committing';
-  readonly stopping: boolean;
-  /** The items that run; undefined until they are known. */
-  readonly runnable: readonly RoundRange[] | undefined;
-  /** The first item that no longer runs here. */
-  shortenedTo: number | undefined;
-  /** From this item on, the items have parts of their own. */
-  shedFrom: number | undefined;
-  /** Settles when the shedding in progress has succeeded or failed. */
-  shedding: Promise<void> | undefined;
-}
-
-export interface WorkShedderHost<T extends SheddablePart> {
-  allowed(): number;
-  members(): readonly Member[];
-  claimedParts(): Iterable<T>;
-  /** Stops these parts, and leaves them to others for a while. */
-  release(parts: readonly T[]): void;
-}
-
-export class WorkShedder<T extends SheddablePart> {
-  #running = new Map<RecordId, Running>();
-  /** When each run got its worker. The executor counts from the claim instead. */
-  readonly #runningSince = new Map<RecordId, number>();
+export class WorkShedder {
+  /** For each shortened part: its first item that has a new part, once that is appended. */
+  readonly #shedFrom = new WeakMap<ClaimedPart, Promise<number>>();
   readonly #itemMs = new Map<JobId, number>();
   #waiting = Infinity;
   #idleSince: number | undefined;
@@ -58,18 +36,9 @@ export class WorkShedder<T extends SheddablePart> {
 
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
-    private readonly host: WorkShedderHost<T>,
+    private readonly view: DonorView,
+    private readonly parts: ClaimedParts,
   ) {}
-
-  setRunning(running: readonly Running[]): void {
-    this.#running = new Map(running.map((one) => [one.record, one]));
-    const now = this.context.platform.clock.now();
-    for (const { record, phase } of running)
-      if (phase === 'running' && !this.#runningSince.has(record))
-        this.#runningSince.set(record, now);
-    for (const record of this.#runningSince.keys())
-      if (!this.#running.has(record)) this.#runningSince.delete(record);
-  }
 
   setWaiting(parts: number): void {
     this.#waiting = parts;
@@ -85,36 +54,22 @@ export class WorkShedder<T extends SheddablePart> {
     return this.#itemMs.get(job);
   }
 
-  hasBegun(record: RecordId): boolean {
-    return this.#runningSince.has(record);
-  }
-
   /** Whether every core is in a long run, so that a part behind them would be shed. */
   get isBlocked(): boolean {
     return this.#busyMs(this.context.platform.clock.now()) >= shedMsMin;
   }
 
-  /** How long the part has had a core; undefined if it has none yet. */
-  ranMs(record: RecordId): number | undefined {
-    const since = this.#runningSince.get(record);
-    return since === undefined ? undefined : this.context.platform.clock.now() - since;
+  /** The item from which the part's items have parts of their own; Infinity if none has. */
+  async shedFrom(part: ClaimedPart): Promise<number> {
+    return this.#shedFrom.get(part) ?? Infinity;
   }
 
-  /** The item that the part is at. */
-  currentItem(record: RecordId): number | undefined {
-    return this.#running.get(record)?.item;
-  }
-
-  /** Releases the part that runs this item. Returns false if there is none. */
-  releasePartOf(job: JobId, item: number): boolean {
-    const runsIt = ({ phase, runnable, ...one }: T) =>
-      one.job.id === job &&
-      phase === 'running' &&
-      runnable?.some(({ range: [first, end] }) => first <= item && item < end);
-    const part = [...this.host.claimedParts()].find(runsIt);
-    if (part === undefined || !this.hasBegun(part.claim.record)) return false;
-    this.host.release([part]);
-    return true;
+  /** Stops the part that runs this item, and leaves it to others. */
+  releasePartOf(job: JobId, item: number): void {
+    const runsIt = ({ state, items }: ClaimedPart) =>
+      state.kind === 'running' &&
+      items.some(({ range: [first, end] }) => first <= item && item < end);
+    this.parts.stop(this.parts.ofJob(job).filter(runsIt), 'shed');
   }
 
   /** Called periodically. Sheds work if the plan calls for it. */
@@ -126,9 +81,7 @@ export class WorkShedder<T extends SheddablePart> {
       return;
     }
     this.#idleSince ??= now;
-    const sheddable = [...this.host.claimedParts()].filter(
-      (one) => one.phase === 'running' && !one.stopping && one.shedding === undefined,
-    );
+    const sheddable = this.#sheddable();
     const held = sheddable.flatMap((one) => this.#progressOf(one, now) ?? []);
     const plan = planShedding({
       now,
@@ -138,7 +91,7 @@ export class WorkShedder<T extends SheddablePart> {
       idleSince: this.#idleSince,
       rank,
       lastShedAt: this.#lastShedAt,
-      rttMs: medianRttMs(this.host.members()),
+      rttMs: medianRttMs(this.view.members),
       busyMs: this.#busyMs(now),
       held,
     });
@@ -146,54 +99,66 @@ export class WorkShedder<T extends SheddablePart> {
     this.#lastShedAt = now;
     switch (plan.kind) {
       case 'whole':
-        return this.host.release(
-          sheddable.filter(({ claim }) => plan.records.includes(claim.record)),
+        return this.parts.stop(
+          sheddable.filter(({ record }) => plan.records.includes(record)),
+          'shed',
         );
-      case 'tail': {
-        const one = sheddable.find(({ claim }) => claim.record === plan.record)!;
-        one.shedding = this.#shedTail(one, plan.keep, plan.partCount).finally(
-          () => (one.shedding = undefined),
-        );
-      }
+      case 'tail':
+        return this.shedTail(this.parts.get(plan.record)!, plan.keep, plan.partCount);
     }
+  }
+
+  /** Retains the part's first `keep` items and the one in progress, and queues the others. */
+  shedTail(part: ClaimedPart, keep: number, partCount: number): void {
+    const shedding = this.shedFrom(part).then(
+      async (before) => (await this.#split(part, keep, partCount)) ?? before,
+    );
+    this.#shedFrom.set(part, shedding);
+  }
+
+  /** Only results for the same range are compared, so the parts of checked jobs are never split. */
+  #sheddable(): ClaimedPart[] {
+    return this.parts.needingCore().filter(({ job }) => !isVoted(job.manifest));
   }
 
   #idleWorkers(): { idleHere: number; idleElsewhere: number; rank: number } {
     let idleElsewhere = 0;
     const busy = [this.context.self.peer];
-    for (const { peer, status, offer } of this.host.members()) {
+    for (const { peer, status, offer } of this.view.members) {
       if (peer === this.context.self.peer || status !== 'alive' || offer === null) continue;
       const { workersAllowed, claimed } = offer.sandbox;
       idleElsewhere += Math.max(0, workersAllowed - claimed);
       if (claimed > 0) busy.push(peer);
     }
-    const claimedParts = [...this.host.claimedParts()].filter(
-      ({ phase }) => phase === 'running',
-    ).length;
     const rank = rendezvousRank('gift', this.context.self.peer, busy);
-    return { idleHere: Math.max(0, this.host.allowed() - claimedParts), idleElsewhere, rank };
+    return {
+      idleHere: Math.max(0, this.view.workers - this.parts.needingCore().length),
+      idleElsewhere,
+      rank,
+    };
   }
 
   #busyMs(now: number): number {
-    const starts = [...this.#runningSince.values()];
-    return starts.length < Math.max(1, this.host.allowed()) ? 0 : now - Math.max(...starts);
+    const starts = this.parts
+      .all()
+      .flatMap(({ state }) => (state.kind === 'running' ? [state.since] : []));
+    return starts.length < Math.max(1, this.view.workers) ? 0 : now - Math.max(...starts);
   }
 
-  #progressOf(one: T, now: number): PartProgress | undefined {
-    const run = this.#running.get(one.claim.record);
-    if (run === undefined || one.runnable === undefined) return undefined;
-    const { record, finished, items } = run;
-    const since = this.#runningSince.get(record);
-    const measuredMs = this.#itemMs.get(one.job.id) ?? 0;
-    if (since === undefined)
-      return {
-        record,
-        begun: false,
-        finished: 0,
-        items,
-        itemMs: measuredMs || this.#firstItemMs(run.job, now),
-      };
-    const itemMs = finished > 0 ? (now - since) / finished : Math.max(now - since, measuredMs);
+  #progressOf(
+    { record, job, state, items: spans }: ClaimedPart,
+    now: number,
+  ): PartProgress | undefined {
+    const items = countSpanItems(spans);
+    const measuredMs = this.#itemMs.get(job.id) ?? 0;
+    if (state.kind === 'queued') {
+      const itemMs = measuredMs || this.#firstItemMs(job.id, now);
+      return { record, begun: false, finished: 0, items, itemMs };
+    }
+    if (state.kind !== 'running') return undefined;
+    const { finished } = state.run;
+    const ranMs = now - state.since;
+    const itemMs = finished > 0 ? ranMs / finished : Math.max(ranMs, measuredMs);
     return { record, begun: true, finished, items, itemMs };
   }
 
@@ -201,26 +166,24 @@ export class WorkShedder<T extends SheddablePart> {
    * Before any item has finished, the longest-running one gives a lower bound for the item time.
    */
   #firstItemMs(job: JobId, now: number): number {
-    const first = [...this.#running.values()].filter(
-      (run) => run.job === job && run.finished === 0,
-    );
-    return Math.max(0, ...first.map(({ record }) => now - (this.#runningSince.get(record) ?? now)));
+    const first = this.parts
+      .ofJob(job)
+      .filter(({ state }) => state.kind === 'running' && state.run.finished === 0);
+    return Math.max(0, ...first.map((part) => part.ranMs(now)));
   }
 
-  async #shedTail(one: T, keep: number, partCount: number): Promise<void> {
-    const ranges = one.runnable!.map(({ range }) => range);
-    const { record } = one.claim;
+  /** Returns the first item that has got a new part, if any has. */
+  async #split(part: ClaimedPart, keep: number, partCount: number): Promise<number | undefined> {
+    const ranges = part.items.map(({ range }) => range);
     const reply = await this.context.ask(executorContract, 'runs', 'update', {
-      record,
+      record: part.record,
       end: endAfter(ranges, keep),
     });
-    if (!reply.ok) return;
+    if (!reply.ok) return undefined;
     const { end } = reply.value.body;
-    const until = one.shedFrom ?? ranges.at(-1)![1];
-    one.shortenedTo = end;
-    if (end >= until) return;
-    if (await this.append(one.job.id, spansBefore(spansFrom(one.runnable!, end), until), partCount))
-      one.shedFrom = end;
+    const tail = spansFrom(part.items, end);
+    part.shorten(end);
+    return tail.length > 0 && (await this.append(part.job.id, tail, partCount)) ? end : undefined;
   }
 
   /** Appends parts for these items. Returns false unless all were appended. */

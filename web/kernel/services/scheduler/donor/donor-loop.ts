@@ -2,13 +2,13 @@
 // Claiming continues while other parts run and commit.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { pacedEvery } from '../../../pace.ts';
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
-import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts';
+import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -16,17 +16,19 @@ import type { ClaimAdvice } from './claim-advice.ts';
 import { Verifier } from '../verification/verifier.ts';
 import { ClaimPacer } from './claim-pacer.ts';
 import { Committer } from '../commit/committer.ts';
-import { exclusionOf, excludesSameJobs, exclusionCodeOf } from './exclusion-reason.ts';
+import { ClaimedPart } from './claimed-part.ts';
+import { ClaimedParts } from './claimed-parts.ts';
+import { DonorView } from './donor-view.ts';
+import { refusalOf, type Refusal } from './eligibility.ts';
 import { backloggedJobOf, FairShare, type BackloggedJob } from './fair-share.ts';
-import { countSpanItems } from '../balancing/shedding-plan.ts';
 import { ContributionCounter } from './contribution-counter.ts';
 import { WorkShedder } from '../balancing/work-shedder.ts';
-import { LongRunPreemptor, type LocalPart } from '../balancing/long-run-preemptor.ts';
+import { LongRunPreemptor } from '../balancing/long-run-preemptor.ts';
 import { ItemMigrator } from '../balancing/item-migrator.ts';
 import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
 import { ItemDeferral } from './item-deferral.ts';
 import { MemoryBudget } from './memory-budget.ts';
-import { PartRunner, type ClaimedPart } from './part-runner.ts';
+import { PartRunner } from './part-runner.ts';
 import { ReceiptStore } from './receipt-store.ts';
 import { JobBackoff } from './job-backoff.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
@@ -49,19 +51,17 @@ export class DonorLoop {
   readonly migrator: ItemMigrator;
   readonly #committer: Committer;
   readonly #verifier: Verifier;
-  readonly #claimed = new Map<RecordId, ClaimedPart>();
-  readonly #memory = new MemoryBudget(() => [...this.#claimed.values()]);
+  readonly #view: DonorView;
+  readonly #parts: ClaimedParts;
+  readonly #memory: MemoryBudget;
   readonly #fairShare: FairShare;
-  readonly #shedder: WorkShedder<ClaimedPart>;
+  readonly #shedder: WorkShedder;
   readonly #preemptor: LongRunPreemptor;
   readonly #backoff: JobBackoff;
   readonly #pacer: ClaimPacer;
   readonly #runner: PartRunner;
   readonly #deferral: ItemDeferral;
   readonly #unloadable: UnloadableReporter;
-  #jobs = new Map<JobId, JobSummary>();
-  #members: readonly Member[] = [];
-  #resources: ResourceState | undefined;
   #claimsInFlight = 0;
   #waiting = 0;
 
@@ -70,18 +70,21 @@ export class DonorLoop {
     private readonly changed: () => void,
     private readonly advice: ClaimAdvice,
   ) {
+    const view = (this.#view = new DonorView(context.scope));
+    const parts = (this.#parts = new ClaimedParts(context));
+    this.#memory = new MemoryBudget(parts);
     this.#backoff = new JobBackoff(context.platform.clock);
     this.#committer = new Committer(
       context,
       this.#backoff,
-      (id) => !context.scope.isClosed && this.#jobs.has(id) && !this.#hasEnded(id),
-      (id) => this.#jobs.get(id)?.sharding !== undefined,
+      (id) => !context.scope.isClosed && view.jobs.has(id) && !view.hasEnded(id),
+      (id) => view.jobs.get(id)?.sharding !== undefined,
     );
     this.#verifier = new Verifier(context, this.#committer, {
       mayRun: (id) =>
-        this.#allowed() > 0 &&
-        this.#jobs.has(id) &&
-        isJobActive(this.#jobs.get(id)!) &&
+        view.workers > 0 &&
+        view.jobs.has(id) &&
+        isJobActive(view.jobs.get(id)!) &&
         !this.declines(id),
       ran: (job, { ended, workerMs }) => {
         this.contribution.addWorkerTime(workerMs);
@@ -90,19 +93,18 @@ export class DonorLoop {
       },
     });
     const { clock, storage, report } = context.platform;
-    this.#deferral = new ItemDeferral(context, clock, () => this.#members);
+    this.#deferral = new ItemDeferral(context, clock, () => view.members);
     this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
     this.#pacer = new ClaimPacer(clock, () => this.#pump());
     const checkpoints = new CheckpointManager(
       context,
-      () => this.#resources?.limits.uploadMiBPerDay ?? 0,
-      () => this.#resources?.today.uploadMiB ?? 0,
+      () => view.resources?.limits.uploadMiBPerDay ?? 0,
+      () => view.resources?.today.uploadMiB ?? 0,
     );
     this.migrator = new ItemMigrator(context, checkpoints, {
-      members: () => this.#members,
-      isFreeFor: (job) =>
-        this.counts().running < this.#allowed() && !this.#finishing() && this.#accepts(job),
-      mayMove: (job) => this.#jobs.has(job) && !isVoted(this.#jobs.get(job)!.manifest),
+      members: () => view.members,
+      isFreeFor: (id) => this.counts().running < view.workers && this.#mayStart(view.jobs.get(id)),
+      mayMove: (job) => view.jobs.has(job) && !isVoted(view.jobs.get(job)!.manifest),
       itemMs: (job) => this.#shedder.itemMs(job),
       leave: (job, item) => this.#shedder.releasePartOf(job, item),
     });
@@ -112,57 +114,29 @@ export class DonorLoop {
     this.#fairShare = new FairShare(
       (submitter) =>
         submitter === context.self.identity ||
-        this.#resources?.limits.follow.includes(submitter) === true,
+        view.resources?.limits.follow.includes(submitter) === true,
     );
-    this.#shedder = new WorkShedder(context, {
-      allowed: () => this.#allowed(),
-      members: () => this.#members,
-      // Only results for the same range are compared, so the parts of checked jobs are never split.
-      claimedParts: () => [...this.#claimed.values()].filter(({ job }) => !isVoted(job.manifest)),
-      release: (matches) => {
-        for (const claimedPart of matches) claimedPart.isShed = true;
-        this.#stopRuns((claimedPart) => matches.includes(claimedPart));
+    this.#shedder = new WorkShedder(context, view, parts);
+    this.#preemptor = new LongRunPreemptor(context, view, parts, () => this.#runnableJobs());
+    this.#runner = new PartRunner(context, {
+      backoff: this.#backoff,
+      checkpoints,
+      committer: this.#committer,
+      contribution: this.contribution,
+      deferral: this.#deferral,
+      parts,
+      preemptor: this.#preemptor,
+      receipts: this.receipts,
+      shedder: this.#shedder,
+      unloadable: this.#unloadable,
+      verifier: this.#verifier,
+      view,
+      onRunEnded: (id, blobs) => {
+        this.#memory.measure(id, blobs);
+        this.#pacer.onQueueChanged(this.#waiting);
+        this.#pump();
       },
     });
-    this.#preemptor = new LongRunPreemptor(context, {
-      members: () => this.#members,
-      runnableJobs: () =>
-        [...this.#jobs.values()].filter((job) => hasUndecidedItems(job) && this.#accepts(job.id)),
-      parts: () => this.#localParts(),
-      preempt: (records) => {
-        for (const record of records) this.#claimed.get(record)!.isPreempted = true;
-        this.#stopRuns(({ isPreempted }) => isPreempted);
-      },
-    });
-    this.#runner = new PartRunner(
-      context,
-      {
-        backoff: this.#backoff,
-        checkpoints,
-        committer: this.#committer,
-        contribution: this.contribution,
-        deferral: this.#deferral,
-        preemptor: this.#preemptor,
-        receipts: this.receipts,
-        shedder: this.#shedder,
-        unloadable: this.#unloadable,
-        verifier: this.#verifier,
-      },
-      {
-        allowed: () => this.#allowed(),
-        members: () => this.#members,
-        job: (id) => this.#jobs.get(id),
-        hasEnded: (id) => this.#hasEnded(id),
-        pendingItems: (id) => this.#pendingItems(id),
-        onRunEnded: (id, blobs) => {
-          this.#memory.measure(id, blobs);
-          this.#pacer.onQueueChanged(this.#waiting);
-          this.#pump();
-        },
-        releaseUnstarted: (id) =>
-          this.#stopRuns(({ claim }) => claim.job === id && !this.#shedder.hasBegun(claim.record)),
-      },
-    );
   }
 
   start(): void {
@@ -172,15 +146,11 @@ export class DonorLoop {
   }
 
   #stop(): void {
-    for (const claimedPart of this.#claimed.values()) {
-      claimedPart.stopping = true;
-      // A part that has not started has nothing to commit, so it can be released before this tab
-      // closes.
-      if (claimedPart.phase === 'running' && !this.#shedder.hasBegun(claimedPart.claim.record))
-        this.#endClaim(claimedPart.claim, { kind: 'declined' });
-    }
-    if (this.#claimed.size > 0)
-      void this.context.ask(executorContract, 'runs', 'delete', { records: null });
+    // A part that has not started has nothing to commit, so it can be released before this tab
+    // closes.
+    for (const { claim, isUnstarted } of this.#parts.all())
+      if (isUnstarted) this.#endClaim(claim, { kind: 'declined' });
+    this.#parts.stop(this.#parts.all(), 'disallowed');
   }
 
   setTeam(mark: string | null): void {
@@ -188,46 +158,47 @@ export class DonorLoop {
   }
 
   setRunning(running: readonly Running[]): void {
-    this.#shedder.setRunning(running);
+    for (const run of running)
+      this.#parts.get(run.record)?.onProgress(run, this.context.scope.now());
     this.migrator.setRunning(running);
   }
 
   setMembers(members: readonly Member[]): void {
-    this.#members = members;
+    this.#view.members = members;
   }
 
   setResources(state: ResourceState): void {
-    const before = this.#allowed();
-    const isSameExclusion = excludesSameJobs(this.#resources, state);
-    this.#resources = state;
-    if (!isSameExclusion) this.#stopRuns(({ job }) => this.#excluded(job) !== '');
-    this.#verifier.tick(this.#jobs, this.#members);
+    const before = this.#view.workers;
+    this.#view.resources = state;
+    const declined = this.#parts.all().filter(({ job }) => this.declines(job.id));
+    this.#parts.stop(declined, 'disallowed');
+    this.#verifier.tick(this.#view.jobs, this.#view.members);
     // The executor stops its workers by itself. This releases the parts that are only waiting for a
     // slot.
-    const after = this.#allowed();
-    if (after === 0 && before > 0) this.#stopRuns(() => true);
-    else if (after < before) this.#releaseSurplus(this.#claimsMax());
+    const after = this.#view.workers;
+    if (after === 0 && before > 0) this.#parts.stop(this.#parts.all(), 'disallowed');
+    else if (after < before) this.#parts.releaseBeyond(this.#claimsMax());
     this.changed();
     this.#pump();
   }
 
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
     // A new job's parts may have been announced before the job itself.
-    if ([...jobs.keys()].some((id) => !this.#jobs.has(id))) this.#pacer.onQueueChanged(1);
-    for (const claimedPart of this.#claimed.values())
+    if ([...jobs.keys()].some((id) => !this.#view.jobs.has(id))) this.#pacer.onQueueChanged(1);
+    for (const part of this.#parts.all())
       if (
-        jobs.get(claimedPart.job.id)?.sharding?.version !==
-        this.#jobs.get(claimedPart.job.id)?.sharding?.version
+        jobs.get(part.job.id)?.sharding?.version !==
+        this.#view.jobs.get(part.job.id)?.sharding?.version
       )
-        void this.#stopIfRevoked(claimedPart);
-    this.#jobs = new Map(jobs);
-    this.#stopRuns(({ claim }) => {
-      const job = this.#jobs.get(claim.job);
-      return job === undefined || !isJobActive(job);
-    });
-    this.#backoff.retainOnly(this.#jobs);
-    this.#verifier.tick(this.#jobs, this.#members);
-    this.#unloadable.retainOnly(this.#jobs);
+        void this.#stopIfRevoked(part);
+    this.#view.jobs = jobs;
+    const inactive = this.#parts
+      .all()
+      .filter(({ job }) => !jobs.has(job.id) || !isJobActive(jobs.get(job.id)!));
+    this.#parts.stop(inactive, 'obsolete');
+    this.#backoff.retainOnly(this.#view.jobs);
+    this.#verifier.tick(this.#view.jobs, this.#view.members);
+    this.#unloadable.retainOnly(this.#view.jobs);
     this.#pump();
   }
 
@@ -241,25 +212,25 @@ export class DonorLoop {
 
   /** The queue could not renew these claims, so another donor may own the parts by now. */
   onClaimsLost(records: readonly RecordId[]): void {
-    const lost = new Set(records);
-    this.#stopRuns(({ claim }) => lost.has(claim.record));
+    this.#parts.stop(
+      records.flatMap((record) => this.#parts.get(record) ?? []),
+      'obsolete',
+    );
   }
 
   counts(): { claimed: number; running: number } {
-    const runningNow = [...this.#claimed.values()].filter(
-      ({ phase }) => phase === 'running',
-    ).length;
-    return { claimed: this.#claimed.size, running: Math.min(runningNow, this.#allowed()) };
+    const running = Math.min(this.#parts.needingCore().length, this.#view.workers);
+    return { claimed: this.#parts.size, running };
   }
 
   /** A message for the donor that says why nothing runs here; '' while something does. */
   idleReason(): string {
     return idleReasonOf({
-      mayRun: this.#allowed() > 0,
-      reason: this.#resources?.reason.sentence,
-      claimed: this.#claimed.size,
-      jobs: [...this.#jobs.values()],
-      isExcluded: (job) => this.#excluded(job) !== '',
+      mayRun: this.#view.workers > 0,
+      reason: this.#view.resources?.reason.sentence,
+      claimed: this.#parts.size,
+      jobs: [...this.#view.jobs.values()],
+      isExcluded: ({ id }) => this.declines(id),
       backoffReasonOf: (id) => this.#backoff.get(id)?.reason,
       claimable: this.#waiting,
     });
@@ -267,109 +238,76 @@ export class DonorLoop {
 
   /** Why nothing of this job runs here, for its submitter. */
   exclusionOf(id: JobId): ExclusionCode | ReasonCode {
-    const job = this.#jobs.get(id);
-    return exclusionOf({
-      self: this.context.self.identity,
-      job,
-      hasWork: job !== undefined && hasUndecidedItems(job),
-      resources: this.#resources,
-      backoff: this.#backoff.get(id)?.code,
-      others: this.#claimed.size,
-      claimable: this.#waiting,
-    });
+    const job = this.#view.jobs.get(id);
+    if (job === undefined) return 'not-known';
+    const refusal = this.#refusalOf(job, hasUndecidedItems(job));
+    if (refusal !== undefined) return refusal.code;
+    return this.#parts.size > 0 ? 'other-jobs' : this.#waiting > 0 ? 'about-to' : 'none-free';
   }
 
   /** Whether the donor has excluded the job, or allows less memory than it needs. */
-  declines = (id: JobId): boolean =>
-    this.#jobs.has(id) && this.#excluded(this.#jobs.get(id)!) !== '';
+  declines = (id: JobId): boolean => {
+    const job = this.#view.jobs.get(id);
+    return job !== undefined && this.#refusalOf(job)?.kind === 'excluded';
+  };
 
-  readonly #excluded = (job: JobSummary) =>
-    exclusionCodeOf(job, this.#resources, this.context.self.identity);
-
-  readonly #accepts = (id: JobId) =>
-    this.#jobs.has(id) && !this.declines(id) && this.#backoff.get(id) === undefined;
-
-  #finishing(): boolean {
-    return this.#resources?.finishing === true;
+  #refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
+    const { self, scope } = this.context;
+    const { resources, workers } = this.#view;
+    return refusalOf({
+      self: self.identity,
+      job,
+      resources: scope.isClosed ? undefined : resources,
+      hasWork,
+      backoff: this.#backoff.get(job.id)?.code,
+      hasMemory: this.#memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0),
+      hasCommitBacklog: this.#memory.hasCommitBacklog(job.id, workers, scope.now()),
+      isSaturated: this.#preemptor.isSaturated(job.manifest.submitter),
+      isAllocated: this.advice.allocated(job.id) !== false,
+      claimed: this.#parts.size,
+    });
   }
 
-  #allowed(): number {
-    return this.context.scope.isClosed ? 0 : (this.#resources?.workersAllowed ?? 0);
+  /** Whether this tab would take a part of the job that it was given. */
+  #mayStart(job: JobSummary | undefined): job is JobSummary {
+    if (job === undefined) return false;
+    const refusal = this.#refusalOf(job);
+    return refusal === undefined || refusal.kind === 'busy';
   }
 
-  /**
-   * Retains `count` claimed parts. Of those that have not started, the latest are released first.
-   */
-  #releaseSurplus(count: number): void {
-    const running = [...this.#claimed.values()].filter(
-      ({ phase, stopping }) => phase === 'running' && !stopping,
-    );
-    const ahead = running.filter(({ claim }) => !this.#shedder.hasBegun(claim.record));
-    const surplus = new Set(
-      ahead.slice(Math.max(0, ahead.length - Math.max(0, running.length - count))),
-    );
-    this.#stopRuns((claimedPart) => surplus.has(claimedPart));
-  }
-
-  #localParts(): LocalPart[] {
-    return [...this.#claimed.values()]
-      .filter(({ phase, stopping }) => phase === 'running' && !stopping)
-      .map(({ claim: { record }, job, preemptedBefore }) => ({
-        record,
-        job,
-        ranMs: this.#shedder.ranMs(record),
-        isProtected:
-          !hasCheckpoints(job.manifest) &&
-          preemptedBefore.includes(this.#shedder.currentItem(record) ?? -1),
-      }));
-  }
-
-  #pendingItems(job: JobId): number {
-    const parts = [...this.#claimed.values()].filter(({ claim }) => claim.job === job);
-    return countSpanItems(parts.flatMap(({ runnable = [] }) => runnable));
+  /** The jobs that this tab would run if it had no other parts. */
+  #runnableJobs(): JobSummary[] {
+    return [...this.#view.jobs.values()].filter(hasUndecidedItems).filter((job) => {
+      const kind = this.#refusalOf(job)?.kind;
+      return kind !== 'excluded' && kind !== 'unable';
+    });
   }
 
   /** How many parts may be claimed: one to run on each core, and one ahead. */
   #claimsMax(): number {
-    return 2 * this.#allowed() - this.#preemptor.blockedCores;
+    return 2 * this.#view.workers - this.#preemptor.blockedCores;
   }
 
-  async #stopIfRevoked(claimedPart: ClaimedPart): Promise<void> {
-    if ((await lookUpUndecided(this.context, claimedPart.claim))?.spans.length === 0)
-      this.#stopRuns((other) => other === claimedPart);
-  }
-
-  #stopRuns(matches: (claimedPart: ClaimedPart) => boolean): void {
-    const records: RecordId[] = [];
-    for (const claimedPart of this.#claimed.values()) {
-      if (claimedPart.phase !== 'running' || claimedPart.stopping || !matches(claimedPart))
-        continue;
-      claimedPart.stopping = true;
-      records.push(claimedPart.claim.record);
-    }
-    for (let i = 0; i < records.length; i += 256)
-      void this.context.ask(executorContract, 'runs', 'delete', {
-        records: records.slice(i, i + 256),
-      });
+  async #stopIfRevoked(part: ClaimedPart): Promise<void> {
+    if ((await lookUpUndecided(this.context, part.claim))?.spans.length === 0)
+      this.#parts.stop([part], 'obsolete');
   }
 
   #tick(): void {
     this.#pump();
     this.#shedder.tick();
-    this.#releaseSurplus(this.#claimsMax());
+    this.#parts.releaseBeyond(this.#claimsMax());
     void this.#preemptor.tick();
-    this.#verifier.tick(this.#jobs, this.#members);
+    this.#verifier.tick(this.#view.jobs, this.#view.members);
     this.migrator.tick();
   }
 
   #pump(): void {
-    const workers = this.#allowed();
-    // While this tab is finishing, it begins nothing new.
-    if (workers === 0 || this.#finishing()) return;
-    const phases = [...this.#claimed.values()].map(({ phase }) => phase);
-    const running = phases.filter((phase) => phase === 'running').length;
-    if (!this.#pacer.ready()) return;
-    if (phases.length - running > commitsMax(workers)) return;
+    const workers = this.#view.workers;
+    if (workers === 0 || !this.#pacer.ready()) return;
+    const committing = this.#parts.all().filter(({ state }) => state.kind === 'committing').length;
+    if (committing > commitsMax(workers)) return;
+    const running = this.#parts.size - committing;
     for (
       let slots = this.#claimsMax() - running - this.#claimsInFlight;
       slots > 0 && this.#claimsInFlight < claimsInFlightMax;
@@ -410,75 +348,36 @@ export class DonorLoop {
       return;
     }
     this.#pacer.onClaimed();
-    const job = this.#jobs.get(claim.job);
-    if (
-      job === undefined ||
-      !isJobActive(job) ||
-      this.#excluded(job) !== '' ||
-      this.#allowed() === 0 ||
-      this.#finishing() ||
-      !this.#hasRoomFor(job) ||
-      this.#claimed.has(claim.record)
-    )
+    const job = this.#view.jobs.get(claim.job);
+    if (!this.#mayStart(job) || this.#parts.get(claim.record) !== undefined)
       return this.#endClaim(claim, { kind: 'declined' });
     const { submitter } = job.manifest;
     const skipped = new Set(
       preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter),
     );
     skipped.delete(submitter);
-    const claimedPart: ClaimedPart = {
-      claim,
-      job,
-      debit: this.#fairShare.onPartClaimed(submitter, skipped),
-      phase: 'running',
-      stopping: false,
-      isShed: false,
-      isPreempted: false,
-      preemptedBefore: [],
-      runnable: undefined,
-      workerMs: 0,
-      resultBytes: 0,
-      shortenedTo: undefined,
-      shedFrom: undefined,
-      shedding: undefined,
-    };
-    this.#claimed.set(claim.record, claimedPart);
+    const debit = this.#fairShare.onPartClaimed(submitter, skipped);
+    const part = new ClaimedPart(claim, job);
+    this.#parts.add(part);
     this.changed();
     void this.#runner
-      .run(claimedPart)
+      .run(part)
       .then((outcome) => this.#endClaim(claim, outcome))
       .finally(() => {
-        this.#claimed.delete(claim.record);
-        this.#fairShare.onPartEnded(claimedPart.debit, claimedPart.workerMs);
+        this.#parts.delete(part);
+        this.#fairShare.onPartEnded(debit, part.ranMs(this.context.scope.now()));
         this.changed();
         this.#pump();
       });
   }
 
   #preference(): BackloggedJob[] {
-    const backlogged = [...this.#jobs.values()]
+    const backlogged = [...this.#view.jobs.values()]
       .filter(
-        (job) =>
-          mayHaveWork(job, this.#pacer.mayHaveParts) &&
-          this.#excluded(job) === '' &&
-          this.#backoff.get(job.id) === undefined &&
-          !this.#memory.hasCommitBacklog(job.id, this.#allowed(), this.context.scope.now()) &&
-          this.#hasRoomFor(job) &&
-          !this.#preemptor.isSaturated(job.manifest.submitter),
+        (job) => mayHaveWork(job, this.#pacer.mayHaveParts) && this.#refusalOf(job) === undefined,
       )
-      // A job that this tab was not allocated to is not claimed ahead of need.
-      .filter(({ id }) => this.#claimed.size === 0 || this.advice.allocated(id) !== false)
       .map(backloggedJobOf);
     return this.#fairShare.order(backlogged);
-  }
-
-  #hasRoomFor(job: JobSummary): boolean {
-    return this.#memory.hasRoomFor(job, this.#resources?.limits.memoryMiB ?? 0);
-  }
-
-  #hasEnded(id: JobId): boolean {
-    const state = this.#jobs.get(id)?.state;
-    return state === 'cancelled' || state === 'failed' || state === 'done';
   }
 
   #endClaim(claim: Claim, outcome: PartOutcome): void {

@@ -2,7 +2,7 @@
 import { backoffMs } from '../../../lib/async/backoff.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
-import type { JobBackoffCode } from './exclusion-reason.ts';
+import type { JobBackoffCode } from './eligibility.ts';
 
 interface BackoffEntry {
   readonly until: number;

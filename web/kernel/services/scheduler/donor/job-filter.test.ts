@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { groupId, identityId, jobId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { filterReasonOf, isSameFilter, type JobFilter } from './job-filter.ts';
+import { filterReasonOf, type JobFilter } from './job-filter.ts';
 
 const [me, friend, stranger] = ['a', 'b', 'c'].map((digit) => identityId(digit.repeat(64))) as [
   never,
@@ -55,10 +55,4 @@ test('excludes any job that needs more memory than allowed', () => {
   expect(filterReasonOf(of(stranger, 512), choice(), me)).toBe('');
   expect(filterReasonOf(of(stranger, 513), choice(), me)).toBe('job-memory');
   expect(filterReasonOf(of(me, 513), choice(), me)).toBe('job-memory');
-});
-
-test('filters are equal if their lists are equal', () => {
-  expect(isSameFilter(choice({ never: [job] }), choice({ never: [job] }))).toBe(true);
-  expect(isSameFilter(choice(), choice({ never: [job] }))).toBe(false);
-  expect(isSameFilter(undefined, choice())).toBe(false);
 });

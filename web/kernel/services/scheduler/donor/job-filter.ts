@@ -31,13 +31,3 @@ export function filterReasonOf(
     return 'not-chosen';
   return '';
 }
-
-export const isSameFilter = (a: JobFilter | undefined, b: JobFilter): boolean =>
-  a !== undefined &&
-  a.jobs === b.jobs &&
-  a.memoryMiB === b.memoryMiB &&
-  sameList(a.follow, b.follow) &&
-  sameList(a.never, b.never);
-
-const sameList = (a: readonly string[], b: readonly string[]) =>
-  a.length === b.length && a.every((one, i) => one === b[i]);

@@ -6,16 +6,9 @@ import { itemCopies, segmentBytesMax } from '../../../limits.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
+import type { ClaimedParts } from './claimed-parts.ts';
 
 type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;
-
-export interface BudgetedPart {
-  readonly job: BudgetedJob;
-  readonly resultBytes: number;
-  readonly workerMs: number;
-  /** When its run ended. */
-  readonly ranUntil?: number;
-}
 
 const MiB = 1024 * 1024;
 const measuredJobsMax = 256;
@@ -25,7 +18,7 @@ export class MemoryBudget {
   /** The largest item of each job's latest part, with its result. */
   readonly #measuredBytes = new Map<JobId, number>();
 
-  constructor(private readonly claimed: () => readonly BudgetedPart[]) {}
+  constructor(private readonly parts: ClaimedParts) {}
 
   measure(job: JobId, blobs: ResultBlobs): void {
     if (blobs.length === 0) return;
@@ -38,19 +31,23 @@ export class MemoryBudget {
 
   /** Whether results are computed faster than they can be stored. */
   hasCommitBacklog(id: JobId, workers: number, now: number): boolean {
-    const parts = this.claimed().filter(({ job }) => job.id === id);
+    const commits = this.parts
+      .ofJob(id)
+      .flatMap(({ state }) => (state.kind === 'committing' ? [state] : []));
     // Such a part soon looks overdue, and computing it again would only slow the same uplink.
-    const isSlow = ({ resultBytes, workerMs, ranUntil = now }: BudgetedPart) =>
-      resultBytes > MiB && now - ranUntil > Math.max(slowCommitMsMin, workerMs);
-    if (parts.some(isSlow)) return true;
-    return parts.reduce((sum, { resultBytes }) => sum + resultBytes, 0) > (96 + 16 * workers) * MiB;
+    const isSlow = commits.some(
+      ({ resultBytes, workerMs, since }) =>
+        resultBytes > MiB && now - since > Math.max(slowCommitMsMin, workerMs),
+    );
+    const bytes = commits.reduce((sum, { resultBytes }) => sum + resultBytes, 0);
+    return isSlow || bytes > (96 + 16 * workers) * MiB;
   }
 
   /** One part at a time always runs. `JobFilter` excludes the jobs that are known to need more. */
   hasRoomFor(job: BudgetedJob, memoryMiB: number): boolean {
     const needed = this.#memoryOf(job);
     if (needed === 0) return true;
-    const held = this.claimed().reduce((sum, part) => sum + this.#memoryOf(part.job), 0);
+    const held = this.parts.all().reduce((sum, part) => sum + this.#memoryOf(part.job), 0);
     return held === 0 || held + needed <= memoryMiB * MiB;
   }
 

@@ -5,20 +5,19 @@
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import type { Member } from '../../../protocol/contracts/membership.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { runTimeoutMs } from '../verification/check-runner.ts';
 import type { Verifier } from '../verification/verifier.ts';
 import type { Committer } from '../commit/committer.ts';
-import type { FairShareDebit } from './fair-share.ts';
+import type { ClaimedPart } from './claimed-part.ts';
+import type { ClaimedParts } from './claimed-parts.ts';
+import type { DonorView } from './donor-view.ts';
 import { EarlyCommit } from '../commit/early-commit.ts';
 import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
 import type { ContributionCounter } from './contribution-counter.ts';
-import type { WorkShedder, SheddablePart } from '../balancing/work-shedder.ts';
+import type { WorkShedder } from '../balancing/work-shedder.ts';
 import type { LongRunPreemptor } from '../balancing/long-run-preemptor.ts';
 import { PartCommit, type ResultBlobs } from '../commit/part-commit.ts';
 import type { ItemDeferral } from './item-deferral.ts';
@@ -26,7 +25,7 @@ import type { ReceiptStore } from './receipt-store.ts';
 import type { JobBackoff } from './job-backoff.ts';
 import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
 import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
-import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
+import { wasSplit } from '../planning/append-plan.ts';
 import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from './look-up-undecided.ts';
 import { isUnreliable } from './retry-policy.ts';
@@ -36,51 +35,21 @@ import type { PartOutcome } from './claim-ending.ts';
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
 
-export interface ClaimedPart extends SheddablePart {
-  readonly claim: Claim;
-  readonly job: JobSummary;
-  readonly debit: FairShareDebit;
-  phase: 'running' | 'committing';
-  /**
-   * The claim was lost or the job stopped. Finished items may still be committed, unless the job
-   * has ended.
-   */
-  stopping: boolean;
-  /** The whole part was shed, and is left to others. */
-  isShed: boolean;
-  /** It was stopped for another submitter. */
-  isPreempted: boolean;
-  /** Its items that have been preempted before. */
-  preemptedBefore: readonly number[];
-  runnable: readonly UndecidedRange[] | undefined;
-  workerMs: number;
-  /** The size of the results that it is committing. */
-  resultBytes: number;
-  ranUntil?: number;
-}
-
 interface PartRunnerDeps {
   readonly backoff: JobBackoff;
   readonly checkpoints: CheckpointManager;
   readonly committer: Committer;
   readonly contribution: ContributionCounter;
   readonly deferral: ItemDeferral;
+  readonly parts: ClaimedParts;
   readonly preemptor: LongRunPreemptor;
   readonly receipts: ReceiptStore;
-  readonly shedder: WorkShedder<ClaimedPart>;
+  readonly shedder: WorkShedder;
   readonly unloadable: UnloadableReporter;
   readonly verifier: Verifier;
-}
-
-interface Loop {
-  allowed(): number;
-  members(): readonly Member[];
-  job(id: JobId): JobSummary | undefined;
-  hasEnded(id: JobId): boolean;
-  pendingItems(id: JobId): number;
+  readonly view: DonorView;
   /** The part's worker is free, and its results are about to be committed. */
   onRunEnded(id: JobId, blobs: ResultBlobs): void;
-  releaseUnstarted(id: JobId): void;
 }
 
 export class PartRunner {
@@ -89,13 +58,12 @@ export class PartRunner {
   constructor(
     private readonly context: ServiceContext<typeof schedulerContract>,
     private readonly deps: PartRunnerDeps,
-    private readonly loop: Loop,
   ) {
     this.#earlyCommit = new EarlyCommit(context.platform.clock, context);
   }
 
-  async run(claimedPart: ClaimedPart): Promise<PartOutcome> {
-    const { claim, job } = claimedPart;
+  async run(part: ClaimedPart): Promise<PartOutcome> {
+    const { claim, job } = part;
     const found = await lookUpUndecided(this.context, claim);
     if (found === undefined) return { kind: 'error' };
     const { spans } = found;
@@ -104,7 +72,7 @@ export class PartRunner {
     const runnable = checked
       ? this.deps.verifier.filterRunnable(job.id, spans)
       : await this.deps.deferral.filterRunnable(job, claim.record, found, () =>
-          this.loop.pendingItems(job.id),
+          countSpanItems(this.deps.parts.ofJob(job.id).flatMap(({ items }) => items)),
         );
     if (runnable.length === 0) return { kind: checked ? 'awaiting-votes' : 'deferred' };
     const resumePolicy = checked ? this.deps.verifier.createResumePolicy(job, runnable) : undefined;
@@ -114,16 +82,11 @@ export class PartRunner {
       runnable,
       resumePolicy,
     );
-    if (claimedPart.stopping || resumePolicy?.interrupted || this.loop.allowed() === 0)
-      return { kind: claimedPart.isShed ? 'shed' : 'declined' };
-    claimedPart.runnable = runnable;
-    claimedPart.preemptedBefore = found.preempted;
+    if (part.stopCause !== undefined || resumePolicy?.interrupted || this.deps.view.workers === 0)
+      return { kind: part.stopCause === 'shed' ? 'shed' : 'declined' };
+    part.enqueue(runnable, found.preempted);
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
-    const retained = () =>
-      claimedPart.shortenedTo === undefined
-        ? runnable
-        : spansBefore(runnable, claimedPart.shortenedTo);
-    const partCommit = this.#createPartCommit(claimedPart, retained, resumePolicy);
+    const partCommit = this.#createPartCommit(part, resumePolicy);
     const endEarly = checked
       ? async () => undefined
       : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
@@ -136,10 +99,12 @@ export class PartRunner {
       { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
       { timeoutMs: runTimeoutMs },
     );
-    claimedPart.phase = 'committing';
-    claimedPart.ranUntil = this.context.scope.now();
-    claimedPart.resultBytes = reply.ok ? totalLength(reply.value.buffers) : 0;
-    this.loop.onRunEnded(job.id, reply.ok ? reply.value.body.blobs : []);
+    part.onRunEnded(
+      this.context.scope.now(),
+      reply.ok ? reply.value.body.workerMs : 0,
+      reply.ok ? totalLength(reply.value.buffers) : 0,
+    );
+    this.deps.onRunEnded(job.id, reply.ok ? reply.value.body.blobs : []);
     await endEarly();
     if (!reply.ok) {
       this.deps.backoff.backOff(
@@ -150,7 +115,6 @@ export class PartRunner {
       return { kind: 'error' };
     }
     const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
-    claimedPart.workerMs = workerMs;
     if (ended === 'finished') this.deps.preemptor.onPartFinished(job.manifest.submitter, workerMs);
     const handover = checkpointed.end(saved, reply.value.buffers);
     if (!checked || ended === 'finished' || reachedLimit)
@@ -158,12 +122,10 @@ export class PartRunner {
     await handover;
     const committed = partCommit.blobs > 0;
     const hasFailures = partCommit.failed > 0;
-    await this.#recordRun(claimedPart, reply.value.body, partCommit);
+    await this.#recordRun(part, reply.value.body, partCommit);
     await this.#updateBackoff(job.id, reply.value.body, partCommit);
     // Until the shed tail has been appended, this part covers all items.
-    await claimedPart.shedding;
-    const owed =
-      claimedPart.shedFrom === undefined ? spans : spansBefore(spans, claimedPart.shedFrom);
+    const owed = spansBefore(spans, await this.deps.shedder.shedFrom(part));
     // A checked part stays in the queue until enough donors have computed it.
     if (checked && committed)
       return {
@@ -173,16 +135,17 @@ export class PartRunner {
       ended === 'finished' &&
       partCommit.isComplete &&
       !hasFailures &&
-      countSpanItems(retained()) === countSpanItems(owed);
+      countSpanItems(part.items) === countSpanItems(owed);
     if (isComplete) return { kind: 'exhausted' };
     const wasInterrupted =
-      ended === 'stopped' && (committed || claimedPart.stopping || this.loop.allowed() === 0);
-    return this.#resolveRemainder(claimedPart, { hasFailures, wasInterrupted });
+      ended === 'stopped' &&
+      (committed || part.stopCause !== undefined || this.deps.view.workers === 0);
+    return this.#resolveRemainder(part, { hasFailures, wasInterrupted });
   }
 
   /** Records the work done, and announces a long item that was interrupted. */
   async #recordRun(
-    { job, runnable = [], isPreempted }: ClaimedPart,
+    { job, items, stopCause }: ClaimedPart,
     { ended, workerMs, interrupted }: RunOutcome,
     partCommit: PartCommit,
   ): Promise<void> {
@@ -195,14 +158,15 @@ export class PartRunner {
         failed: partCommit.failed,
         bytes: partCommit.bytes,
       });
+    const isPreempted = stopCause === 'preempted';
     if (
       interrupted !== null &&
       interrupted.ranMs >= longItemMsMin &&
-      (this.loop.allowed() === 0 || isPreempted) &&
-      !this.loop.hasEnded(job.id)
+      (this.deps.view.workers === 0 || isPreempted) &&
+      !this.deps.view.hasEnded(job.id)
     ) {
       const round =
-        runnable.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
+        items.find(({ range }) => interrupted.item >= range[0] && interrupted.item < range[1])
           ?.round ?? 0;
       await this.deps.committer.announce(job.id, {
         kind: 'interrupted',
@@ -249,31 +213,24 @@ export class PartRunner {
   async #onLoadTimeout(job: JobId, message: string, tookMs: number): Promise<void> {
     // Comes first, so that of two donors that time out together, one sees that the other has.
     this.deps.backoff.backOff(job, 'unloadable', message, 2 * tookMs, unloadableBackoffMs);
-    this.loop.releaseUnstarted(job);
-    if ((this.loop.job(job)?.committed ?? 0) > 0 || this.deps.shedder.itemMs(job) !== undefined)
+    this.deps.parts.release(this.deps.parts.ofJob(job));
+    if (
+      (this.deps.view.jobs.get(job)?.committed ?? 0) > 0 ||
+      this.deps.shedder.itemMs(job) !== undefined
+    )
       return;
-    const able = await findAbleDonors(this.context, this.loop.members(), job);
+    const able = await findAbleDonors(this.context, this.deps.view.members, job);
     if (able.length === 0) await this.deps.unloadable.report(job, message, false);
   }
 
-  /** `retained` returns the items that still belong to this tab. */
-  #createPartCommit(
-    { claim, job }: ClaimedPart,
-    retained: () => readonly UndecidedRange[],
-    resumePolicy: CheckedResumePolicy | undefined,
-  ): PartCommit {
+  #createPartCommit(part: ClaimedPart, resumePolicy: CheckedResumePolicy | undefined): PartCommit {
+    const { claim, job } = part;
     const partCommit: PartCommit = new PartCommit({
-      isOver: () => this.loop.hasEnded(job.id),
-      commit: (part) =>
+      isOver: () => this.deps.view.hasEnded(job.id),
+      commit: (run) =>
         resumePolicy
-          ? this.deps.verifier.commitReveal.submit(
-              job,
-              claim.record,
-              part,
-              retained(),
-              resumePolicy,
-            )
-          : this.deps.committer.commit(job.id, job.manifest, claim.record, part, retained()),
+          ? this.deps.verifier.commitReveal.submit(job, claim.record, run, part.items, resumePolicy)
+          : this.deps.committer.commit(job.id, job.manifest, claim.record, run, part.items),
       committed: ({ range, tookMs }) => {
         const items = range[1] - range[0];
         if (partCommit.blobs === 1) this.deps.contribution.addPart();
@@ -287,10 +244,10 @@ export class PartRunner {
 
   /** Looks up what an incomplete run has left undecided, and requeues it if the part was split. */
   async #resolveRemainder(
-    claimedPart: ClaimedPart,
+    part: ClaimedPart,
     { hasFailures, wasInterrupted }: { hasFailures: boolean; wasInterrupted: boolean },
   ): Promise<PartOutcome> {
-    const { claim, shedFrom } = claimedPart;
+    const { claim } = part;
     const found = await lookUpUndecided(this.context, claim);
     const undecided = found?.spans;
     if (hasFailures && isUnreliable(this.context.self.identity, found?.tallies ?? []))
@@ -299,17 +256,14 @@ export class PartRunner {
         'broken',
         'Items that fail here succeed on other donors.',
       );
-    const left =
-      undecided === undefined || shedFrom === undefined
-        ? undecided
-        : spansBefore(undecided, shedFrom);
+    const left = undecided && spansBefore(undecided, await this.deps.shedder.shedFrom(part));
     if (left?.length === 0) return { kind: 'exhausted' };
     // The tail has its own parts. The rest of the head gets one too, so that claiming this record
     // does not rerun the tail.
     const isShared = left !== undefined && countSpanItems(left) < countSpanItems(undecided!);
     if (isShared && (await this.deps.shedder.append(claim.job, left, 1)))
       return { kind: 'exhausted' };
-    if (claimedPart.isShed) return { kind: 'shed' };
+    if (part.stopCause === 'shed') return { kind: 'shed' };
     const othersMayRetry = left?.some((span) => this.deps.deferral.othersMayTry(span)) === true;
     return { kind: 'incomplete', wasInterrupted, hasFailures, othersMayRetry };
   }

@@ -5,12 +5,13 @@ import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { ReasonCode } from '../../../protocol/donors/idle-reasons.ts';
 import { someGroup } from '../../../testing/fake-jobs.ts';
 import { fakeResourceState } from '../../../testing/fake-resources.ts';
-import { exclusionOf, type ExclusionFacts } from './exclusion-reason.ts';
+import { refusalOf, type EligibilityFacts } from './eligibility.ts';
 
 const [me, stranger] = ['a', 'b'].map((digit) => identityId(digit.repeat(64))) as [never, never];
 const manifest = {
   submitter: stranger,
   memoryMiB: 256,
+  redundancy: 1,
   input: { kind: 'range' },
 } as unknown as JobManifest;
 const idle = fakeResourceState();
@@ -20,16 +21,19 @@ const held = (code: ReasonCode): ResourceState => ({
   workersAllowed: 0,
   reason: { code, sentence: '' },
 });
-const facts: ExclusionFacts = {
+const facts: EligibilityFacts = {
   self: me,
   job: { id: jobId('d'.repeat(64)), home: someGroup(0), manifest },
   hasWork: true,
   resources: idle,
   backoff: undefined,
-  others: 0,
-  claimable: 0,
+  hasMemory: true,
+  hasCommitBacklog: false,
+  isSaturated: false,
+  isAllocated: true,
+  claimed: 0,
 };
-const of = (change: Partial<ExclusionFacts>) => exclusionOf({ ...facts, ...change });
+const of = (change: Partial<EligibilityFacts>) => refusalOf({ ...facts, ...change })?.code;
 const limits = (change: Partial<Limits>) => fakeResourceState({ limits: change });
 
 test('not donating takes precedence over the job filter', () => {
@@ -58,14 +62,24 @@ test('constraints on all work take precedence over reasons specific to the job',
   expect(
     of({ resources: { ...idle, finishing: true, reason: { code: 'finishing', sentence: '' } } }),
   ).toBe('finishing');
-  expect(of({ backoff: 'unloadable', others: 1 })).toBe('unloadable');
-  expect(of({ others: 1, claimable: 1 })).toBe('other-jobs');
-  expect(of({ claimable: 1 })).toBe('about-to');
-  expect(of({})).toBe('none-free');
+  expect(of({ backoff: 'unloadable', hasMemory: false })).toBe('unloadable');
   expect(of({ hasWork: false })).toBe('nothing-wanted');
 });
 
-test('a tab that has just started reports an unknown job or that it is starting', () => {
-  expect(of({ job: undefined })).toBe('not-known');
+test('a tab that has just started says so', () => {
   expect(of({ resources: undefined })).toBe('starting');
+});
+
+test.each<[string, Partial<EligibilityFacts>, string | undefined]>([
+  ['an idle tab', {}, undefined],
+  ['an idle tab that was not allocated', { isAllocated: false }, undefined],
+  ['a working tab that was not allocated', { isAllocated: false, claimed: 1 }, 'busy'],
+  ['a slow uplink', { hasCommitBacklog: true }, 'busy'],
+  ['a submitter at its share', { isSaturated: true }, 'busy'],
+  ['too little free memory', { hasMemory: false, isSaturated: true }, 'full'],
+  ['a machine in use', { resources: held('in-use') }, 'unable'],
+  ['a rejected donor', { job: { ...facts.job, caught: [me] }, hasWork: false }, 'excluded'],
+  ['a full ledger', { job: { ...facts.job, unwritable: true } }, 'excluded'],
+])('the kind of refusal for %s', (_, change, kind) => {
+  expect(refusalOf({ ...facts, ...change })?.kind).toBe(kind);
 });

@@ -1,0 +1,130 @@
+// A part that this tab has claimed, and the states that it goes through.
+//
+//   preparing --> queued --> running --> committing
+//       |           |           |            ^
+//       +-----------+-----------+--> stopping
+import { assert } from '../../../lib/assert.ts';
+import type { RecordId } from '../../../lib/ids.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
+import { spansBefore } from '../balancing/shedding-plan.ts';
+import type { UndecidedRange } from '../planning/append-plan.ts';
+
+export type StopCause =
+  /** The donor needs the machine, or does not allow the job. */
+  | 'disallowed'
+  /** Its results are no longer needed. */
+  | 'obsolete'
+  /** It has not started, and returns to the queue. */
+  | 'released'
+  /** It is left to idle donors. */
+  | 'shed'
+  /** Another submitter gets its core. */
+  | 'preempted';
+
+export type PartState =
+  /** Its undecided items and their checkpoints are being looked up. */
+  | { readonly kind: 'preparing' }
+  /** The executor fetches its input, and waits for a core. */
+  | { readonly kind: 'queued' }
+  | { readonly kind: 'running'; readonly run: Running; readonly since: number }
+  | { readonly kind: 'stopping'; readonly cause: StopCause }
+  | {
+      readonly kind: 'committing';
+      readonly since: number;
+      readonly workerMs: number;
+      readonly resultBytes: number;
+      /** Undefined if the run ended by itself. */
+      readonly cause: StopCause | undefined;
+    };
+
+export class ClaimedPart {
+  #state: PartState = { kind: 'preparing' };
+  #items: readonly UndecidedRange[] = [];
+  #preemptedBefore: readonly number[] = [];
+
+  constructor(
+    readonly claim: Claim,
+    readonly job: JobSummary,
+  ) {}
+
+  get record(): RecordId {
+    return this.claim.record;
+  }
+
+  get state(): PartState {
+    return this.#state;
+  }
+
+  /** The items that this tab computes; none while it prepares. */
+  get items(): readonly UndecidedRange[] {
+    return this.#items;
+  }
+
+  /** Whether stopping it would lose no work. */
+  get isUnstarted(): boolean {
+    return this.#state.kind === 'preparing' || this.#state.kind === 'queued';
+  }
+
+  /** Whether it has a core, or waits for one. */
+  get needsCore(): boolean {
+    return this.isUnstarted || this.#state.kind === 'running';
+  }
+
+  get stopCause(): StopCause | undefined {
+    return 'cause' in this.#state ? this.#state.cause : undefined;
+  }
+
+  /** Whether its current item has yielded to another submitter before. */
+  get wasPreempted(): boolean {
+    return 'run' in this.#state && this.#preemptedBefore.includes(this.#state.run.item ?? -1);
+  }
+
+  /** How long it has had a core. */
+  ranMs(now: number): number {
+    const state = this.#state;
+    if (state.kind === 'running') return now - state.since;
+    return 'workerMs' in state ? state.workerMs : 0;
+  }
+
+  enqueue(items: readonly UndecidedRange[], preemptedBefore: readonly number[]): void {
+    const [first, end] = this.claim.range;
+    assert(this.#state.kind === 'preparing', 'a part runs at most once for each claim');
+    assert(
+      items.every(({ range }) => first <= range[0] && range[1] <= end),
+      'a donor runs only items that it has claimed',
+    );
+    this.#state = { kind: 'queued' };
+    this.#items = items;
+    this.#preemptedBefore = preemptedBefore;
+  }
+
+  /** Follows the executor. A run that replaces its sandbox still counts as running. */
+  onProgress(run: Running, now: number): void {
+    const state = this.#state;
+    if (state.kind === 'running') this.#state = { ...state, run };
+    else if (state.kind === 'queued' && run.phase === 'running')
+      this.#state = { kind: 'running', run, since: now };
+  }
+
+  /** The run no longer includes the items from `end` on. */
+  shorten(end: number): void {
+    this.#items = spansBefore(this.#items, end);
+    assert(this.#items.length > 0, 'a shortened run retains an item');
+  }
+
+  /** Returns false if there is nothing left to stop. */
+  stop(cause: StopCause): boolean {
+    if (this.#state.kind === 'stopping' || this.#state.kind === 'committing') return false;
+    assert(cause !== 'released' || this.isUnstarted, 'only an unstarted part is released');
+    this.#state = { kind: 'stopping', cause };
+    return true;
+  }
+
+  onRunEnded(now: number, workerMs: number, resultBytes: number): void {
+    const { kind } = this.#state;
+    assert(kind !== 'preparing' && kind !== 'committing', 'a run ends once, after it was queued');
+    this.#state = { kind: 'committing', since: now, workerMs, resultBytes, cause: this.stopCause };
+  }
+}

@@ -1,0 +1,67 @@
+// The parts that this tab has claimed. The scheduler stops their runs only through `stop`.
+import { assert } from '../../../lib/assert.ts';
+import type { JobId, RecordId } from '../../../lib/ids.ts';
+import { executorContract } from '../../../protocol/contracts/executor.ts';
+import type { Bus } from '../../../service.ts';
+import type { ClaimedPart, StopCause } from './claimed-part.ts';
+
+const recordsPerRequestMax = 256;
+
+export class ClaimedParts {
+  readonly #parts = new Map<RecordId, ClaimedPart>();
+
+  constructor(private readonly bus: Bus) {}
+
+  get size(): number {
+    return this.#parts.size;
+  }
+
+  get(record: RecordId): ClaimedPart | undefined {
+    return this.#parts.get(record);
+  }
+
+  /** In the order in which they were claimed. */
+  all(): ClaimedPart[] {
+    return [...this.#parts.values()];
+  }
+
+  ofJob(id: JobId): ClaimedPart[] {
+    return this.all().filter(({ job }) => job.id === id);
+  }
+
+  needingCore(): ClaimedPart[] {
+    return this.all().filter(({ needsCore }) => needsCore);
+  }
+
+  add(part: ClaimedPart): void {
+    assert(!this.#parts.has(part.record), 'a tab has one claim on a record at most');
+    this.#parts.set(part.record, part);
+  }
+
+  delete(part: ClaimedPart): void {
+    assert(!('run' in part.state), 'a claim outlasts its run');
+    this.#parts.delete(part.record);
+  }
+
+  /** Their finished items are still committed, unless the job has ended. */
+  stop(parts: readonly ClaimedPart[], cause: StopCause): void {
+    const records = parts.filter((part) => part.stop(cause)).map(({ record }) => record);
+    for (let at = 0; at < records.length; at += recordsPerRequestMax)
+      void this.bus.ask(executorContract, 'runs', 'delete', {
+        records: records.slice(at, at + recordsPerRequestMax),
+      });
+  }
+
+  /** Returns the unstarted ones among `parts` to the queue. */
+  release(parts: readonly ClaimedPart[]): void {
+    const unstarted = parts.filter(({ isUnstarted }) => isUnstarted);
+    this.stop(unstarted, 'released');
+  }
+
+  /** Leaves `count` parts that need a core, if enough are unstarted. The latest go first. */
+  releaseBeyond(count: number): void {
+    const parts = this.needingCore();
+    if (parts.length > count)
+      this.release(parts.filter(({ isUnstarted }) => isUnstarted).slice(count - parts.length));
+  }
+}
