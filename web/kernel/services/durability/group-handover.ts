@@ -1,5 +1,6 @@
 // A group with few stores left copies its objects and ledgers to a neighbour, its successor, so that
 // they outlive its last tab.
+import { assert } from '../../lib/assert.ts';
 import { backoffMs } from '../../lib/async/backoff.ts';
 import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
@@ -174,6 +175,7 @@ export class GroupHandover {
     const sizes = await this.#listObjects();
     if (sizes === undefined || this.#successor !== successor) return false;
     for (const { transfers, bytes } of this.#dueBatches(sizes, ageMsMin)) {
+      assert(bytes <= batchBytes || transfers.size === 1, 'only a lone object exceeds a batch');
       if (this.#successor === successor) await this.#throttle.pass(bytes);
       const neighbour = this.#neighbours.find(({ group }) => group === successor);
       const donors = neighbour === undefined ? [] : donorsOf(neighbour).map(({ peer }) => peer);
@@ -181,10 +183,12 @@ export class GroupHandover {
       if (this.#successor !== successor || peer === undefined || !this.#mayUpload) return false;
       const { ok } = await this.targets.copyToPeer(peer, [...transfers.keys()]);
       if (!ok) this.#failures++;
-      for (const transfer of transfers.values())
+      for (const transfer of transfers.values()) {
+        assert(transfer.dueAt < Infinity, 'the successor is sent no object that it has taken');
         transfer.dueAt = ok
           ? Infinity
           : platform.clock.now() + backoffMs(++transfer.failures, checkEveryMs, steadyAfterMs);
+      }
     }
     return scope.sleep(pausePerObjectMs * sizes.size);
   }

@@ -5,6 +5,7 @@
 //   standby             fetches code, input, and the results that only one group has
 //   submitter           fetches the bundles, while its store has space
 import type { StoreNode } from '../../find-store-nodes.ts';
+import { assert } from '../../lib/assert.ts';
 import type { GroupId, ObjectId, PeerId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { slowTransferMsMax } from '../../limits.ts';
@@ -71,6 +72,7 @@ export class JobBackup {
   }
 
   update(job: JobSummary): void {
+    assert(job.id === this.job.id && !this.#isDropped, 'a backup follows one job until dropped');
     const hasChanged = job !== this.job && versionOf(job) !== versionOf(this.job);
     this.job = job;
     if (hasChanged) this.schedule();
@@ -119,7 +121,9 @@ export class JobBackup {
     this.#pushed.set(node.peer, null);
     const push = async () =>
       (await context.ask(ledgerContract, 'replicas', 'create', { job: job.id, ...node }, slow)).ok;
-    if (await retry(context.scope, pushRetries, push)) this.#pushed.set(node.peer, versionOf(job));
+    const isPushed = await retry(context.scope, pushRetries, push);
+    assert(this.#pushed.get(node.peer) === null, 'pushes to one store node do not overlap');
+    if (isPushed) this.#pushed.set(node.peer, versionOf(job));
     else this.#pushed.delete(node.peer);
     if (versionOf(this.job) !== versionOf(job)) this.schedule();
   }
@@ -131,6 +135,7 @@ export class JobBackup {
     const reply = await this.context.ask(ledgerContract, 'objects', 'get', request);
     if (!reply.ok) return false;
     const { inputs, results, next } = reply.value.body;
+    assert(this.#cursors[role] === request.resultsFrom, 'passes over a ledger do not overlap');
     this.#cursors[role] = next;
     for (const id of rule.wantsInputs ? inputs : []) {
       if (!this.#inputs.has(id)) void this.#fetch(role, id, homes);

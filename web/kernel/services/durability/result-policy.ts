@@ -1,5 +1,6 @@
 // The copies that results get before they are announced. Every peer relies on an announced result,
 // and a single store or group may leave for good.
+import { assert } from '../../lib/assert.ts';
 import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { goneAfterMs } from '../../limits.ts';
@@ -69,6 +70,7 @@ export class ResultPolicy {
     candidates.delete(source);
     const tried = rankByRendezvous(id, [...candidates]).slice(0, groupsTriedMax);
     for (const group of new Set(own === source ? tried : [...tried, own])) {
+      assert(group !== source, "a bundle's second copy is in another group");
       const stored = await targets.groups.call(group, (peer) =>
         targets.copyToPeer(peer, [id], [source]),
       );

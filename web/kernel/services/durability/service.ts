@@ -1,6 +1,7 @@
 // The durability service decides when data is safe, and has copies made in other groups and on store
 // nodes. Within a group, the blocks service then spreads and repairs them.
 import { storeNodeCache } from '../../find-store-nodes.ts';
+import { assert } from '../../lib/assert.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { unreachable } from '../../lib/unreachable.ts';
@@ -40,6 +41,7 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
     if (backups.size === jobs.length) return;
     const listed = new Set(jobs.map(({ id }) => id));
     for (const [id, backup] of backups) if (!listed.has(id) && backups.delete(id)) backup.drop();
+    assert(backups.size === listed.size, 'every listed job has exactly one backup');
   }
 
   return {

@@ -1,5 +1,6 @@
 // The uploads that only this browser has. They are offered to other groups until one takes them, or
 // repair has copied them within this group. The queue is on disk, so it outlasts a reload.
+import { assert } from '../../lib/assert.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { isHex64, objectId, type ObjectId } from '../../lib/ids.ts';
 import type { Storage } from '../../platform.ts';
@@ -27,7 +28,8 @@ export class UploadQueue {
   async load(): Promise<void> {
     const keys = await this.storage.keys('meta', keyPrefix);
     const ids = (keys.ok ? keys.value : []).map((key) => key.slice(keyPrefix.length));
-    for (const id of ids.filter(isHex64)) this.#queued.add(objectId(id));
+    for (const id of ids.filter(isHex64).map(objectId))
+      if (!this.#settled.has(id)) this.#queued.add(id);
     void this.#run();
   }
 
@@ -68,6 +70,7 @@ export class UploadQueue {
     const { targets } = this;
     const groups = await targets.storingGroups(round);
     for (const id of this.#queued) {
+      assert(!this.#settled.has(id), 'a settled upload is not offered again');
       const replicated = await targets.isReplicated(id);
       // An object that is no longer found has expired.
       const isSettled = replicated.ok
