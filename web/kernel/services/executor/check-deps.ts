@@ -9,7 +9,7 @@ import { itemMsDefault } from '../../limits.ts';
 import type { Check } from '../../protocol/contracts/executor.ts';
 import { isSharedData, sharedFilesOf } from '../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { RunDeps } from './run.ts';
+import type { RunDeps } from './run-deps.ts';
 import type { SandboxPool } from './sandbox-pool.ts';
 
 /** The MessagePack header of a two-element array. */

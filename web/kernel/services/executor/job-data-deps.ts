@@ -8,7 +8,7 @@ import {
   type SharedFile,
 } from '../../protocol/jobs/job-manifest.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
-import type { RunDeps } from './run.ts';
+import type { RunDeps } from './run-deps.ts';
 import { createSharedFileReader } from './shared-file-reader.ts';
 import type { JobDataSource } from './job-data-source.ts';
 

@@ -6,7 +6,8 @@ import { FaultError } from '../../lib/outcome.ts';
 import { isIsolated } from '../../lib/jobs/runtimes.ts';
 import { stateBytesMax } from '../../limits.ts';
 import { Timer } from '../../runtime/timer.ts';
-import { loadableOf, type RunDeps } from './run.ts';
+import type { RunDeps } from './run-deps.ts';
+import { loadableOf } from './sandbox-input.ts';
 import { SandboxHandle } from './sandbox-pool.ts';
 
 /** If the item has not arrived by then, the migration was abandoned. */

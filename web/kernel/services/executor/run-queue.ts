@@ -62,7 +62,7 @@ export class RunQueue {
   }
 
   /** Resolves when the run has a core. */
-  enter({ id }: Run, alone: boolean): Promise<void> {
+  enter(id: number, alone: boolean): Promise<void> {
     return new Promise((resolve) => {
       this.#entries.get(id)!.admit = resolve;
       this.#waiting = [...this.#waiting, { id, alone }];
@@ -89,12 +89,11 @@ export class RunQueue {
     this.cores.schedule();
   }
 
-  leave(run: Run): void {
-    const { id } = run;
+  leave(id: number): void {
+    const { run, isPreempted } = this.#entries.get(id)!;
     const { computedMs, heldMs } = run.takeTimes();
     if (this.#running.some((ticket) => ticket.id === id)) this.cores.vacate(computedMs, heldMs);
-    if (this.#entries.get(id)?.isPreempted && !run.hasProgressed)
-      this.cores.backOff(run.request.job);
+    if (isPreempted && !run.hasProgressed) this.cores.backOff(run.request.job);
     this.#running = this.#running.filter((ticket) => ticket.id !== id);
     this.#waiting = this.#waiting.filter((ticket) => ticket.id !== id);
     this.admit();

@@ -2,31 +2,27 @@
 // (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under
 // closer supervision. After `shorten`, later items are not started, and any that the sandbox has
 // started die with it.
+import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import type { JobId, ObjectId, RecordId } from '../../lib/ids.ts';
+import type { JobId, RecordId } from '../../lib/ids.ts';
 import { sandboxCrashesMax } from '../../limits.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import {
   largeItemBytesOf,
-  hasCheckpoints,
   isStoppable,
-  sharedFilesOf,
-  type InputBatch,
-  type JobInput,
   type JobManifest,
 } from '../../protocol/jobs/job-manifest.ts';
-import { semanticsOf } from '../../protocol/jobs/clock-and-seed-semantics.ts';
-import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import { codeCacheKeyOf } from './code-cache-key.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
-import { batchSpans, type InputSpan, type BatchSpan, type SegmentReader } from './input-spans.ts';
+import { batchSpans, type BatchSpan } from './input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
+import type { RunDeps } from './run-deps.ts';
+import { loadableOf, spanOf } from './sandbox-input.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
-import { RunEndError, WorkerSlot, type WorkerSlotDeps } from './worker-slot.ts';
+import { RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
 
 /** A run that has collected this much, or lost too many sandboxes, ends early with what it has. */
@@ -42,38 +38,6 @@ class RunLimitError extends RunEndError {
   constructor(message: string) {
     super('stopped', message);
   }
-}
-
-export interface RunDeps extends Pick<WorkerSlotDeps, 'clock' | 'pool'> {
-  manifest(job: JobId): Promise<JobManifest>;
-  code(manifest: JobManifest): Promise<Uint8Array | string>;
-  /** The batches of input that hold the range. */
-  batches(job: JobId, manifest: JobManifest, range: Range): Promise<readonly InputBatch[]>;
-  reader(input: JobInput): SegmentReader;
-  /** Fetches the shared files that are needed before the first item. */
-  fetchAhead(manifest: JobManifest): Promise<void>;
-  /** Serves a sandbox's reads of the job's shared files. */
-  shared(manifest: JobManifest): LoadableJob['read'];
-  /** The job's current system call layers. Undefined for a job that cannot have any. */
-  layers(job: JobId): readonly Layer[] | undefined;
-  /** Fetches a saved state of an item. */
-  state(object: ObjectId): Promise<Uint8Array>;
-  /** Modifies the span that the sandbox receives (check-deps.ts). */
-  amend?(span: SandboxSpan): SandboxSpan;
-  /**
-   * Resolves when the run may use a worker; `leave` releases the slot. Never settles once the run
-   * was stopped.
-   */
-  enter(run: Run, alone: boolean): Promise<void>;
-  leave(run: Run): void;
-  /**
-   * Records that the job's code crashed a sandbox while alone in its process. Returns how often it
-   * has done so here.
-   */
-  recordCrash(job: JobId): number;
-  /** The published status has changed. `immediately` is set when a phase began or ended. */
-  changed(immediately: boolean): void;
-  log(job: JobId, index: number, text: string): void;
 }
 
 export interface RunRequest {
@@ -148,8 +112,8 @@ export class Run {
     this.#slot = new WorkerSlot(request.job, {
       clock,
       pool,
-      enter: (alone) => deps.enter(this, alone),
-      leave: () => deps.leave(this),
+      enter: (alone) => deps.enter(id, alone),
+      leave: () => deps.leave(id),
       changed: () => deps.changed(true),
     });
   }
@@ -454,75 +418,4 @@ export class Run {
         return undefined;
     }
   }
-}
-
-export function loadableOf(
-  id: JobId,
-  manifest: JobManifest,
-  code: Uint8Array | string,
-  deps: Pick<RunDeps, 'shared'>,
-): LoadableJob {
-  const shared = sharedFilesOf(manifest);
-  const modules = preloadedModulesOf(manifest);
-  const job: LoadableJob['job'] = {
-    runtime: manifest.runtime,
-    code,
-    args: manifest.args,
-    ...semanticsOf(id, manifest),
-    itemMs: manifest.itemMs,
-    ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
-    ...(shared.length > 0 && {
-      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
-    }),
-    ...(modules.length > 0 && { modules }),
-    resultItemBytesMax: itemBytesMaxOf(manifest),
-    ...(hasCheckpoints(manifest) && { checkpoints: true }),
-  };
-  return { job, read: deps.shared(manifest), codeCacheKey: codeCacheKeyOf(manifest) };
-}
-
-/**
- * Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is
- * sent to the sandbox.
- */
-export function spanOf(
-  { first, end: last, offset, inputs }: InputSpan,
-  next: number,
-  end: number,
-  careful: boolean,
-): SandboxSpan {
-  const until = Math.min(end, last);
-  if (inputs.kind === 'range' || (next === first && until === last))
-    return { first: next, end: until, offset, inputs, careful };
-  const base = next === first ? 0 : inputs.ends[next - first - 1]!;
-  const ends = inputs.ends.slice(next - first, until - first).map((value) => value - base);
-  return {
-    first: next,
-    end: until,
-    offset,
-    inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends },
-    careful,
-  };
-}
-
-/** Prefetches one value beyond the one in use. */
-function withReadAhead<T>(source: AsyncGenerator<T, void, void>): {
-  peek(): Promise<void>;
-  next(): Promise<T | undefined>;
-} {
-  const fetch = () => {
-    const pending = source.next();
-    pending.catch(() => undefined);
-    return pending;
-  };
-  let pending = fetch();
-  return {
-    peek: async () => void (await pending),
-    next: async () => {
-      const { done, value } = await pending;
-      if (done === true) return undefined;
-      pending = fetch();
-      return value;
-    },
-  };
 }

@@ -1,0 +1,43 @@
+// What a run needs from the rest of the executor.
+import type { JobId, ObjectId } from '../../lib/ids.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
+import type { Clock } from '../../platform.ts';
+import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-manifest.ts';
+import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { SegmentReader } from './input-spans.ts';
+import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';
+
+export interface RunDeps {
+  readonly clock: Clock;
+  readonly pool: SandboxPool;
+  manifest(job: JobId): Promise<JobManifest>;
+  code(manifest: JobManifest): Promise<Uint8Array | string>;
+  /** The batches of input that hold the range. */
+  batches(job: JobId, manifest: JobManifest, range: Range): Promise<readonly InputBatch[]>;
+  reader(input: JobInput): SegmentReader;
+  /** Fetches the shared files that are needed before the first item. */
+  fetchAhead(manifest: JobManifest): Promise<void>;
+  /** Serves a sandbox's reads of the job's shared files. */
+  shared(manifest: JobManifest): LoadableJob['read'];
+  /** The job's current system call layers. Undefined for a job that cannot have any. */
+  layers(job: JobId): readonly Layer[] | undefined;
+  /** Fetches a saved state of an item. */
+  state(object: ObjectId): Promise<Uint8Array>;
+  /** Modifies the span that the sandbox receives (check-deps.ts). */
+  amend?(span: SandboxSpan): SandboxSpan;
+  /**
+   * Resolves when the run with this id may use a worker; `leave` releases the slot. Never settles once the run
+   * was stopped.
+   */
+  enter(run: number, alone: boolean): Promise<void>;
+  leave(run: number): void;
+  /**
+   * Records that the job's code crashed a sandbox while alone in its process. Returns how often it
+   * has done so here.
+   */
+  recordCrash(job: JobId): number;
+  /** The published status has changed. `immediately` is set when a phase began or ended. */
+  changed(immediately: boolean): void;
+  log(job: JobId, index: number, text: string): void;
+}

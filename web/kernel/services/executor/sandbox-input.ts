@@ -1,0 +1,64 @@
+// Converts a job's manifest and input to what its sandbox receives.
+import type { JobId } from '../../lib/ids.ts';
+import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
+import { semanticsOf } from '../../protocol/jobs/clock-and-seed-semantics.ts';
+import {
+  hasCheckpoints,
+  sharedFilesOf,
+  type JobManifest,
+} from '../../protocol/jobs/job-manifest.ts';
+import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
+import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
+import { codeCacheKeyOf } from './code-cache-key.ts';
+import type { InputSpan } from './input-spans.ts';
+import type { RunDeps } from './run-deps.ts';
+import type { LoadableJob } from './sandbox-pool.ts';
+
+export function loadableOf(
+  id: JobId,
+  manifest: JobManifest,
+  code: Uint8Array | string,
+  deps: Pick<RunDeps, 'shared'>,
+): LoadableJob {
+  const shared = sharedFilesOf(manifest);
+  const modules = preloadedModulesOf(manifest);
+  const job: LoadableJob['job'] = {
+    runtime: manifest.runtime,
+    code,
+    args: manifest.args,
+    ...semanticsOf(id, manifest),
+    itemMs: manifest.itemMs,
+    ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
+    ...(shared.length > 0 && {
+      shared: shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
+    }),
+    ...(modules.length > 0 && { modules }),
+    resultItemBytesMax: itemBytesMaxOf(manifest),
+    ...(hasCheckpoints(manifest) && { checkpoints: true }),
+  };
+  return { job, read: deps.shared(manifest), codeCacheKey: codeCacheKeyOf(manifest) };
+}
+
+/**
+ * Items [next, end) of a span, clipped to it. The bytes are copied, because the whole buffer is
+ * sent to the sandbox.
+ */
+export function spanOf(
+  { first, end: last, offset, inputs }: InputSpan,
+  next: number,
+  end: number,
+  careful: boolean,
+): SandboxSpan {
+  const until = Math.min(end, last);
+  if (inputs.kind === 'range' || (next === first && until === last))
+    return { first: next, end: until, offset, inputs, careful };
+  const base = next === first ? 0 : inputs.ends[next - first - 1]!;
+  const ends = inputs.ends.slice(next - first, until - first).map((value) => value - base);
+  return {
+    first: next,
+    end: until,
+    offset,
+    inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends },
+    careful,
+  };
+}
