@@ -483,13 +483,13 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 4,
+  version: 5,
   hashes: {
     apps: '42885221fd6396d4',
     abuse: '832e4f19e6a30049',
     blocks: 'a29a1c3f0b4e74b1',
-    directory: '0a138d869cefe741',
-    executor: '426456f9140a4117',
+    directory: '45ec024ed5d11e1b',
+    executor: '2481257760d17ba8',
     frame: '8c93e7250dfad2cb',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',

@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 4;
-export const wireVersionMin = 4;
+export const wireVersion = 5;
+export const wireVersionMin = 5;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -347,6 +347,10 @@ export const wasmMiBDefault = 1_024;
 export const memoryMiBMax = 16_384;
 /** Code that has crashed this many sandboxes on one machine is no longer run there. */
 export const sandboxCrashesMax = 3;
+/** An item that has run for less than this is stopped, not paused: another donor redoes it sooner. */
+export const pausedItemMsMin = 2_000;
+/** A run that stays paused for this long is dropped. Most owners leave again within minutes. */
+export const pausedRunMsMax = 3_600_000;
 /**
  * After this many interruptions an item goes only to members that usually stay idle for longer than
  * it has run.

@@ -70,8 +70,8 @@ async function hello(
   to: PeerId = link.remote,
 ) {
   const bytes = encodeWire({
-    v: 4,
-    vMin: 3,
+    v: 5,
+    vMin: 4,
     network: self.network,
     peer: self.peer,
     identity: self.identity,
@@ -94,15 +94,15 @@ test('both sides authenticate each other, and agree on version and binding', asy
   const [a, b] = await both(
     clock,
     shake(near, ada, { bindings: ['soap', 'msgpack'] }),
-    shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 5, vMin: 4 } }),
+    shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 6, vMin: 5 } }),
   );
   expect(a).toMatchObject({
     ok: true,
-    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 4 },
+    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 5 },
   });
   expect(b).toMatchObject({
     ok: true,
-    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 4 },
+    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 5 },
   });
 });
 
@@ -140,13 +140,13 @@ test('without a common version, both sides report a readable reason', async () =
   const [a, b] = await both(
     clock,
     shake(near, ada),
-    shake(far, bob, { versions: { v: 6, vMin: 5 } }),
+    shake(far, bob, { versions: { v: 7, vMin: 6 } }),
   );
   expect(faultOf(a!)).toBe(
-    'refused: The other tab speaks another protocol version (5 to 6; this one speaks 4). Reload this page to get the newer version.',
+    'refused: The other tab speaks another protocol version (6 to 7; this one speaks 5). Reload this page to get the newer version.',
   );
   expect(faultOf(b!)).toBe(
-    'refused: The other tab speaks another protocol version (4; this one speaks 5 to 6). The other tab is older: it should be reloaded.',
+    'refused: The other tab speaks another protocol version (5; this one speaks 6 to 7). The other tab is older: it should be reloaded.',
   );
 });
 
@@ -230,7 +230,7 @@ test.each<[string, Uint8Array]>([
     'a hello with fields of its own',
     sent({
       t: 'hello',
-      hello: encodeWire({ v: 4, vMin: 4, admin: true }),
+      hello: encodeWire({ v: 5, vMin: 5, admin: true }),
       proof: new Uint8Array(64),
     }),
   ],

@@ -13,6 +13,7 @@ import type {
   SandboxSpan,
   SavedStateChunk,
 } from '../protocol/sandbox/sandbox-types.ts';
+import { TabClock } from './tab-clock.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
@@ -71,8 +72,10 @@ const loadTimeout = { index: 0, name: 'LoadError', message: 'It took too long.',
 
 export interface ScriptedOptions {
   readonly loadMs?: number;
-  /** The size of its memory, which a sandbox reports with its results. */
+  /** The size of its memory, which a sandbox reports with its results and when it pauses. */
   readonly heapBytes?: (job: SandboxJob) => number;
+  /** Whether the code can be paused. Default: only Python. A stoppable program always can. */
+  readonly isPausable?: (job: SandboxJob) => boolean;
   /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | 'time-out' | SandboxError;
   readonly openFault?: string;
@@ -90,6 +93,8 @@ export interface ScriptedSandbox extends Sandbox {
 }
 
 const unresponsiveAfterMs = 3_000;
+/** Code goes on for this long after it is asked to pause. */
+export const pauseDelayMs = 20;
 
 export function scriptedSandbox(
   clock: Clock,
@@ -133,14 +138,22 @@ export function scriptedSandbox(
       };
       const heapBytes = options.heapBytes?.(job);
       const hooks: InstanceHooks = { heapBytes, live, onEvent, die, processDies, save: undefined };
+      const itemClock = new TabClock(clock);
+      const isPausable =
+        isStoppableWith(job.shared) || (options.isPausable?.(job) ?? job.runtime === 'python');
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
-          runSpan(span, job, clock, script, hooks);
+          runSpan(span, job, itemClock, script, hooks);
         },
         setLayers: () => undefined,
-        pause: () => Promise.resolve(void alive.delete(die)),
-        resume: () => undefined,
+        pause: async () => {
+          if (!isPausable) return void alive.delete(die);
+          await new Promise<void>((resolve) => clock.after(pauseDelayMs, resolve));
+          itemClock.sleep();
+          return alive.has(die) ? { memoryBytes: heapBytes ?? 0 } : undefined;
+        },
+        resume: () => itemClock.thaw(),
         save: (stay) => Promise.resolve(alive.has(die) ? hooks.save?.(stay) : undefined),
         kill: () => void alive.delete(die),
       };

@@ -224,7 +224,10 @@ export class SimWorld extends CheckedWorld<SimTab> {
       random: seededRandom(life),
       storage: planted,
       profileRole,
-      sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span)),
+      sandbox: scriptedSandbox(clock, (index, span) => this.#item(tab, index, span), {
+        // Not every browser can suspend code.
+        isPausable: () => tab.number % 3 !== 0,
+      }),
       report: this.reporterOf(tab, clock),
     });
     if (!started.ok) {

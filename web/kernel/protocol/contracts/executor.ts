@@ -31,7 +31,10 @@ const runningSchema = v.strictObject({
   /** How many items are finished, of the `items` in the range that were not decided before. */
   finished: natural,
   items: natural,
-  phase: v.picklist(['waiting', 'fetching', 'running', 'stopping']),
+  /** A paused run holds no core, and resumes before any other run starts. */
+  phase: v.picklist(['waiting', 'fetching', 'running', 'paused', 'stopping']),
+  /** Of a paused run: the memory that it holds, and the time until it is dropped. */
+  paused: v.optional(v.strictObject({ memoryMiB: amount, dropsInMs: amount })),
   startedAgoMs: amount,
   /** The progress of the item that reports one, 0 to 1; null if the code reports none. */
   progress: v.nullable(amount),
@@ -86,7 +89,7 @@ export type SavedState = v.InferOutput<typeof savedStateSchema>;
 const runOutcomeSchema = v.strictObject({
   ended: v.picklist([
     'finished', // every item has an outcome
-    'stopped', // the user came back, or the run was deleted
+    'stopped', // it was interrupted and not paused, dropped while paused, or deleted
     'unloadable', // the code cannot be loaded
     'died', // no sandbox was available; earlier results are included
     'no-data', // input or code could not be fetched
@@ -97,7 +100,7 @@ const runOutcomeSchema = v.strictObject({
   timedOut: v.optional(v.literal(true)),
   /** With 'stopped': it had as many results, or crashes, as one run may have. */
   reachedLimit: v.optional(v.literal(true)),
-  /** How long it occupied a worker, regardless of the outcome. */
+  /** How long it occupied a worker, regardless of the outcome. Pauses do not count. */
   workerMs: amount,
   /** If it was stopped in the middle of an item: which item, and how long that had run. */
   interrupted: v.nullable(v.strictObject({ item: natural, ranMs: amount })),

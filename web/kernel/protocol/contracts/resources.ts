@@ -143,7 +143,7 @@ const resourceStateSchema = v.strictObject({
 });
 export type ResourceState = v.InferOutput<typeof resourceStateSchema>;
 
-/** `claimed` also counts parts that wait or fetch their input. */
+/** `claimed` also counts parts that wait or fetch their input, but not paused ones. */
 const workerCountsSchema = v.strictObject({
   claimed: natural,
   running: natural,

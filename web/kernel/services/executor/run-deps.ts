@@ -32,6 +32,8 @@ export interface RunDeps {
    */
   enter(run: number, alone: boolean): Promise<void>;
   leave(run: number): void;
+  /** The run has paused. It gives up its worker, and is resumed when one is free. */
+  requeue(run: number): void;
   /**
    * Records that the job's code crashed a sandbox while alone in its process. Returns how often it
    * has done so here.

@@ -24,7 +24,7 @@ export class RunPublisher {
     const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
     this.context.publish('running', { running: runs });
     const workers = {
-      claimed: runs.length,
+      claimed: runs.length - count('paused'),
       running: count('running'),
       stopping: count('stopping'),
     };

@@ -1,10 +1,21 @@
-// Tracks this tab's runs, and which of them hold a core or wait for one.
+// Tracks this tab's runs, and which of them hold a core or wait for one. Paused runs wait at the
+// front of the queue.
 import { assert } from '../../lib/assert.ts';
 import type { RecordId } from '../../lib/ids.ts';
+import { pausedRunsToDrop } from './pause-policy.ts';
 import type { Run } from './run.ts';
 import { SharedCores } from './shared-cores.ts';
 import { runsToAdmit, runsToEvict, type RunTicket } from './run-admission.ts';
 import type { Clock } from '../../platform.ts';
+
+export interface RunLimits {
+  readonly workers: number;
+  readonly shareOfTime: number;
+  /** For paused and running runs together; 0 if none may be paused. */
+  readonly memoryMiB: number;
+  /** Why no more is allowed. */
+  readonly reason: string;
+}
 
 interface RunEntry {
   readonly run: Run;
@@ -16,6 +27,7 @@ export class RunQueue {
   readonly cores: SharedCores;
   readonly #entries = new Map<number, RunEntry>();
   #allowed = 0;
+  #memoryMiB = 0;
   /** In order of starting and of arrival, respectively. */
   #running: readonly RunTicket[] = [];
   #waiting: readonly RunTicket[] = [];
@@ -70,6 +82,19 @@ export class RunQueue {
     });
   }
 
+  requeue(id: number): void {
+    const entry = this.#entries.get(id)!;
+    const ticket = this.#running.find((one) => one.id === id);
+    assert(ticket !== undefined, 'a run holds its core until it has paused');
+    entry.admit = () => entry.run.resume();
+    this.#running = this.#running.filter((one) => one !== ticket);
+    const next = this.#waiting.findIndex(
+      (one) => one.id > id || !this.#entries.get(one.id)!.run.isPaused,
+    );
+    this.#waiting = this.#waiting.toSpliced(next < 0 ? Infinity : next, 0, ticket);
+    this.admit();
+  }
+
   admit(): void {
     this.cores.schedule();
     for (const ticket of runsToAdmit({
@@ -87,21 +112,24 @@ export class RunQueue {
     }
     // An app that let a run go first now has to wait for that run.
     this.cores.schedule();
+    this.#dropExcess();
   }
 
   leave(id: number): void {
     const { run, isPreempted } = this.#entries.get(id)!;
     const { computedMs, heldMs } = run.takeTimes();
-    if (this.#running.some((ticket) => ticket.id === id)) this.cores.vacate(computedMs, heldMs);
+    if (heldMs > 0 || this.#running.some((ticket) => ticket.id === id))
+      this.cores.vacate(computedMs, heldMs);
     if (isPreempted && !run.hasProgressed) this.cores.backOff(run.request.job);
     this.#running = this.#running.filter((ticket) => ticket.id !== id);
     this.#waiting = this.#waiting.filter((ticket) => ticket.id !== id);
     this.admit();
   }
 
-  /** Stops the runs that exceed the new limit. Call `admit` to use a higher one. */
-  limit(count: number, shareOfTime: number, reason: string): void {
-    this.#allowed = count;
+  /** Pauses or stops the runs that exceed the new limit. Call `admit` afterwards. */
+  limit({ workers, shareOfTime, memoryMiB, reason }: RunLimits): void {
+    [this.#allowed, this.#memoryMiB] = [workers, memoryMiB];
+    const evict = (run: Run) => (memoryMiB > 0 ? run.pause(reason) : run.stop(reason));
     this.cores.limit(this.#allowed, shareOfTime);
     // Apps release their surplus leases themselves.
     const retained = Math.min(this.#allowed, Math.max(1, this.#allowed - this.cores.leased));
@@ -110,14 +138,25 @@ export class RunQueue {
       running: this.#running,
       waiting: this.#waiting,
     }))
-      this.#entries.get(ticket.id)?.run.stop(reason);
+      evict(this.#entries.get(ticket.id)!.run);
     // Runs that are still fetching would only end up waiting.
-    if (this.#allowed === 0) for (const { run } of this.#entries.values()) run.stop(reason);
+    if (this.#allowed === 0) for (const { run } of this.#entries.values()) evict(run);
   }
 
-  /** Runs without a worker have not started, so stopping them loses nothing. */
+  /** Stops the runs that have no worker: those that have not started, and paused ones. */
   stopWaiting(reason: string): void {
     const begun = new Set(this.#running.map(({ id }) => id));
     for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(reason);
+  }
+
+  #dropExcess(): void {
+    const runs = this.all();
+    // The size of a yielding run is known in a moment, and this is called again then.
+    const busyMiB = runs
+      .filter((run) => !run.isPaused && !run.isYielding)
+      .reduce((sum, run) => sum + run.memoryMiB, 0);
+    const paused = runs.filter((run) => run.isPaused);
+    for (const run of pausedRunsToDrop(paused, this.#memoryMiB - busyMiB))
+      run.stop('The donor has no memory to spare for a paused run.');
   }
 }

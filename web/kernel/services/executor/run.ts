@@ -1,12 +1,12 @@
 // Runs a set of items: range by range, span by span, in as many sandboxes as it takes
 // (worker-slot.ts). If a sandbox dies and the culprit is not certain, the rest is rerun under
 // closer supervision. After `shorten`, later items are not started, and any that the sandbox has
-// started die with it.
+// started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
-import { sandboxCrashesMax } from '../../limits.ts';
+import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
 import {
   largeItemBytesOf,
@@ -20,6 +20,7 @@ import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
 import { batchSpans, type BatchSpan } from './input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
 import type { RunDeps } from './run-deps.ts';
+import { RunningSpan } from './running-span.ts';
 import { loadableOf, spanOf } from './sandbox-input.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
 import { RunEndError, WorkerSlot } from './worker-slot.ts';
@@ -45,6 +46,7 @@ export interface RunRequest {
   readonly record: RecordId;
   readonly ranges: readonly Range[];
   readonly saved?: readonly RemoteItemState[];
+  readonly isPausable: boolean;
 }
 
 export interface RunResult {
@@ -83,14 +85,12 @@ export class Run {
   /**
    * The earliest time that the current item can have started: with its span, or at the last result.
    */
-  #itemSince: number | undefined;
+  #itemSince = 0;
   #interrupted: RunOutcome['interrupted'] = null;
   readonly #states: ItemStates;
   /** Why the run should stop as soon as that loses no work; '' while it may continue. */
   #stopReason = '';
-  /** The sandbox whose item can be stopped between two instructions. */
-  #stoppable: LoadedSandbox | undefined;
-  #isSuspending = false;
+  #span: RunningSpan | undefined;
   #computedMs = 0;
   #accountedMs = 0;
 
@@ -106,7 +106,7 @@ export class Run {
     this.#states = new ItemStates(
       request.saved ?? [],
       deps.state,
-      () => clock.now(),
+      () => this.#slot.workerMs,
       (item, text) => this.#log(item, text),
     );
     this.#slot = new WorkerSlot(request.job, {
@@ -114,6 +114,7 @@ export class Run {
       pool,
       enter: (alone) => deps.enter(id, alone),
       leave: () => deps.leave(id),
+      requeue: () => deps.requeue(id),
       changed: () => deps.changed(true),
     });
   }
@@ -168,20 +169,58 @@ export class Run {
 
   /** Whether any of its work would survive a stop. */
   get hasProgressed(): boolean {
-    return this.#collector.items > 0 || this.#states.savedAt >= this.#startedAt;
+    return this.#collector.items > 0 || this.#states.savedAt >= 0;
   }
 
-  /** How long the run has held a core since the last call, and how much of that it computed. */
+  /** The work on the current item that a kill would lose. */
+  get unsavedMs(): number {
+    return Math.max(0, this.#slot.workerMs - Math.max(this.#itemSince, this.#states.savedAt));
+  }
+
+  /** How much of the donor's memory limit it takes. */
+  get memoryMiB(): number {
+    return this.#span?.paused?.memoryMiB ?? this.#slot.reservedMiB;
+  }
+
+  get isPaused(): boolean {
+    return this.#span?.state === 'paused';
+  }
+
+  /** Whether it is about to be paused or killed. */
+  get isYielding(): boolean {
+    return this.#span?.state === 'pausing' || this.#span?.state === 'saving';
+  }
+
+  /**
+   * How long the run has held a core since the last call, and how much of that it computed. A pause
+   * counts as a rest of that core.
+   */
   takeTimes(): { readonly computedMs: number; readonly heldMs: number } {
-    const times = { computedMs: this.#computedMs, heldMs: this.#slot.workerMs - this.#accountedMs };
-    [this.#computedMs, this.#accountedMs] = [0, this.#slot.workerMs];
+    const totalMs = this.#slot.workerMs + this.#slot.pausedMs;
+    const times = { computedMs: this.#computedMs, heldMs: totalMs - this.#accountedMs };
+    [this.#computedMs, this.#accountedMs] = [0, totalMs];
     return times;
   }
 
   /** The latest state of the current item. A stoppable program is saved on the spot. */
   async save(): Promise<LocalItemState | undefined> {
-    await this.#save(this.#stoppable, false);
+    await this.#span?.save(false);
     return this.#states.latest;
+  }
+
+  /** Frees the run's core. It is stopped instead if it has little to lose, or cannot be paused. */
+  pause(reason: string): void {
+    if (this.isPaused || this.isYielding) return;
+    if (this.#span !== undefined && this.request.isPausable && this.#itemMs >= pausedItemMsMin)
+      this.#span.pause(reason);
+    else this.stop(reason);
+  }
+
+  /** Does nothing if the run was dropped meanwhile. */
+  resume(): void {
+    if (this.#span?.state !== 'paused') return;
+    this.#span.resume();
+    this.#slot.resume();
   }
 
   /**
@@ -189,44 +228,34 @@ export class Run {
    * suspend and save its state, so that no work is lost.
    */
   stop(reason: string): void {
-    if (this.#isSuspending) return;
-    const sandbox = this.#stoppable;
-    if (sandbox === undefined || this.#slot.stopped) return this.kill(reason);
-    this.#isSuspending = true;
-    void this.#save(sandbox, true).then(() => this.kill(reason));
+    if (this.#span === undefined) this.kill(reason);
+    else this.#span.stop(reason);
   }
 
   kill(reason: string): void {
     if (this.#slot.stopped) return;
-    if (this.#itemSince !== undefined)
-      this.#interrupted = {
-        item: this.#next,
-        ranMs: Math.max(0, this.deps.clock.now() - Math.max(this.#itemSince, this.#states.savedAt)),
-      };
-    this.#computedMs += this.deps.clock.now() - (this.#itemSince ?? this.deps.clock.now());
+    if (this.#span !== undefined && this.#next < this.#end) {
+      this.#interrupted = { item: this.#next, ranMs: this.unsavedMs };
+      this.#computedMs += this.#itemMs;
+    }
+    this.#endSpan();
     this.#slot.stop(reason);
   }
 
   /** The submitter has changed the job's layers. */
   setLayers(layers: readonly Layer[]): void {
-    this.#stoppable?.setLayers(layers);
+    this.#span?.setLayers(layers);
   }
 
   /** Stops as soon as the current item has a saved state that others can resume from. */
   stopAtCheckpoint(reason: string): void {
     this.#stopReason = reason;
-    if (reason !== '' && this.#stoppable !== undefined) this.stop(reason);
-  }
-
-  async #save(sandbox: LoadedSandbox | undefined, stay: boolean): Promise<void> {
-    if (sandbox === undefined) return;
-    const saved = await sandbox.save(stay);
-    if (saved === undefined) this.#states.missed();
-    else if (saved.index >= this.#next) this.#states.save(saved);
+    if (reason !== '' && this.#span?.isStoppable) this.stop(reason);
   }
 
   status(): Running {
     const { job, record, ranges } = this.request;
+    const paused = this.#span?.paused;
     return {
       job,
       record,
@@ -240,6 +269,7 @@ export class Run {
         ),
       ),
       phase: this.#slot.phase,
+      ...(paused && { paused }),
       startedAgoMs: Math.max(0, this.deps.clock.now() - this.#startedAt),
       progress: this.#progress,
       item: this.#next,
@@ -299,24 +329,9 @@ export class Run {
         ...(saved !== undefined && { restored: saved.chunks }),
       };
       const resultBytesBefore = this.#collector.bytes;
-      this.#states.begin(span);
-      this.#itemSince = this.deps.clock.now();
-      if (stoppable) this.#stoppable = sandbox;
-      const layers = this.deps.layers(this.request.job);
-      if (layers !== undefined) sandbox.setLayers(layers);
-      const end = await this.#slot.unlessStopped(
-        new Promise<SpanEnd>((resolve) =>
-          sandbox.run(this.deps.amend?.(span) ?? span, (event) =>
-            this.#onEvent(event, span, resolve),
-          ),
-        ),
-      );
+      const end = await this.#compute(span, sandbox, stoppable);
       // An item that ends without a result has used the core too.
-      if (end.type === 'dead')
-        this.#computedMs += Math.min(itemMs, this.deps.clock.now() - this.#itemSince);
-      this.#itemSince = this.#stoppable = undefined;
-      // `stop` is saving the state, and kills the sandbox afterwards.
-      if (this.#isSuspending) await this.#slot.unlessStopped(new Promise(() => undefined));
+      if (end.type === 'dead') this.#computedMs += Math.min(itemMs, this.#itemMs);
       if (end.type === 'shortened') {
         this.#slot.killSandbox();
         return;
@@ -358,6 +373,46 @@ export class Run {
     }
   }
 
+  async #compute(span: SandboxSpan, sandbox: LoadedSandbox, stoppable: boolean): Promise<SpanEnd> {
+    const running = new RunningSpan(sandbox, stoppable, this.deps.clock, {
+      paused: () => this.#slot.pause(),
+      saved: (state) => {
+        if (state === undefined) this.#states.missed();
+        else if (state.index >= this.#next) this.#states.save(state);
+      },
+      kill: (reason) => this.kill(reason),
+    });
+    this.#span = running;
+    this.#states.begin(span);
+    this.#itemSince = this.#slot.workerMs;
+    const layers = this.deps.layers(this.request.job);
+    if (layers !== undefined) sandbox.setLayers(layers);
+    const end = await this.#slot.unlessStopped(
+      new Promise<SpanEnd>((resolve) =>
+        sandbox.run(this.deps.amend?.(span) ?? span, (event) =>
+          this.#onEvent(event, span, resolve),
+        ),
+      ),
+    );
+    if (running.state !== 'computing') {
+      // The run has had to give up its core, so it starts nothing new and blames no item.
+      if (running.state !== 'saving')
+        this.kill(end.type === 'dead' ? end.message : 'The donor needs the core.');
+      await this.#slot.unlessStopped(new Promise(() => undefined));
+    }
+    this.#endSpan();
+    return end;
+  }
+
+  #endSpan(): void {
+    this.#span?.end();
+    this.#span = undefined;
+  }
+
+  get #itemMs(): number {
+    return this.#slot.workerMs - this.#itemSince;
+  }
+
   get #isFull(): boolean {
     return this.#collector.bytes > runResultBytesMax || this.#collector.blobs >= runBlobsMax;
   }
@@ -392,7 +447,7 @@ export class Run {
         this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
         this.#next += results.ends.length;
         this.#states.done(this.#next);
-        this.#itemSince = this.deps.clock.now();
+        this.#itemSince = this.#slot.workerMs;
         this.#progress = null;
         this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });

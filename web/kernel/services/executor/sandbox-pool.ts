@@ -14,7 +14,12 @@ import type {
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
 import { Timer } from '../../runtime/timer.ts';
-import { sandboxesToEvict, type Allowance } from './sandbox-retention.ts';
+import {
+  estimatedMiB,
+  reservedMiB,
+  sandboxesToEvict,
+  type Allowance,
+} from './sandbox-retention.ts';
 
 export const idleSandboxMs = 10_000;
 const sizedJobsMax = 64;
@@ -27,6 +32,11 @@ export interface LoadedSandbox {
   preload(chunks: readonly Uint8Array[]): void;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
+  /** Resolves with the MiB that it holds, or undefined if it was killed instead. */
+  pause(): Promise<number | undefined>;
+  resume(): void;
+  /** How much of the donor's memory limit it takes while it computes. */
+  reservedMiB(): number;
   /** Returns it to the pool for the next run of the same job. It must have finished its span. */
   release(): void;
   kill(): void;
@@ -176,6 +186,14 @@ export class SandboxPool {
         preload: (chunks) => instance!.preload?.(chunks),
         save: (stay) => instance!.save(stay),
         setLayers: (layers) => instance!.setLayers(layers),
+        pause: async () => {
+          const paused = await instance!.pause();
+          if (paused === undefined) return undefined;
+          pooled.heapBytes = Math.max(pooled.heapBytes, paused.memoryBytes);
+          return estimatedMiB(pooled);
+        },
+        resume: () => instance!.resume(),
+        reservedMiB: () => reservedMiB(pooled),
         release: () => {
           listen = () => undefined;
           this.#release(pooled);

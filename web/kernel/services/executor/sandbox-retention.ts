@@ -23,13 +23,17 @@ const engineMiB = 64;
 /** Shared files are held outside that memory, and wheels are unpacked. */
 const wheelExpansion = 4;
 
-function estimatedMiB({ job: { shared = [] }, heapBytes }: Footprint): number {
+export function estimatedMiB({ job: { shared = [] }, heapBytes }: Footprint): number {
   const total = shared.reduce(
     (sum, { role, bytes }) => sum + bytes * (role === 'package' ? wheelExpansion : 1),
     heapBytes,
   );
   return Math.max(workerMiB, engineMiB + total / 2 ** 20);
 }
+
+/** A sandbox in use may grow to the size that its job has declared. */
+export const reservedMiB = (one: Footprint): number =>
+  Math.max(estimatedMiB(one), one.job.memoryMiB ?? 0);
 
 /** Those of `idle`, which is ordered by last use, that do not fit beside the `needed` ones. */
 export function sandboxesToEvict<T extends Footprint>(
@@ -40,7 +44,7 @@ export function sandboxesToEvict<T extends Footprint>(
   let places = Math.max(workers, Math.min(sandboxesPerWorker * workers, sandboxesMax));
   places -= needed.length;
   let freeMiB = memoryMiB;
-  for (const one of needed) freeMiB -= Math.max(estimatedMiB(one), one.job.memoryMiB ?? 0);
+  for (const one of needed) freeMiB -= reservedMiB(one);
   const evicted: T[] = [];
   for (const one of idle.toReversed()) {
     if (places > 0 && estimatedMiB(one) <= freeMiB) {

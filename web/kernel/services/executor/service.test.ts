@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
@@ -8,6 +8,7 @@ import { encodeValue } from '../../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../values/decode-value.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';
+import { pausedItemMsMin, pausedRunMsMax } from '../../limits.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Platform } from '../../platform.ts';
 import { contract } from '../../protocol/contract.ts';
@@ -18,13 +19,14 @@ import {
   type Running,
 } from '../../protocol/contracts/executor.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { resourcesContract, type WorkerCounts } from '../../protocol/contracts/resources.ts';
 import type { InputBatch, JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Answer } from '../../protocol/transport/message.ts';
 import { SecurityManager } from '../../security-manager.ts';
 import { WithBuffers, type Service } from '../../service.ts';
-import { fakeResourceState } from '../../testing/fake-resources.ts';
+import { fakeResourceState, type ResourceChanges } from '../../testing/fake-resources.ts';
 import {
+  pauseDelayMs,
   scriptedSandbox,
   type Scripted,
   type ScriptedOptions,
@@ -71,6 +73,7 @@ interface World extends ScriptedOptions {
   readonly input?: JobManifest['input'];
   readonly itemMs?: number;
   readonly runtime?: JobManifest['runtime'];
+  readonly isStoppable?: boolean;
   readonly shareOfTime?: number;
   memoryMiB?: number;
   readonly segments?: Record<string, Uint8Array[]>;
@@ -131,6 +134,10 @@ async function setUp(world: World = {}) {
       ...manifest(input, world.itemMs),
       ...(world.appended && { open: true }),
       ...(world.runtime && { v: 2, runtime: world.runtime }),
+      ...(world.isStoppable && {
+        v: 2,
+        shared: [{ role: 'stoppable', path: 'a.wasm', object: codeObject, bytes: 3 }],
+      }),
     }),
     signature: new Uint8Array(64),
   };
@@ -171,15 +178,24 @@ async function setUp(world: World = {}) {
       },
     },
   });
+  const counts: WorkerCounts[] = [];
+  register(dispatcher, resourcesContract.name, resourcesContract, {
+    activity: {
+      update: ({ workers }: { workers: WorkerCounts }) => {
+        counts.push(workers);
+        return {};
+      },
+    },
+  });
   const resources = dispatcher.context(resourcesContract);
-  const allow = (workersAllowed: number, message = '', finishing = false) =>
+  const allow = (workersAllowed: number, message = '', changes: ResourceChanges = {}) =>
     resources.publish(
       'state',
       fakeResourceState({
         state: workersAllowed > 0 ? 'idle' : 'in use',
         reason: { code: '', sentence: message },
         workersAllowed,
-        finishing,
+        ...changes,
         limits: {
           whenBusy: 'ignore',
           shareOfTime: world.shareOfTime ?? 100,
@@ -201,11 +217,11 @@ async function setUp(world: World = {}) {
       'runs',
       'submit',
       { job, record: record(recordDigit), ranges },
-      { timeoutMs: 600_000 },
+      { timeoutMs: 3 * pausedRunMsMax },
     );
   const run = async (ranges: [number, number][]) =>
     answerOf(await clock.finish(submit(ranges), 600_000));
-  return { clock, sandbox, bus, allow, submit, run, fetched, bugs, published, service };
+  return { clock, sandbox, bus, allow, submit, run, fetched, bugs, published, counts, service };
 }
 
 /** Registers a fake service for a few operations of a contract. */
@@ -453,7 +469,7 @@ test('lets running parts end while finishing, and starts no others', async () =>
   await clock.advance(0);
   const [first, second] = [submit([[0, 20]]), submit([[20, 40]], jobs.one, '2')];
   await clock.advance(100);
-  allow(1, 'Finishing.', true);
+  allow(1, 'Finishing.', { finishing: true });
   const third = submit([[40, 60]], jobs.one, '3');
   expect(answerOf(await clock.finish(second, 1_000))).toMatchObject({
     ended: 'stopped',
@@ -871,4 +887,196 @@ test('leaves no sandbox and reports no bug when the service stops', async () => 
   expect(sandbox.alive()).toBe(0);
   expect(answerOf(await clock.finish(run, 1)).ended).toBe('stopped');
   expect(bugs).toEqual([]);
+});
+
+describe('pausing', () => {
+  const MiB = 2 ** 20;
+
+  /** A run of two items of a minute, 10 s into the first. */
+  async function begun(changes: World = {}) {
+    const world: World = {
+      script: (index) => ({ ms: 60_000, value: index }),
+      isPausable: () => true,
+      loadMs: 0,
+      ...changes,
+    };
+    const tab = await setUp(world);
+    const reply = tab.submit([[0, 2]]);
+    await tab.clock.advance(10_000);
+    return {
+      ...tab,
+      world,
+      phases: () => tab.published.at(-1)!.map(({ phase }) => phase),
+      outcome: async () => answerOf(await tab.clock.finish(reply, 600_000)),
+      async limit(workers: number, forMs = 1_000) {
+        tab.allow(workers);
+        await tab.clock.advance(forMs);
+      },
+    };
+  }
+  const dropped = {
+    ended: 'stopped',
+    blobs: [],
+    interrupted: { item: 0, ranMs: 10_000 + pauseDelayMs },
+  };
+
+  test('an item continues where it was, and its pauses count as no work', async () => {
+    const { limit, published, counts, outcome, sandbox } = await begun({
+      heapBytes: () => 300 * MiB,
+    });
+    await limit(0, pausedRunMsMax - 1_000);
+    expect(published.at(-1)).toMatchObject([
+      { phase: 'paused', paused: { memoryMiB: 364, dropsInMs: pausedRunMsMax } },
+    ]);
+    expect(counts.at(-1)).toEqual({ claimed: 0, running: 0, stopping: 0 });
+    await limit(1, 100);
+    await limit(0, pausedRunMsMax - 1_000);
+    await limit(1);
+    expect(await outcome()).toMatchObject({ ended: 'finished', workerMs: 120_000 });
+    expect(sandbox.spans).toHaveLength(1);
+  });
+
+  test('paused runs resume oldest first, and before a run that was waiting', async () => {
+    const { limit, submit, phases } = await begun();
+    void submit([[2, 3]], jobs.one, '2');
+    void submit([[3, 4]], jobs.one, '3');
+    await limit(2, 5_000);
+    await limit(1);
+    expect(phases()).toEqual(['running', 'paused', 'waiting']);
+    await limit(2);
+    expect(phases()).toEqual(['running', 'running', 'waiting']);
+    await limit(1);
+    await limit(0);
+    await limit(1);
+    expect(phases()).toEqual(['running', 'paused']);
+  });
+
+  test('the last of several quick changes of the limit holds', async () => {
+    const { allow, limit, phases } = await begun();
+    allow(0);
+    await limit(1);
+    expect(phases()).toEqual(['running']);
+    await limit(0);
+    allow(1);
+    await limit(0, 600_000);
+    expect(phases()).toEqual(['paused']);
+  });
+
+  test('code that cannot be paused is stopped', async () => {
+    const { allow, outcome } = await begun({ isPausable: () => false });
+    allow(0, 'In use.');
+    expect(await outcome()).toMatchObject({ message: 'In use.', interrupted: { ranMs: 10_000 } });
+  });
+
+  test('an item that has just begun is killed at once, and so is a check', async () => {
+    const { allow, bus, clock, sandbox } = await begun();
+    void bus.ask(executorContract, 'runs', 'submit', {
+      job: jobs.one,
+      record: record('2'),
+      ranges: [[5, 6]],
+      check: { kind: 'interval', from: [], to: [] },
+    });
+    await clock.advance(50_000 + pausedItemMsMin - 1);
+    expect(sandbox.alive()).toBe(2);
+    allow(0);
+    await clock.advance(0);
+    expect(sandbox.alive()).toBe(0);
+  });
+
+  test('a span that ends while it is pausing keeps its results', async () => {
+    const { limit, outcome, sandbox } = await begun();
+    await limit(1, 110_000 - pauseDelayMs / 2);
+    await limit(0);
+    expect(await outcome()).toMatchObject({ blobs: [{ range: [0, 2] }], interrupted: null });
+    expect(sandbox.alive()).toBe(0);
+  });
+
+  test('a paused run gives up its finished items, and can be deleted', async () => {
+    const { limit, bus, clock, outcome } = await begun();
+    await limit(1, 60_000);
+    await limit(0);
+    const taken = await clock.finish(
+      bus.ask(executorContract, 'finished', 'delete', { record: record('1') }),
+    );
+    expect(unwrap(taken).body.blobs).toMatchObject([{ range: [0, 1] }]);
+    void bus.ask(executorContract, 'runs', 'delete', { records: null });
+    expect(await outcome()).toMatchObject({ ...dropped, interrupted: { item: 1 } });
+  });
+
+  test.each<[string, ResourceChanges]>([
+    ['the donor stops', { donating: false }],
+    ['the donor only finishes what is running', { finishing: true }],
+    ['work will not resume in time', { resumesInMs: pausedRunMsMax }],
+    ['the browser is low on memory', { reasons: [{ code: 'memory-low', sentence: '' }] }],
+    ['the page is frozen', { reasons: [{ code: 'frozen', sentence: '' }] }],
+  ])('a paused run is dropped at once if %s', async (_, changes) => {
+    const { allow, clock, limit, outcome, sandbox } = await begun();
+    await limit(0);
+    allow(0, '', changes);
+    await clock.advance(0);
+    expect(sandbox.alive()).toBe(0);
+    expect(await outcome()).toMatchObject(dropped);
+  });
+
+  test('a run is dropped when it has been paused for too long', async () => {
+    const { limit, outcome, sandbox } = await begun();
+    await limit(0, pausedRunMsMax + pauseDelayMs);
+    expect(sandbox.alive()).toBe(0);
+    expect(await outcome()).toMatchObject(dropped);
+  });
+
+  test.each([
+    [0, 'paused'],
+    [1, 'running'],
+  ])(
+    'with %i workers, a lower memory limit drops the paused run with the least work',
+    async (workers, phase) => {
+      const { world, limit, submit, phases, published } = await begun({
+        heapBytes: () => 300 * MiB,
+      });
+      void submit([[2, 3]], jobs.one, '2');
+      await limit(2, 5_000);
+      await limit(0);
+      await limit(workers);
+      expect(phases()).toEqual([phase, 'paused']);
+      world.memoryMiB = 512;
+      await limit(workers);
+      expect(published.at(-1)).toMatchObject([{ record: record('1'), phase }]);
+    },
+  );
+
+  test('a run that is larger than the memory limit does not stay paused', async () => {
+    const { limit, outcome } = await begun({ heapBytes: () => 600 * MiB, memoryMiB: 512 });
+    await limit(0);
+    expect(await outcome()).toMatchObject(dropped);
+  });
+
+  test('a sandbox that dies while paused fails no item', async () => {
+    const { limit, submit, clock } = await begun({
+      script: (index) => (index === 1 ? 'die' : { ms: 60_000, value: 0 }),
+    });
+    const reply = submit([[2, 3]], jobs.one, '2');
+    await limit(2, 10_000);
+    await limit(1);
+    expect(answerOf(await clock.finish(reply, 600_000))).toMatchObject({
+      ...dropped,
+      interrupted: { item: 2 },
+    });
+  });
+
+  test.each([
+    ['paused', 60_000],
+    ['pausing', 0],
+  ])('a stoppable program that is dropped while %s gives its state', async (_, forMs) => {
+    const { allow, limit, outcome } = await begun({
+      isStoppable: true,
+      script: () => ({ steps: 60, stepMs: 1_000, seed: 1 }),
+    });
+    await limit(0, forMs);
+    allow(0, '', { donating: false });
+    expect(await outcome()).toMatchObject({
+      saved: { item: 0, step: 10_000 + pauseDelayMs },
+      interrupted: { ranMs: 0 },
+    });
+  });
 });

@@ -1,5 +1,5 @@
 // The executor service: runs claimed parts in sandboxes. It prefetches their input, waits for a
-// worker that the donor allows, and stops them the moment the donor returns.
+// worker that the donor allows, and pauses or stops them the moment the donor returns.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
@@ -13,6 +13,7 @@ import { MigrationPrefetch } from './migration-prefetch.ts';
 import { runDepsOfCheck } from './check-deps.ts';
 import { jobDataDepsOf } from './job-data-deps.ts';
 import { createLocalRuns } from './local-run-handlers.ts';
+import { mayPauseRuns } from './pause-policy.ts';
 import { blobBuffersOf, describeBlobs, describeItemState } from './run-replies.ts';
 import type { RunDeps } from './run-deps.ts';
 import { Run } from './run.ts';
@@ -53,12 +54,13 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   let isFinishing = false;
 
   /**
-   * Runs synchronously when the resource state is published: whatever must stop is dead when it
-   * returns.
+   * Runs synchronously when the resource state is published: whatever must stop is dead or pausing
+   * when it returns.
    */
-  const allow = (count: number, reason: string) => {
+  const allow = (count: number, reason: string, mayPause: boolean) => {
     const isReduced = count < runs.allowed;
-    runs.limit(count, pace.shareOfTime, reason);
+    const { shareOfTime } = pace;
+    runs.limit({ workers: count, shareOfTime, memoryMiB: mayPause ? memoryMiB : 0, reason });
     if (isReduced) {
       prefetch.clear();
       pool.killIdle();
@@ -96,6 +98,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       return times;
     },
     leave: (run) => runs.leave(run),
+    requeue: (run) => runs.requeue(run),
     changed: (immediately) => (immediately ? publisher.publishNow() : publisher.publishSoon()),
     log: (job, index, text) => context.publish('logs', { job, index, text }),
   };
@@ -119,7 +122,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
             };
           const run = new Run(
             nextId++,
-            { job, record, ranges, ...(saved && { saved }) },
+            { job, record, ranges, ...(saved && { saved }), isPausable: check === undefined },
             check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : deps,
           );
           runs.add(run);
@@ -189,19 +192,22 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       ...localRuns.handlers,
     },
     start() {
-      context.watch(resourcesContract, 'state', ({ workersAllowed, finishing, reason, limits }) => {
+      context.watch(resourcesContract, 'state', (state) => {
+        const { workersAllowed, finishing, reason, limits } = state;
         pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
-        allow(workersAllowed, reason.sentence);
         if (limits.memoryMiB < memoryMiB) pool.killIdle();
         memoryMiB = limits.memoryMiB;
+        allow(workersAllowed, reason.sentence, mayPauseRuns(state));
         isFinishing = finishing;
         if (finishing) runs.stopWaiting(reason.sentence);
         for (const run of runs.all()) run.stopAtCheckpoint(finishing ? reason.sentence : '');
+        // A paused run has no events that would refresh its time left.
+        if (runs.all().some((run) => run.isPaused)) publisher.publishSoon();
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => layersChanged(jobs));
       publisher.publishNow();
       context.scope.defer(() => {
-        allow(0, 'The tab is closing.');
+        allow(0, 'The tab is closing.', false);
         // Unlike `stop`, this does not wait for stoppable items to save their state.
         for (const run of runs.all()) run.kill('The tab is closing.');
         localRuns.killAll();

@@ -2,7 +2,7 @@
 // or that are cooling down to respect the donor's share of time.
 //
 // An app gets the next free core, and after a grace period takes one from the youngest run, which
-// is stopped because a Worker cannot be suspended. Apps and jobs alternate on the last core.
+// is stopped. Apps and jobs alternate on the last core.
 import { assert } from '../../lib/assert.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../lib/ids.ts';

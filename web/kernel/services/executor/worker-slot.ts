@@ -3,10 +3,12 @@
 // so any kind of run can use it.
 //
 //   fetching --enter--> waiting --a worker is free--> running --leave--> over
+//                                                     running <--pause, resume--> paused
 //      stop() in any state: the sandbox is dead when it returns
 import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
+import { workerMiB } from '../../protocol/contracts/resources.ts';
 import type { Supervision } from './crash-blame.ts';
 import {
   SandboxHandle,
@@ -35,6 +37,8 @@ export interface WorkerSlotDeps {
    */
   enter(alone: boolean): Promise<void>;
   leave(): void;
+  /** Releases the worker of a paused run, which then waits for the next one. */
+  requeue(): void;
   /** The run has begun another phase. */
   changed(): void;
 }
@@ -42,10 +46,10 @@ export interface WorkerSlotDeps {
 export class WorkerSlot {
   #phase: Running['phase'] = 'fetching';
   #supervision: Supervision = { careful: false, alone: false };
-  #workerMs = 0;
-  #enteredAt: number | undefined;
+  #phaseSince: number;
+  /** The time in each phase, up to `#phaseSince`. */
+  readonly #spentMs = new Map<Running['phase'], number>();
   #crashes = 0;
-  #stopped = false;
   #stop!: (end: RunEndError) => void;
   readonly #whenStopped: Promise<never>;
   #handle: SandboxHandle | undefined;
@@ -55,6 +59,7 @@ export class WorkerSlot {
     private readonly job: JobId,
     private readonly deps: WorkerSlotDeps,
   ) {
+    this.#phaseSince = deps.clock.now();
     this.#whenStopped = new Promise((_, reject) => (this.#stop = reject));
     this.#whenStopped.catch(() => undefined);
   }
@@ -67,13 +72,21 @@ export class WorkerSlot {
     return this.#supervision;
   }
 
-  /** How long the run has held a worker. */
+  /** How long the run has held a worker. As a clock, it stands still during a pause. */
   get workerMs(): number {
-    return this.#workerMs;
+    return this.#msIn('running');
+  }
+
+  get pausedMs(): number {
+    return this.#msIn('paused');
+  }
+
+  get reservedMiB(): number {
+    return this.#phase === 'running' ? (this.#sandbox?.reservedMiB() ?? workerMiB) : 0;
   }
 
   get stopped(): boolean {
-    return this.#stopped;
+    return this.#phase === 'stopping';
   }
 
   /** Settles with `work`, or rejects with a RunEndError as soon as the run is stopped. */
@@ -83,25 +96,31 @@ export class WorkerSlot {
 
   /** Kills the sandbox before it returns. */
   stop(reason: string): void {
-    this.#stopped = true;
-    this.#phase = 'stopping';
+    this.#begin('stopping');
     this.killSandbox();
     this.#stop(new RunEndError('stopped', reason));
   }
 
   async enter(alone = false): Promise<void> {
-    this.#phase = 'waiting';
+    this.#begin('waiting');
     this.deps.changed();
     await this.unlessStopped(this.deps.enter(alone));
-    this.#enteredAt = this.deps.clock.now();
-    this.#phase = 'running';
+    this.#begin('running');
+    this.deps.changed();
+  }
+
+  pause(): void {
+    this.#begin('paused');
+    this.deps.requeue();
+    this.deps.changed();
+  }
+
+  resume(): void {
+    this.#begin('running');
     this.deps.changed();
   }
 
   leave(): void {
-    if (this.#enteredAt !== undefined)
-      this.#workerMs += Math.max(0, this.deps.clock.now() - this.#enteredAt);
-    this.#enteredAt = undefined;
     this.deps.leave();
   }
 
@@ -178,5 +197,16 @@ export class WorkerSlot {
     this.#sandbox = undefined;
     this.#handle = undefined;
     sandbox?.release();
+  }
+
+  #begin(phase: Running['phase']): void {
+    if (this.stopped) return;
+    this.#spentMs.set(this.#phase, this.#msIn(this.#phase));
+    [this.#phase, this.#phaseSince] = [phase, this.deps.clock.now()];
+  }
+
+  #msIn(phase: Running['phase']): number {
+    const currentMs = phase === this.#phase ? this.deps.clock.now() - this.#phaseSince : 0;
+    return (this.#spentMs.get(phase) ?? 0) + Math.max(0, currentMs);
   }
 }

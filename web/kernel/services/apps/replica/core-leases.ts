@@ -39,7 +39,7 @@ export class CoreLeases {
 
   setRuns(runs: readonly Running[]): void {
     this.#areJobsStarved =
-      runs.some(({ phase }) => phase === 'waiting') &&
+      runs.some(({ phase }) => phase === 'waiting' || phase === 'paused') &&
       !runs.some(({ phase }) => phase === 'running');
     if (this.#leases.size > 0) this.#schedule();
   }

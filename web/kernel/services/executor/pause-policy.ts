@@ -1,0 +1,35 @@
+// Decides whether interrupted runs may stay in memory, and which of them fit there.
+import { pausedRunMsMax } from '../../limits.ts';
+import type { ResourceState } from '../../protocol/contracts/resources.ts';
+
+/**
+ * Whether the donor may compute again soon, and can spare the memory until then. A frozen page runs
+ * no timers, so it could neither verify a pause nor end it.
+ */
+export const mayPauseRuns = ({
+  donating,
+  finishing,
+  reasons,
+  resumesInMs,
+}: ResourceState): boolean =>
+  donating &&
+  !finishing &&
+  (resumesInMs ?? 0) < pausedRunMsMax &&
+  !reasons.some(({ code }) => code === 'memory-low' || code === 'frozen');
+
+interface PausedRun {
+  readonly memoryMiB: number;
+  /** The work that is lost if it is dropped. */
+  readonly unsavedMs: number;
+}
+
+/** The runs that do not fit in `freeMiB`. Those with the most to lose are kept first. */
+export function pausedRunsToDrop<T extends PausedRun>(paused: readonly T[], freeMiB: number): T[] {
+  const dropped: T[] = [];
+  let leftMiB = freeMiB;
+  for (const run of paused.toSorted((a, b) => b.unsavedMs - a.unsavedMs)) {
+    if (run.memoryMiB <= leftMiB) leftMiB -= run.memoryMiB;
+    else dropped.push(run);
+  }
+  return dropped;
+}

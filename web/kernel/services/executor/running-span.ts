@@ -1,0 +1,96 @@
+// A span that a sandbox has begun, and the ways to interrupt it.
+//
+//   computing --pause--> pausing --the sandbox has stopped--> paused --resume--> computing
+//      stop() in any of these: a stoppable program is `saving` first, and other code is killed
+import { assert } from '../../lib/assert.ts';
+import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
+import { pausedRunMsMax } from '../../limits.ts';
+import type { Clock } from '../../platform.ts';
+import type { Running } from '../../protocol/contracts/executor.ts';
+import type { SavedStateChunk } from '../../protocol/sandbox/sandbox-types.ts';
+import { Timer } from '../../runtime/timer.ts';
+import type { LoadedSandbox } from './sandbox-pool.ts';
+
+type SpanState =
+  | { readonly type: 'computing' }
+  | { readonly type: 'pausing'; readonly settled: Promise<void> }
+  | { readonly type: 'paused'; readonly memoryMiB: number; readonly dropsAt: number }
+  | { readonly type: 'saving' }
+  | { readonly type: 'ended' };
+
+export interface SpanOwner {
+  /** The sandbox no longer needs its core. */
+  paused(): void;
+  /** Undefined if a requested state did not arrive. */
+  saved(state: SavedStateChunk | undefined): void;
+  /** Kills the sandbox and ends the run. */
+  kill(reason: string): void;
+}
+
+export class RunningSpan {
+  #state: SpanState = { type: 'computing' };
+  readonly #expiry: Timer;
+
+  constructor(
+    private readonly sandbox: LoadedSandbox,
+    /** Whether its item can be saved between any two instructions. */
+    readonly isStoppable: boolean,
+    private readonly clock: Clock,
+    private readonly owner: SpanOwner,
+  ) {
+    this.#expiry = new Timer(clock, () => this.stop('The run was paused for too long.'));
+  }
+
+  get state(): SpanState['type'] {
+    return this.#state.type;
+  }
+
+  get paused(): Running['paused'] {
+    if (this.#state.type !== 'paused') return undefined;
+    const { memoryMiB, dropsAt } = this.#state;
+    return { memoryMiB, dropsInMs: Math.max(0, dropsAt - this.clock.now()) };
+  }
+
+  /** Ends the run with `reason` if the sandbox cannot be paused. */
+  pause(reason: string): void {
+    assert(this.#state.type === 'computing', 'only a computing span is paused');
+    const settled = this.sandbox.pause().then((memoryMiB) => {
+      if (this.#state.type !== 'pausing') return undefined;
+      if (memoryMiB === undefined) return this.owner.kill(reason);
+      this.#state = { type: 'paused', memoryMiB, dropsAt: this.clock.now() + pausedRunMsMax };
+      this.#expiry.restart(pausedRunMsMax);
+      return this.owner.paused();
+    });
+    this.#state = { type: 'pausing', settled };
+  }
+
+  resume(): void {
+    assert(this.#state.type === 'paused', 'only a paused span is resumed');
+    this.#state = { type: 'computing' };
+    this.#expiry.cancel();
+    this.sandbox.resume();
+  }
+
+  stop(reason: string): void {
+    const before = this.#state;
+    if (before.type === 'saving') return;
+    if (!this.isStoppable) return this.owner.kill(reason);
+    this.#state = { type: 'saving' };
+    const saved =
+      before.type === 'pausing' ? before.settled.then(() => this.save(true)) : this.save(true);
+    void saved.then(() => this.owner.kill(reason));
+  }
+
+  async save(stay: boolean): Promise<void> {
+    if (this.isStoppable) this.owner.saved(await this.sandbox.save(stay));
+  }
+
+  setLayers(layers: readonly Layer[]): void {
+    if (this.isStoppable) this.sandbox.setLayers(layers);
+  }
+
+  end(): void {
+    this.#state = { type: 'ended' };
+    this.#expiry.cancel();
+  }
+}
