@@ -187,9 +187,11 @@ export const releaseAfterMs = 60_000;
 // Queue (rules 2 to 7)
 export const holdersMax = 6;
 export const leaseMs = 10_000;
-/** The owner stops after this share of the lease, so that it never works without one. */
+/** The owner counts on only this share of its lease, because clocks drift. */
 export const leaseOwnerShare = 0.8;
 export const leaseRenewEveryMs = 2_500;
+/** A run of this length is announced, and follows its donor into another group. */
+export const longRunMsMin = 5_000;
 export const holdersLostMs = 5_000;
 export const claimRetryMsMax = 120;
 export const recordsPerJobMax = 100_000;

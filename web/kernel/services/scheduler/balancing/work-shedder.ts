@@ -6,6 +6,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import { longRunMsMin } from '../../../limits.ts';
 import { executorContract } from '../../../protocol/contracts/executor.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
@@ -81,7 +82,7 @@ export class WorkShedder {
       return;
     }
     this.#idleSince ??= now;
-    const sheddable = this.#sheddable();
+    const sheddable = this.#sheddable(now);
     const held = sheddable.flatMap((one) => this.#progressOf(one, now) ?? []);
     const plan = planShedding({
       now,
@@ -116,9 +117,17 @@ export class WorkShedder {
     this.#shedFrom.set(part, shedding);
   }
 
-  /** Only results for the same range are compared, so the parts of checked jobs are never split. */
-  #sheddable(): ClaimedPart[] {
-    return this.parts.needingCore().filter(({ job }) => !isVoted(job.manifest));
+  /**
+   * Only results for the same range are compared, so the parts of checked jobs are never split. The
+   * idle donor may have voted on them already, so they are given up only behind a long run.
+   */
+  #sheddable(now: number): ClaimedPart[] {
+    const isBehindLongRuns = this.#busyMs(now) >= longRunMsMin;
+    return this.parts
+      .needingCore()
+      .filter(
+        ({ job, isUnstarted }) => !isVoted(job.manifest) || (isUnstarted && isBehindLongRuns),
+      );
   }
 
   #idleWorkers(): { idleHere: number; idleElsewhere: number; rank: number } {
