@@ -50,6 +50,8 @@ export interface StartOptions {
   readonly without?: readonly string[];
   /** Overrides the group's script, to simulate a dishonest donor. */
   readonly script?: GroupOptions['script'];
+  /** Whether scripted items can be paused, as Python can. */
+  readonly isPausable?: boolean;
   /** Replaces the scripted sandbox. */
   readonly sandbox?: Platform['sandbox'];
   readonly transport?: (plain: Platform['transport']) => Platform['transport'];
@@ -106,7 +108,12 @@ export class TestGroup extends World {
       storage: options.storage?.(storage) ?? storage,
       wrapTransport: options.transport,
       sandbox:
-        options.sandbox ?? scriptedSandbox(this.clock, options.script ?? this.options.script),
+        options.sandbox ??
+        scriptedSandbox(
+          this.clock,
+          options.script ?? this.options.script,
+          options.isPausable ? { isPausable: () => true } : {},
+        ),
       ...(options.operator !== undefined && { operator: options.operator }),
       ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
       report: (level, message, detail) =>

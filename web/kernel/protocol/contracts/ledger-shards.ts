@@ -50,8 +50,8 @@ export type ShardStatus = v.InferOutput<typeof shardStatusSchema>;
 const rootStatusSchema = v.strictObject({
   /** Open leases. `needed` are their items that no other group has decided. */
   leases: listOf(v.strictObject({ shard: shardSchema, needed: fragmentsSchema }), eventsPerJobMax),
-  /** The lowest items that are undecided and not leased. */
-  free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean() }), freeSpansMax),
+  /** The lowest items that are undecided and not leased, and how many identities have voted. */
+  free: listOf(v.strictObject({ ...aboutPart, voted: v.boolean(), voters: natural }), freeSpansMax),
   isMarkedSharded: v.optional(v.boolean()),
   leasedItems: natural,
   undecidedItems: natural,

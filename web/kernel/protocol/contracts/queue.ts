@@ -29,14 +29,25 @@ const claimSchema = v.strictObject({
   lineage: text(80),
   /** The highest number that its holders have granted. Each holder numbers its own grants. */
   fence: natural,
-  /**
-   * On this tab's own monotonic clock. The owner stops at this time unless the lease is renewed
-   * (rule 4).
-   */
+  /** When the lease ends unless it is renewed, on this tab's own monotonic clock (rule 4). */
   stopAt: amount,
 });
 export type Claim = v.InferOutput<typeof claimSchema>;
 
+const announcedRunSchema = v.strictObject({
+  record: recordIdSchema,
+  job: jobIdSchema,
+  range: rangeSchema,
+  round: natural,
+  isPaused: v.boolean(),
+});
+export type AnnouncedRun = v.InferOutput<typeof announcedRunSchema>;
+export const announcedRunsMax = 256;
+export const announcedRunsSchema = v.strictObject({
+  runs: listOf(announcedRunSchema, announcedRunsMax),
+});
+
+/** A run whose record is gone has neither a lineage nor holders. */
 const recordViewSchema = v.strictObject({
   record: recordIdSchema,
   range: rangeSchema,
@@ -45,6 +56,8 @@ const recordViewSchema = v.strictObject({
   holders: listOf(storeIdSchema, 16),
   state: v.picklist(['waiting', 'claimed', 'lost']),
   owner: v.nullable(peerIdSchema),
+  /** Present if the owner has announced its run. */
+  run: v.optional(v.picklist(['running', 'paused'])),
 });
 export type RecordView = v.InferOutput<typeof recordViewSchema>;
 
@@ -185,6 +198,8 @@ export const queueContract = contract({
         empty,
       ),
     },
+    /** All long runs of the sender, valid for one lease. This tab's own go to every member. */
+    runs: { replace: operation('member', announcedRunsSchema, empty) },
     /** Where the states of unfinished items are, for jobs whose manifest has `checkpoints`. */
     checkpoints: {
       /**
@@ -193,7 +208,7 @@ export const queueContract = contract({
        * members have dropped some of these objects: send them again.
        */
       create: operation('local', newCheckpointSchema, v.strictObject({ kept: v.boolean() })),
-      /** Durable before the reply. Refused unless the sender owns a part with the item. */
+      /** Durable before the reply. Refused unless the sender owns or runs the item. */
       insert: operation('member', checkpointSchema, empty),
       /** One member's checkpoints for these items. */
       query: operation('member', itemsOfJob, checkpoints),
@@ -248,7 +263,7 @@ export const queueContract = contract({
     },
   },
   publishes: {
-    /** Claims whose lease no majority has renewed, so work on them must stop. */
+    /** Claims that have lost their lease, or whose items turn out to be running already. */
     lost: v.strictObject({ records: listOf(recordIdSchema, 1_024) }),
     /** Something in an open job can be claimed now, so the scheduler need not poll. */
     changed: v.strictObject({ waiting: natural }),

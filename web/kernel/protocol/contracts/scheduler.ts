@@ -14,10 +14,12 @@ import {
   natural,
   peerIdSchema,
   rangeSchema,
+  recordIdSchema,
   teamMarkSchema,
   text,
 } from '../schemas.ts';
 import { jobStates } from './ledger.ts';
+import { announcedRunsSchema } from './queue.ts';
 
 /** The handover of stopped items' states to other peers. `ms` is the elapsed time. */
 const handOverSchema = v.strictObject({
@@ -161,6 +163,8 @@ export const schedulerContract = contract({
         v.strictObject({ ready: v.boolean() }),
       ),
     },
+    /** Stops an orphaned run that the job's home does not need. */
+    orphans: { delete: operation('local', v.strictObject({ record: recordIdSchema }), empty) },
     /** A job's status. */
     standings: {
       /** As the receiver sees it. */
@@ -213,6 +217,8 @@ export const schedulerContract = contract({
     },
   },
   publishes: {
+    /** This tab's long runs whose items are not leased to its group. */
+    orphans: announcedRunsSchema,
     handOver: handOverSchema,
     /** This tab's contribution since it was opened, counted like its receipts. */
     given: v.strictObject({

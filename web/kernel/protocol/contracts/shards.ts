@@ -15,6 +15,7 @@ import {
   listOf,
   natural,
   positive,
+  rangeSchema,
   text,
 } from '../schemas.ts';
 import {
@@ -75,6 +76,14 @@ const grantSchema = v.strictObject({
 });
 export type Grant = v.InferOutput<typeof grantSchema>;
 
+const adoptionSchema = v.strictObject({
+  ...v.pick(heartbeatSchema, ['job', 'groups']).entries,
+  range: rangeSchema,
+  round: natural,
+});
+export type Adoption = v.InferOutput<typeof adoptionSchema>;
+const adoptedSchema = v.strictObject(v.pick(grantSchema, ['shards', 'homes']).entries);
+
 export const shardsContract = contract({
   name: 'shards',
   resources: {
@@ -97,6 +106,15 @@ export const shardsContract = contract({
       ),
       /** From a member of the home group to the coordinator. */
       insert: operation('member', heartbeatSchema, grantSchema),
+    },
+    leases: {
+      /**
+       * Leases items that the caller is already computing to its group. Replies with that group's
+       * shards that contain them: none if the run is not needed. Fault: 'conflict'.
+       */
+      create: operation('member', adoptionSchema, adoptedSchema),
+      /** From a member of the home group to the coordinator. */
+      insert: operation('member', adoptionSchema, adoptedSchema),
     },
     deliveries: {
       /**

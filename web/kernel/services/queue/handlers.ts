@@ -1,10 +1,10 @@
 // Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
 import type { JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
-import { queueContract, type RecordView } from '../../protocol/contracts/queue.ts';
+import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { Handlers } from '../../service.ts';
 import { labelMessages } from './records/appender.ts';
-import type { QueuedRecord } from './records/record-index.ts';
+import { recordViewsOf } from './records/record-views.ts';
 import { fetchRemoteCheckpoints } from './checkpoints/remote-checkpoints.ts';
 import type { QueueDeps } from './queue-deps.ts';
 import { recordsPerPageMax } from './records/record-sync.ts';
@@ -12,8 +12,8 @@ import { recordsPerPageMax } from './records/record-sync.ts';
 const headStartMs = 1_500;
 
 export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
-  const { context, records, jobs, group, holder, claimant, appender, hints, checkpoints } = deps;
-  const { whenLoaded, changed, appended, remove } = deps;
+  const { context, records, jobs, holder, claimant, appender, hints, checkpoints } = deps;
+  const { runs, announcer, whenLoaded, changed, appended, remove } = deps;
   const { clock } = context.platform;
 
   /**
@@ -30,22 +30,6 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       successor,
     );
     clock.after(headStartMs, () => claimant.ownerOf(record) === null && hints.released(record));
-  }
-
-  function viewOf(entry: QueuedRecord, now: number): RecordView {
-    const { id, record } = entry;
-    const owner = claimant.ownerOf(id) ?? (holder.holds(entry) ? holder.ownerOf(id) : null);
-    const lost = () => group.holdersLost(record.holders, now) || claimant.isLost(id);
-    const state = owner !== null ? 'claimed' : lost() ? 'lost' : 'waiting';
-    return {
-      record: id,
-      range: [...record.range],
-      round: record.round,
-      lineage: record.lineage,
-      holders: record.holders,
-      state,
-      owner,
-    };
   }
 
   return {
@@ -68,10 +52,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         if (added.length > 0) appended();
         return { kept, refused, why };
       },
-      query: ({ job }) => {
-        const now = clock.now();
-        return { records: records.ofJob(job).map((entry) => viewOf(entry, now)) };
-      },
+      query: ({ job }) => ({ records: recordViewsOf(deps, job) }),
       lookup: ({ after, max }) => {
         const page = records.page(after, Math.min(max, recordsPerPageMax), (job) => {
           const summary = jobs.get(job);
@@ -124,6 +105,15 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         });
         if (finished.length > 0) remove(finished, true);
         if (released.length > 0) changed();
+        return {};
+      },
+    },
+    runs: {
+      replace: ({ runs: announced }, { from, local }) => {
+        const hasFewer = announced.length < runs.of(from).length;
+        claimant.onSuperseded(runs.replace(from, announced));
+        if (local) announcer.announce(announced);
+        if (hasFewer) changed();
         return {};
       },
     },

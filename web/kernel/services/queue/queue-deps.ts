@@ -6,6 +6,8 @@ import type { RecordAppender } from './records/appender.ts';
 import type { RecordIndex } from './records/record-index.ts';
 import type { CheckpointStore } from './checkpoints/checkpoint-store.ts';
 import type { Claimant } from './claims/claimant.ts';
+import type { RunAnnouncer } from './claims/run-announcer.ts';
+import type { RunTable } from './claims/run-table.ts';
 import type { QueueMembers } from './queue-members.ts';
 import type { HintBatcher } from './claims/hint-batcher.ts';
 import type { RecordHolder } from './claims/holder.ts';
@@ -18,6 +20,8 @@ export interface QueueDeps {
   readonly group: QueueMembers;
   readonly holder: RecordHolder;
   readonly claimant: Claimant;
+  readonly runs: RunTable;
+  readonly announcer: RunAnnouncer;
   readonly appender: RecordAppender;
   readonly hints: HintBatcher;
   readonly checkpoints: CheckpointStore;

@@ -24,6 +24,8 @@ import { RecordAppender } from './records/appender.ts';
 import { RecordIndex, type QueuedRecord } from './records/record-index.ts';
 import { CheckpointStore } from './checkpoints/checkpoint-store.ts';
 import { Claimant } from './claims/claimant.ts';
+import { RunAnnouncer } from './claims/run-announcer.ts';
+import { RunTable } from './claims/run-table.ts';
 import { ForgeryLog } from './records/forgery-log.ts';
 import { QueueMembers } from './queue-members.ts';
 import { queueHandlers } from './handlers.ts';
@@ -98,7 +100,9 @@ export const queueService: ServiceFactory<typeof queueContract> = (
       );
     forgeriesTimer.start(changedDelayMs);
   };
-  const claimant = new Claimant(context, records, group, hints, {
+  const runs = new RunTable(clock, records, group);
+  const announcer = new RunAnnouncer(context, group);
+  const claimant = new Claimant(context, records, runs, group, hints, {
     lost: (ids) => context.publish('lost', { records: [...ids] }),
     // If this tab holds the record, it has ended. If not, its sender may have named the wrong
     // holders, so it may be accepted again.
@@ -129,6 +133,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
       return summary !== undefined && !hasEnded(summary) && hasCheckpoints(summary.manifest);
     },
     owns: (peer, job, item) =>
+      runs.of(peer).some((run) => run.job === job && run.range[0] <= item && item < run.range[1]) ||
       records
         .ofJob(job)
         .some(
@@ -163,6 +168,8 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     group,
     holder,
     claimant,
+    runs,
+    announcer,
     appender,
     hints,
     checkpoints,
@@ -202,7 +209,10 @@ export const queueService: ServiceFactory<typeof queueContract> = (
       ready = holder.load().then(() => checkpoints.load());
       claimant.start();
       context.watch(membershipContract, 'view', (view) => {
-        claimant.onStoresBack(group.update(view));
+        const arrived = group.update(view);
+        claimant.onStoresBack(arrived);
+        runs.expire();
+        if (arrived.size > 0) announcer.repeat();
         sync.onView(ready);
         changed();
       });

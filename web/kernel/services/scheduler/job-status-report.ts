@@ -32,9 +32,12 @@ export async function localJobStatus(
     .map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
   const claimed = claims.filter((claim) => claim.job === job).length;
   const code = excludedBy();
+  const isPaused = runs.length > 0 && runs.every(({ phase }) => phase === 'paused');
   // A part stays claimed while its results wait for storage, or its load failure is reported.
   const isExcluded =
-    code === 'unloadable' || (runs.length === 0 && (claimed === 0 || code === 'no-storage'));
+    code === 'unloadable' ||
+    isPaused ||
+    (runs.length === 0 && (claimed === 0 || code === 'no-storage'));
   return {
     known,
     allocated,

@@ -217,7 +217,7 @@ describe('a donor', () => {
     expect(isEachItemDecidedOnce(job)).toBe(true);
   });
 
-  it('stops parts whose claim was lost, and those of cancelled or paused jobs', async () => {
+  it('stops unstarted parts whose claim was lost, and those of cancelled or paused jobs', async () => {
     for (const how of ['lost', 'cancelled', 'paused'] as const) {
       const world = new SchedulerCluster();
       const tab = world.tab('ann', { workers: 2, itemMs: () => 3_000 });

@@ -104,6 +104,12 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
           return { left: donor.migrator.move(job, item) };
         },
       },
+      orphans: {
+        delete: ({ record }) => {
+          donor.supervisor.onRejected(record);
+          return {};
+        },
+      },
       standings: {
         get: ({ job }) => localStatus(job),
         query: ({ job }) => groupJobStatus(context, job, members, () => localStatus(job)),
@@ -145,7 +151,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       });
       context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting));
       context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs));
-      context.watch(queueContract, 'lost', ({ records }) => donor.onClaimsLost(records));
+      context.watch(queueContract, 'lost', ({ records }) => donor.supervisor.onClaimsLost(records));
     },
   };
 };

@@ -4,6 +4,7 @@
 // Groups lease items, not claims: a group that claimed parts in the home's queue would send every
 // renewal there, and a partition would end all its claims. Two homes may lease the same items,
 // which only wastes work.
+import { assert } from '../../lib/assert.ts';
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
@@ -21,7 +22,12 @@ import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
-import { reportsMax, type Grant, type Heartbeat } from '../../protocol/contracts/shards.ts';
+import {
+  reportsMax,
+  type Adoption,
+  type Grant,
+  type Heartbeat,
+} from '../../protocol/contracts/shards.ts';
 import type { EventBody } from '../../protocol/jobs/ledger-event.ts';
 import {
   hasCheckpoints,
@@ -35,10 +41,18 @@ import {
   shardsPerGroupMax,
   type Delivery,
 } from '../../protocol/jobs/shard.ts';
+import type { Range } from '../../protocol/schemas.ts';
 import { takeCensus, type WorkerCensus } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 import { LeaseMonitor } from './lease-monitor.ts';
-import { planShard, smallestShard, type GroupLoad, type JobLoad } from './planner.ts';
+import {
+  adoptedItemsMax,
+  planShard,
+  smallestShard,
+  type GroupLoad,
+  type JobLoad,
+  type ShardPlan,
+} from './planner.ts';
 import { isComputing, itemsAllowed } from './speed-limit.ts';
 
 /** Caps the worker count that a group may report. */
@@ -50,6 +64,7 @@ export class ShardCoordinator {
   readonly #startedAt: number;
   /** Changes are serialised, so that concurrent requests get different items. */
   #lock: Promise<unknown> = Promise.resolve();
+  #isLocked = false;
   #census: { readonly at: number; readonly taking: Promise<WorkerCensus> } | undefined;
   #activeGroups = 0;
   /** Whether an idle group would get a shard. */
@@ -108,6 +123,27 @@ export class ShardCoordinator {
     });
   }
 
+  /** Moves the items of an orphaned run to its donor's group. @throws FaultError */
+  adopt(adoption: Adoption): Promise<Pick<Grant, 'shards' | 'homes'>> {
+    const { groups, range, round } = adoption;
+    const granted = async () => {
+      const { leases, homes } = await this.#status(groups);
+      const shards = leases
+        .filter(
+          ({ shard, needed }) => shard.round === round && intersect(needed, [range]).length > 0,
+        )
+        .map(({ shard }) => shard);
+      return { shards: isRunning(this.#summary) ? shards.slice(0, reportsMax) : [], homes };
+    };
+    return this.#exclusively(async () => {
+      if (isRunning(this.#summary) && (await granted()).shards.length === 0)
+        await this.#leaseOrphan(adoption);
+      const grant = await granted();
+      for (const shard of grant.shards) this.#monitor.onAdoption(shard);
+      return grant;
+    });
+  }
+
   /**
    * Records a verified delivery. One that comes after its lease has expired still counts, unless
    * others were faster.
@@ -122,12 +158,7 @@ export class ShardCoordinator {
     const { lease, batch, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
       if (hasEnded(this.#summary)) return;
-      const [from, end] = hull(delivery.ranges);
-      const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
-      const { undecided } = unwrap(
-        await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup),
-      ).body;
-      const needed = undecided.filter((span) => span.round === round).map(({ range }) => range);
+      const needed = await this.#undecided(hull(delivery.ranges), round);
       // A failure counts only under an open lease, or a repeated delivery would confirm itself.
       const open =
         failed.length === 0
@@ -200,8 +231,53 @@ export class ShardCoordinator {
     if (plan === undefined) return;
     const allowed = this.#itemsAllowed(to, others, census);
     if (allowed <= 0) return;
-    const { batch, round, stolenFrom } = plan;
     const ranges = takeFirst(plan.ranges, allowed);
+    assert(
+      leases.every(({ lease }) => lease !== plan.stolenFrom),
+      'no group steals from itself',
+    );
+    await this.#grant({ ...plan, ranges }, to, workers, status);
+    if (plan.stolenFrom !== undefined) await this.#revoke(plan.stolenFrom, ranges);
+  }
+
+  /** The lease covers the whole run, decided items too, because its results are announced together. */
+  async #leaseOrphan({ job, groups, range, round }: Adoption): Promise<void> {
+    const { context } = this.host;
+    const to = groups[0]!;
+    const [from, end] = range;
+    const status = await this.#status();
+    const others = status.leases.filter(({ shard }) => !groups.includes(shard.to));
+    if (
+      context.scope.now() < this.#monitor.group(to).barredUntil ||
+      status.leases.length - others.length >= reportsMax ||
+      end > Math.min(this.#summary.items, from + adoptedItemsMax(status.itemMs)) ||
+      (await this.#undecided(range, round)).length === 0
+    )
+      return;
+    const { batches } = unwrap(
+      await context.ask(ledgerContract, 'batches', 'query', { job, from, end }),
+    ).body;
+    if (batches.length !== 1) return;
+    await this.#grant(
+      { batch: batches[0]!.batch ?? undefined, round, ranges: [range] },
+      to,
+      1,
+      status,
+    );
+    for (const { shard } of others)
+      await this.#revoke(shard.lease, intersect(this.#monitor.revocable(shard), [range]));
+  }
+
+  async #grant(
+    { batch, round, ranges }: ShardPlan,
+    to: GroupId,
+    workers: number,
+    status: RootStatus,
+  ): Promise<void> {
+    assert(
+      ranges.length > 0 && ranges.length <= shardRangesMax,
+      'a shard has items, and fits in one event',
+    );
     const previous = (await this.#checkpointHolders(ranges))
       .filter((group) => group !== to)
       .slice(0, previousGroupsMax);
@@ -216,7 +292,14 @@ export class ShardCoordinator {
     });
     this.#monitor.onLease(to, ranges);
     if (!status.isMarkedSharded) await this.#write({ kind: 'sharded' });
-    if (stolenFrom !== undefined) await this.#revoke(stolenFrom, ranges);
+  }
+
+  async #undecided([from, end]: Range, round: number): Promise<Range[]> {
+    const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
+    const { undecided } = unwrap(
+      await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup),
+    ).body;
+    return undecided.filter((span) => span.round === round).map(({ range }) => range);
   }
 
   #itemsAllowed(to: GroupId, others: ReadonlyMap<GroupId, GroupLoad>, home: WorkerCensus): number {
@@ -238,17 +321,20 @@ export class ShardCoordinator {
     );
   }
 
-  #loadOf(status: RootStatus, others: readonly GroupLoad[], { started }: WorkerCensus): JobLoad {
+  #loadOf(status: RootStatus, others: readonly GroupLoad[], home: WorkerCensus): JobLoad {
     const { undecidedItems, leasedItems, itemMs, spentMs, eventsLeft } = status;
     const { totalMs = Infinity } = this.manifest;
-    const unleased = uncovered(status.free, started);
+    const unleased = uncovered(status.free, home.started);
     // Parts that began before the first lease finish here, unless no donor is left to cast their
     // remaining votes.
     const isVoting =
       countItems(unleased.map(({ range }) => range)) <
       countItems(status.free.map(({ range }) => range));
+    const awaitsBusyDonor = (voters: number) => home.claims > 0 && home.identities > voters;
     return {
-      free: unleased.filter(({ voted }) => !(voted && isVoting)),
+      free: unleased.filter(
+        ({ voted, voters }) => !(voted && (isVoting || awaitsBusyDonor(voters))),
+      ),
       freeItems: Math.max(1, undecidedItems - leasedItems),
       undecidedItems,
       itemMs,
@@ -318,6 +404,7 @@ export class ShardCoordinator {
 
   /** Does not wait for other members: an event that is lost with this tab only costs work. */
   async #write(body: EventBody): Promise<void> {
+    assert(this.#isLocked, 'the coordinator writes only under its lock');
     unwrap(
       await this.host.context.ask(ledgerContract, 'events', 'create', {
         job: this.job,
@@ -328,7 +415,10 @@ export class ShardCoordinator {
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#lock.then(work);
+    const result = this.#lock.then(() => {
+      this.#isLocked = true;
+      return work().finally(() => (this.#isLocked = false));
+    });
     this.#lock = result.catch(() => undefined);
     return result;
   }

@@ -63,6 +63,17 @@ export class HomeGroup {
         );
       },
     },
+    leases: {
+      create: async (adoption) => {
+        const peer = await leaderOf(this.host, this.#requireHomeJob(adoption.job).id);
+        const options = { peer, timeoutMs: remoteTimeoutMs / 2 };
+        return unwrap(
+          await this.host.context.ask(shardsContract, 'leases', 'insert', adoption, options),
+        ).body;
+      },
+      insert: (adoption, call) =>
+        this.#coordinatorOf(this.#requireHomeJob(adoption.job, call)).adopt(adoption),
+    },
     deliveries: {
       create: async ({ job, delivery }) => {
         if (hasEnded(this.#requireHomeJob(job))) return {};

@@ -1,8 +1,9 @@
 // One group's work on one job: heartbeats to its home, requests for shards, and deliveries.
+import { assert } from '../../lib/assert.ts';
 import { backoffMs } from '../../lib/async/backoff.ts';
-import type { EventId, GroupId, JobId, PeerId } from '../../lib/ids.ts';
-import { failure, unwrap, type Outcome } from '../../lib/outcome.ts';
-import { countItems, subtract, union } from '../../lib/collections/range-list.ts';
+import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
+import { unwrap } from '../../lib/outcome.ts';
+import { countItems, intersect, subtract, union } from '../../lib/collections/range-list.ts';
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
@@ -13,7 +14,7 @@ import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
 import { isRunning, remoteTimeoutMs, retryLater, type ShardsContext } from './shards-context.ts';
 import { needsShard } from './planner.ts';
-import { whileResponsive } from '../../call-watchdog.ts';
+import { callHome } from './call-home.ts';
 
 export const heartbeatMsMin = 2_000;
 /**
@@ -162,6 +163,7 @@ export class ShardSession {
   }
 
   async #heartbeat(wantsMore: boolean): Promise<void> {
+    assert(this.#heartbeatAt !== Infinity, 'a session has one heartbeat in flight at most');
     this.#heartbeatAt = Infinity;
     this.#wantedMore = wantsMore;
     this.#failures++;
@@ -255,11 +257,19 @@ export class ShardSession {
     const unloadable = shards.find((shard) => shard.unloadable !== '')?.unloadable;
     const isStalled =
       this.#now - this.#activeAt > (unloadable === undefined ? stallMs : stallMs / 4);
-    const stuck = shards.filter(({ full, pending }) => pending.length > 0 && (full || isStalled));
+    // Paused items stay. They count as unstarted, so a group with nothing else to do steals them.
+    const retainedOf = (local: ShardStatus) =>
+      union([
+        ...decidedOf(local),
+        ...(local.full ? [] : intersect(local.pending, this.#capacity.paused)),
+      ]);
+    const stuck = shards.filter(
+      (local) => (local.full || isStalled) && subtract(local.pending, retainedOf(local)).length > 0,
+    );
     if (stuck.length === 0) return;
     if (isStalled && isRunning(summary)) this.#backOff();
     if (isStalled) this.#unloadable = unloadable ?? '';
-    await this.#publish(stuck.map((local) => ({ ...local.shard, open: decidedOf(local) })));
+    await this.#publish(stuck.map((local) => ({ ...local.shard, open: retainedOf(local) })));
   }
 
   #backOff(): void {
@@ -313,26 +323,7 @@ export class ShardSession {
     this.#deliveries.delete(shard.lease);
   }
 
-  /** Tries the home, then its standbys, which refuse until one has taken over. */
-  readonly #callHome: CallHome = async <T>(request: (peer: PeerId) => Promise<Outcome<T>>) => {
-    const { caller, context, jobs } = this.host;
-    const summary = jobs.get(this.job);
-    if (summary !== undefined && !summary.away) return request(context.self.peer);
-    let first: Outcome<T> | undefined;
-    // A standby that took over in a partition does not name the original home, to which it yields
-    // afterwards.
-    for (const group of new Set([
-      ...this.#homes,
-      ...(summary ? [summary.home, summary.manifest.home] : []),
-    ])) {
-      const outcome = await caller.call(group, (peer) =>
-        whileResponsive(context, context.platform.clock, peer, request(peer)),
-      );
-      if (outcome.ok) return outcome;
-      first ??= outcome;
-    }
-    return first ?? failure('unreachable', "The job's home group is unknown.");
-  };
+  readonly #callHome: CallHome = (request) => callHome(this.host, this.job, this.#homes, request);
 
   async #status(): Promise<LocalStatus | undefined> {
     const reply = await this.host.context.ask(ledgerContract, 'shards', 'query', { job: this.job });

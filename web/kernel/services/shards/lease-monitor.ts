@@ -31,6 +31,8 @@ interface LeaseState {
   deliveredAt: number;
   workers: number;
   report: ShardReport | undefined;
+  /** Whether it was granted for a run that had already started. */
+  isAdopted?: true;
 }
 
 export interface GroupState {
@@ -93,6 +95,19 @@ export class LeaseMonitor {
     const group = this.group(to);
     group.leasedItems += countItems(ranges);
     group.leasedAt = this.clock.now();
+  }
+
+  onAdoption(shard: Shard): void {
+    this.#lease(shard).isAdopted = true;
+  }
+
+  /**
+   * The items that may be revoked in favour of an orphaned run. Reports lag, so those include
+   * started ones. If they do run, they are adopted in turn, and then stay.
+   */
+  revocable(shard: Shard): readonly Range[] {
+    const { isAdopted, report } = this.#lease(shard);
+    return isAdopted ? intersect(shard.open, report?.unstarted ?? []) : shard.open;
   }
 
   onDelivery(

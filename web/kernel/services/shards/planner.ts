@@ -90,6 +90,10 @@ const itemsIn = (ms: number, workers: number, itemMs: number | null): number =>
 export const needsShard = (pending: number, workers: number, itemMs: number | null): boolean =>
   pending < workers + itemsIn(prefetchMs, workers, itemMs);
 
+/** No honest part is larger, so a group cannot take over a job by claiming to run it. */
+export const adoptedItemsMax = (itemMs: number | null): number =>
+  Math.max(64, itemsIn(shardMsMax, 1, itemMs));
+
 /** The size below which the root ledger would fill up before the job ends. */
 export const smallestShard = ({
   undecidedItems,

@@ -5,11 +5,14 @@ import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
+import type { AnnouncedRun } from '../../protocol/contracts/queue.ts';
+import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { shardsContract } from '../../protocol/contracts/shards.ts';
 import { trackerContract } from '../../protocol/contracts/tracker.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { ShardAgent } from './work-finding-agent.ts';
 import { HomeGroup } from './home-group-server.ts';
+import { adoptOrphan } from './orphan-adoption.ts';
 import { retryLater, type ShardsContext } from './shards-context.ts';
 import { isShardable } from '../../formats/job-rules.ts';
 
@@ -27,13 +30,14 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
   };
   const home = new HomeGroup(host);
   const agent = new ShardAgent(host);
+  let orphans: readonly AnnouncedRun[] = [];
 
   /**
    * Runs `tick` when woken, and again for as long as `nextMs` names a delay. An idle tab has no
    * timer.
    */
   function loop(
-    tick: () => Promise<void>,
+    tick: () => Promise<unknown>,
     nextMs: () => number | undefined,
   ): (ms: number) => Promise<void> {
     let isAwake = false;
@@ -58,6 +62,10 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     () => agent.tick(),
     () => (agent.isBusy ? busyTickMs : hasJobs() ? tickMs : undefined),
   );
+  const wakeAdoption = loop(
+    () => Promise.all(orphans.map((run) => retryLater(host, adoptOrphan(host, run)))),
+    () => (orphans.length > 0 ? 2 * tickMs : undefined),
+  );
 
   return {
     contract: shardsContract,
@@ -74,6 +82,10 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
       context.watch(groupsContract, 'view', (next) => {
         host.view = next;
         void wakeAgent(0);
+      });
+      context.watch(schedulerContract, 'orphans', ({ runs }) => {
+        orphans = runs;
+        void wakeAdoption(0);
       });
       context.watch(trackerContract, 'demand', ({ groups }) => {
         agent.setDemand(groups);

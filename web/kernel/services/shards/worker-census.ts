@@ -23,6 +23,7 @@ export interface WorkerCensus {
   readonly identities: number;
   /** Items that are being computed or committed. A part that waits for a core is not among them. */
   readonly started: readonly Range[];
+  readonly paused: readonly Range[];
   readonly claims: number;
   /** Whether all of these workers are occupied by other jobs. */
   readonly isOccupied: boolean;
@@ -39,6 +40,7 @@ export function assumeWilling(members: readonly Member[]): WorkerCensus {
     workers,
     identities: new Set(donors.map(({ identity }) => identity)).size,
     started: [],
+    paused: [],
     claims: 0,
     isOccupied: false,
   };
@@ -64,15 +66,16 @@ export async function takeCensus(
         : [];
     });
   const willing = (await Promise.all(requests)).flat();
-  const runs = willing.flatMap((status) => status.runs);
+  const runs = willing.flatMap((status) => status.runs).filter(({ phase }) => phase !== 'paused');
   const waiting = new Set(
     runs.filter(({ phase }) => phase === 'waiting').map(({ range }) => range[0]),
   );
   const running = runs.filter(({ phase }) => phase !== 'waiting').map(({ range }) => range);
   const queue = await bus.ask(queueContract, 'records', 'query', { job });
-  const claimed = queue.ok
-    ? queue.value.body.records.filter(({ state }) => state === 'claimed').map(({ range }) => range)
-    : [];
+  const records = queue.ok ? queue.value.body.records : [];
+  const claimed = records
+    .filter(({ state, run }) => state === 'claimed' && run !== 'paused')
+    .map(({ range }) => range);
   return {
     ...assumeWilling(willing.map(({ member }) => member)),
     started: union([
@@ -80,6 +83,7 @@ export async function takeCensus(
       // Items that wait in one lineage may be running in another (rule 7).
       ...intersect(union(claimed), running),
     ]),
+    paused: union(records.filter(({ run }) => run === 'paused').map(({ range }) => range)),
     claims: runs.length,
     isOccupied:
       willing.length > 0 && willing.every(({ excludedBy }) => excludedBy === 'other-jobs'),

@@ -58,6 +58,7 @@ function rootStatus(
       range,
       round,
       voted: votes !== undefined,
+      voters: new Set(votes?.answered.concat(votes.seals.map(({ identity }) => identity))).size,
     })),
     isMarkedSharded: root.isMarkedSharded,
     leasedItems: countItems(fold.leases.leased),

@@ -101,6 +101,10 @@ export class JobRouter {
     ) {
       const excluded = scope === 'job' ? covered : [...covered, ...root.fold.leases.leased];
       for (const span of undecidedIn(root, subtract([range], excluded), max)) spans.push(span);
+    } else if (isVoted(root.manifest) && this.roles.isHome(root)) {
+      // Votes do not carry over into a shard, so those that began in the root ledger end there.
+      const unleased = subtract([range], [...covered, ...root.fold.leases.leased]);
+      for (const span of undecidedIn(root, unleased, max)) if (span.votes) spans.push(span);
     }
     return spans.toSorted((a, b) => a.range[0] - b.range[0]).slice(0, max);
   }

@@ -23,6 +23,7 @@ import type { ClaimHints } from './hint-batcher.ts';
 import { isGone, type LockReply, type LockRefusal } from './holder.ts';
 import { majorityOf } from '../records/holder-selection.ts';
 import { LeaseReleaser } from './lease-releaser.ts';
+import type { RunTable } from './run-table.ts';
 import {
   forgedAmong,
   labelAgrees,
@@ -56,7 +57,7 @@ interface OwnClaim {
 
 /** What a claimant finds out about a record, for others to act on. */
 export interface ClaimantListener {
-  /** No majority has renewed these leases, so the work on them must stop. */
+  /** No majority has renewed these leases, or their items turn out to be running already. */
   lost(ids: readonly RecordId[]): void;
   /** A majority of its holders does not know the record, or no longer does. */
   vanished(id: RecordId): void;
@@ -86,6 +87,7 @@ export class Claimant {
   constructor(
     private readonly context: ServiceContext<typeof queueContract>,
     private readonly records: RecordIndex,
+    private readonly runs: RunTable,
     private readonly group: QueueMembers,
     private readonly hints: ClaimHints,
     private readonly listener: ClaimantListener,
@@ -239,6 +241,11 @@ export class Claimant {
     return this.#unreadable.has(id) || this.#backoff.isLost(id, this.context.platform.clock.now());
   }
 
+  onSuperseded(ids: readonly RecordId[]): void {
+    const own = [...new Set(ids)].filter((id) => this.#claims.has(id));
+    if (own.length > 0) this.listener.lost(own);
+  }
+
   /** Retries the parts that were out of reach without these stores. */
   onStoresBack(stores: ReadonlySet<StoreId>): void {
     if (stores.size === 0) return;
@@ -296,7 +303,7 @@ export class Claimant {
     const now = this.context.platform.clock.now();
     if ((until !== undefined && now < until) || this.#backoff.isBackingOff(entry.id, now))
       return false;
-    const free = this.ownerOf(entry.id) === null;
+    const free = this.ownerOf(entry.id) === null && !this.runs.covers(entry);
     if (!free) this.#freeSince.delete(entry.id);
     else if (!this.#freeSince.has(entry.id)) this.#freeSince.set(entry.id, now);
     return free;

@@ -71,6 +71,7 @@ export class RecordSweeper {
     const { context, records, jobs, group, holder, claimant, hints, checkpoints, remove } =
       this.deps;
     claimant.sweep();
+    this.deps.runs.expire();
     await holder.remove([], false);
     const now = context.platform.clock.now();
     for (const { id, items, manifest } of jobs.values())

@@ -16,7 +16,7 @@ import {
 } from './core-shares.ts';
 
 /** How long a submitter waits, and how long a run lasts, before one yields to the other. */
-const patienceMs = 60_000;
+export const patienceMs = 60_000;
 const checkEveryMs = 2_000;
 
 export class LongRunPreemptor {
@@ -79,9 +79,9 @@ export class LongRunPreemptor {
     for (const job of jobs) {
       const demand = demands.get(submitterOf(job)) ?? { held: [], waiting: 0 };
       demands.set(submitterOf(job), demand);
-      for (const { record, range, state } of await this.#recordsOf(job.id)) {
+      for (const { record, range, state, run } of await this.#recordsOf(job.id)) {
         if (state === 'waiting') demand.waiting++;
-        if (state !== 'claimed') continue;
+        if (state !== 'claimed' || run === 'paused') continue;
         demand.held.push({
           record,
           hasCheckpoints: hasCheckpoints(job.manifest),

@@ -1,8 +1,8 @@
 // A part that this tab has claimed, and the states that it goes through.
 //
-//   preparing --> queued --> running --> committing
-//       |           |           |            ^
-//       +-----------+-----------+--> stopping
+//   preparing --> queued --> running <--> paused
+//
+// From any of these it may go to `stopping`. Once its run has ended, it is `committing`.
 import { assert } from '../../../lib/assert.ts';
 import type { RecordId } from '../../../lib/ids.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
@@ -28,8 +28,10 @@ export type PartState =
   | { readonly kind: 'preparing' }
   /** The executor fetches its input, and waits for a core. */
   | { readonly kind: 'queued' }
+  /** `since` moves forward by the length of each pause. */
   | { readonly kind: 'running'; readonly run: Running; readonly since: number }
-  | { readonly kind: 'stopping'; readonly cause: StopCause }
+  | { readonly kind: 'paused'; readonly run: Running; readonly workerMs: number }
+  | { readonly kind: 'stopping'; readonly cause: StopCause; readonly workerMs: number }
   | {
       readonly kind: 'committing';
       readonly since: number;
@@ -39,10 +41,18 @@ export type PartState =
       readonly cause: StopCause | undefined;
     };
 
+/** What has happened to a part's items on earlier donors. */
+interface PartHistory {
+  /** The items that have yielded to another submitter. */
+  readonly preempted: readonly number[];
+  /** Each item's furthest first. */
+  readonly checkpoints: readonly { readonly item: number; readonly step: number }[];
+}
+
 export class ClaimedPart {
   #state: PartState = { kind: 'preparing' };
   #items: readonly UndecidedRange[] = [];
-  #preemptedBefore: readonly number[] = [];
+  #history: PartHistory = { preempted: [], checkpoints: [] };
 
   constructor(
     readonly claim: Claim,
@@ -67,6 +77,11 @@ export class ClaimedPart {
     return this.#state.kind === 'preparing' || this.#state.kind === 'queued';
   }
 
+  /** Whether it is running or paused. */
+  get hasStarted(): boolean {
+    return 'run' in this.#state;
+  }
+
   /** Whether it has a core, or waits for one. */
   get needsCore(): boolean {
     return this.isUnstarted || this.#state.kind === 'running';
@@ -78,7 +93,12 @@ export class ClaimedPart {
 
   /** Whether its current item has yielded to another submitter before. */
   get wasPreempted(): boolean {
-    return 'run' in this.#state && this.#preemptedBefore.includes(this.#state.run.item ?? -1);
+    return 'run' in this.#state && this.#history.preempted.includes(this.#state.run.item ?? -1);
+  }
+
+  /** The compute time that the item's furthest checkpoint had when this part began. */
+  resumedStepOf(item: number): number {
+    return this.#history.checkpoints.find((saved) => saved.item === item)?.step ?? 0;
   }
 
   /** How long it has had a core. */
@@ -88,7 +108,7 @@ export class ClaimedPart {
     return 'workerMs' in state ? state.workerMs : 0;
   }
 
-  enqueue(items: readonly UndecidedRange[], preemptedBefore: readonly number[]): void {
+  enqueue(items: readonly UndecidedRange[], history: PartHistory): void {
     const [first, end] = this.claim.range;
     assert(this.#state.kind === 'preparing', 'a part runs at most once for each claim');
     assert(
@@ -97,15 +117,17 @@ export class ClaimedPart {
     );
     this.#state = { kind: 'queued' };
     this.#items = items;
-    this.#preemptedBefore = preemptedBefore;
+    this.#history = history;
   }
 
   /** Follows the executor. A run that replaces its sandbox still counts as running. */
   onProgress(run: Running, now: number): void {
-    const state = this.#state;
-    if (state.kind === 'running') this.#state = { ...state, run };
-    else if (state.kind === 'queued' && run.phase === 'running')
-      this.#state = { kind: 'running', run, since: now };
+    const { kind } = this.#state;
+    if (kind !== 'queued' && !this.hasStarted) return;
+    const workerMs = this.ranMs(now);
+    if (run.phase === 'paused') this.#state = { kind: 'paused', run, workerMs };
+    else if (run.phase === 'running' || kind === 'running')
+      this.#state = { kind: 'running', run, since: now - workerMs };
   }
 
   /** The run no longer includes the items from `end` on. */
@@ -115,10 +137,10 @@ export class ClaimedPart {
   }
 
   /** Returns false if there is nothing left to stop. */
-  stop(cause: StopCause): boolean {
+  stop(cause: StopCause, now: number): boolean {
     if (this.#state.kind === 'stopping' || this.#state.kind === 'committing') return false;
     assert(cause !== 'released' || this.isUnstarted, 'only an unstarted part is released');
-    this.#state = { kind: 'stopping', cause };
+    this.#state = { kind: 'stopping', cause, workerMs: this.ranMs(now) };
     return true;
   }
 

@@ -1,6 +1,7 @@
 // The parts that this tab has claimed. The scheduler stops their runs only through `stop`.
 import { assert } from '../../../lib/assert.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform.ts';
 import { executorContract } from '../../../protocol/contracts/executor.ts';
 import type { Bus } from '../../../service.ts';
 import type { ClaimedPart, StopCause } from './claimed-part.ts';
@@ -10,7 +11,10 @@ const recordsPerRequestMax = 256;
 export class ClaimedParts {
   readonly #parts = new Map<RecordId, ClaimedPart>();
 
-  constructor(private readonly bus: Bus) {}
+  constructor(
+    private readonly bus: Bus,
+    private readonly clock: Clock,
+  ) {}
 
   get size(): number {
     return this.#parts.size;
@@ -39,13 +43,15 @@ export class ClaimedParts {
   }
 
   delete(part: ClaimedPart): void {
-    assert(!('run' in part.state), 'a claim outlasts its run');
+    assert(!part.hasStarted, 'a claim outlasts its run');
     this.#parts.delete(part.record);
   }
 
   /** Their finished items are still committed, unless the job has ended. */
   stop(parts: readonly ClaimedPart[], cause: StopCause): void {
-    const records = parts.filter((part) => part.stop(cause)).map(({ record }) => record);
+    const records = parts
+      .filter((part) => part.stop(cause, this.clock.now()))
+      .map(({ record }) => record);
     for (let at = 0; at < records.length; at += recordsPerRequestMax)
       void this.bus.ask(executorContract, 'runs', 'delete', {
         records: records.slice(at, at + recordsPerRequestMax),

@@ -1,6 +1,6 @@
 // The donor's loop: claims parts ahead of need, hands them to the part runner, and ends their claims.
 // Claiming continues while other parts run and commit.
-import type { JobId, RecordId } from '../../../lib/ids.ts';
+import type { JobId } from '../../../lib/ids.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
@@ -20,7 +20,12 @@ import { ClaimedPart } from './claimed-part.ts';
 import { ClaimedParts } from './claimed-parts.ts';
 import { DonorView } from './donor-view.ts';
 import { refusalOf, type Refusal } from './eligibility.ts';
-import { backloggedJobOf, FairShare, type BackloggedJob } from './fair-share.ts';
+import {
+  backloggedJobOf,
+  FairShare,
+  type BackloggedJob,
+  type FairShareDebit,
+} from './fair-share.ts';
 import { ContributionCounter } from './contribution-counter.ts';
 import { WorkShedder } from '../balancing/work-shedder.ts';
 import { LongRunPreemptor } from '../balancing/long-run-preemptor.ts';
@@ -33,7 +38,7 @@ import { ReceiptStore } from './receipt-store.ts';
 import { JobBackoff } from './job-backoff.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { UnloadableReporter } from './unloadable-reporter.ts';
-import { lookUpUndecided } from './look-up-undecided.ts';
+import { RunSupervisor } from './run-supervisor.ts';
 import { idleReasonOf } from './idle-reason.ts';
 import { claimEndingOf, type PartOutcome } from './claim-ending.ts';
 
@@ -49,6 +54,7 @@ export class DonorLoop {
   readonly contribution = new ContributionCounter();
   readonly receipts: ReceiptStore;
   readonly migrator: ItemMigrator;
+  readonly supervisor: RunSupervisor;
   readonly #committer: Committer;
   readonly #verifier: Verifier;
   readonly #view: DonorView;
@@ -71,7 +77,8 @@ export class DonorLoop {
     private readonly advice: ClaimAdvice,
   ) {
     const view = (this.#view = new DonorView(context.scope));
-    const parts = (this.#parts = new ClaimedParts(context));
+    const parts = (this.#parts = new ClaimedParts(context, context.scope));
+    this.supervisor = new RunSupervisor(context, parts);
     this.#memory = new MemoryBudget(parts);
     this.#backoff = new JobBackoff(context.platform.clock);
     this.#committer = new Committer(
@@ -128,6 +135,7 @@ export class DonorLoop {
       preemptor: this.#preemptor,
       receipts: this.receipts,
       shedder: this.#shedder,
+      supervisor: this.supervisor,
       unloadable: this.#unloadable,
       verifier: this.#verifier,
       view,
@@ -158,8 +166,15 @@ export class DonorLoop {
   }
 
   setRunning(running: readonly Running[]): void {
-    for (const run of running)
-      this.#parts.get(run.record)?.onProgress(run, this.context.scope.now());
+    for (const run of running) {
+      const part = this.#parts.get(run.record);
+      if (part === undefined) continue;
+      const before = part.state.kind;
+      part.onProgress(run, this.context.scope.now());
+      if (part.state.kind === before) continue;
+      if (part.state.kind === 'paused') void this.#runner.onPaused(part);
+      else if (before === 'paused') this.supervisor.setPaused(part, false);
+    }
     this.migrator.setRunning(running);
   }
 
@@ -168,16 +183,12 @@ export class DonorLoop {
   }
 
   setResources(state: ResourceState): void {
-    const before = this.#view.workers;
     this.#view.resources = state;
     const declined = this.#parts.all().filter(({ job }) => this.declines(job.id));
     this.#parts.stop(declined, 'disallowed');
     this.#verifier.tick(this.#view.jobs, this.#view.members);
-    // The executor stops its workers by itself. This releases the parts that are only waiting for a
-    // slot.
-    const after = this.#view.workers;
-    if (after === 0 && before > 0) this.#parts.stop(this.#parts.all(), 'disallowed');
-    else if (after < before) this.#parts.releaseBeyond(this.#claimsMax());
+    // The executor pauses or stops the started runs by itself.
+    this.#parts.releaseBeyond(this.#claimsMax());
     this.changed();
     this.#pump();
   }
@@ -185,12 +196,15 @@ export class DonorLoop {
   setJobs(jobs: ReadonlyMap<JobId, JobSummary>): void {
     // A new job's parts may have been announced before the job itself.
     if ([...jobs.keys()].some((id) => !this.#view.jobs.has(id))) this.#pacer.onQueueChanged(1);
-    for (const part of this.#parts.all())
+    for (const part of this.#parts.all()) {
+      const [before, after] = [this.#view.jobs.get(part.job.id), jobs.get(part.job.id)];
       if (
-        jobs.get(part.job.id)?.sharding?.version !==
-        this.#view.jobs.get(part.job.id)?.sharding?.version
+        before?.away !== after?.away ||
+        before?.sharding?.version !== after?.sharding?.version ||
+        before?.sharding?.here !== after?.sharding?.here
       )
-        void this.#stopIfRevoked(part);
+        void this.supervisor.review(part);
+    }
     this.#view.jobs = jobs;
     const inactive = this.#parts
       .all()
@@ -208,14 +222,6 @@ export class DonorLoop {
     this.#pacer.mayHaveParts = waiting > 0;
     this.#pacer.onQueueChanged(waiting);
     this.#pump();
-  }
-
-  /** The queue could not renew these claims, so another donor may own the parts by now. */
-  onClaimsLost(records: readonly RecordId[]): void {
-    this.#parts.stop(
-      records.flatMap((record) => this.#parts.get(record) ?? []),
-      'obsolete',
-    );
   }
 
   counts(): { claimed: number; running: number } {
@@ -288,13 +294,9 @@ export class DonorLoop {
     return 2 * this.#view.workers - this.#preemptor.blockedCores;
   }
 
-  async #stopIfRevoked(part: ClaimedPart): Promise<void> {
-    if ((await lookUpUndecided(this.context, part.claim))?.spans.length === 0)
-      this.#parts.stop([part], 'obsolete');
-  }
-
   #tick(): void {
     this.#pump();
+    this.supervisor.tick();
     this.#shedder.tick();
     this.#parts.releaseBeyond(this.#claimsMax());
     void this.#preemptor.tick();
@@ -360,15 +362,21 @@ export class DonorLoop {
     const part = new ClaimedPart(claim, job);
     this.#parts.add(part);
     this.changed();
-    void this.#runner
-      .run(part)
-      .then((outcome) => this.#endClaim(claim, outcome))
-      .finally(() => {
-        this.#parts.delete(part);
-        this.#fairShare.onPartEnded(debit, part.ranMs(this.context.scope.now()));
-        this.changed();
-        this.#pump();
-      });
+    void this.#run(part, debit);
+  }
+
+  async #run(part: ClaimedPart, debit: FairShareDebit): Promise<void> {
+    let outcome: PartOutcome = { kind: 'error' };
+    try {
+      outcome = await this.#runner.run(part);
+    } finally {
+      this.#parts.delete(part);
+      this.supervisor.forget(part);
+      this.#endClaim(part.claim, outcome);
+      this.#fairShare.onPartEnded(debit, part.ranMs(this.context.scope.now()));
+      this.changed();
+      this.#pump();
+    }
   }
 
   #preference(): BackloggedJob[] {

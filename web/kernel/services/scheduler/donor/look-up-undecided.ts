@@ -3,6 +3,7 @@ import {
   ledgerContract,
   type DonorTally,
   type LongItem,
+  type LookupScope,
 } from '../../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -25,13 +26,14 @@ export interface UndecidedItems {
 export async function lookUpUndecided(
   bus: Bus,
   { job, range }: Claim,
+  scope: LookupScope = 'runnable',
 ): Promise<UndecidedItems | undefined> {
   const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', {
     job,
     from: range[0],
     end: range[1],
     max: undecidedSpansMax,
-    scope: 'runnable',
+    scope,
   });
   if (!reply.ok) return undefined;
   // Clipped, because the ledger may return a whole undecided span that only touches the range.

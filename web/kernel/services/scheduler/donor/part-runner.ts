@@ -14,6 +14,7 @@ import type { Committer } from '../commit/committer.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 import type { DonorView } from './donor-view.ts';
+import type { RunSupervisor } from './run-supervisor.ts';
 import { EarlyCommit } from '../commit/early-commit.ts';
 import { spansBefore, countSpanItems } from '../balancing/shedding-plan.ts';
 import type { ContributionCounter } from './contribution-counter.ts';
@@ -24,7 +25,7 @@ import type { ItemDeferral } from './item-deferral.ts';
 import type { ReceiptStore } from './receipt-store.ts';
 import type { JobBackoff } from './job-backoff.ts';
 import type { CheckedResumePolicy } from '../verification/checked-resume-policy.ts';
-import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
+import type { CheckpointedRun, CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { wasSplit } from '../planning/append-plan.ts';
 import { type UnloadableReporter, unloadableBackoffMs } from './unloadable-reporter.ts';
 import { lookUpUndecided } from './look-up-undecided.ts';
@@ -45,6 +46,7 @@ interface PartRunnerDeps {
   readonly preemptor: LongRunPreemptor;
   readonly receipts: ReceiptStore;
   readonly shedder: WorkShedder;
+  readonly supervisor: RunSupervisor;
   readonly unloadable: UnloadableReporter;
   readonly verifier: Verifier;
   readonly view: DonorView;
@@ -52,7 +54,15 @@ interface PartRunnerDeps {
   onRunEnded(id: JobId, blobs: ResultBlobs): void;
 }
 
+interface ActiveRun {
+  readonly commit: PartCommit;
+  readonly checkpointed: CheckpointedRun;
+  /** Settles when the results taken at its pauses are committed. */
+  flushed: Promise<void>;
+}
+
 export class PartRunner {
+  readonly #active = new WeakMap<ClaimedPart, ActiveRun>();
   readonly #earlyCommit: EarlyCommit;
 
   constructor(
@@ -84,9 +94,11 @@ export class PartRunner {
     );
     if (part.stopCause !== undefined || resumePolicy?.interrupted || this.deps.view.workers === 0)
       return { kind: part.stopCause === 'shed' ? 'shed' : 'declined' };
-    part.enqueue(runnable, found.preempted);
+    part.enqueue(runnable, { preempted: found.preempted, checkpoints: checkpointed.saved });
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const partCommit = this.#createPartCommit(part, resumePolicy);
+    const active = { commit: partCommit, checkpointed, flushed: Promise.resolve() };
+    this.#active.set(part, active);
     const endEarly = checked
       ? async () => undefined
       : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
@@ -106,6 +118,7 @@ export class PartRunner {
     );
     this.deps.onRunEnded(job.id, reply.ok ? reply.value.body.blobs : []);
     await endEarly();
+    await active.flushed;
     if (!reply.ok) {
       this.deps.backoff.backOff(
         job.id,
@@ -117,6 +130,7 @@ export class PartRunner {
     const { ended, reachedLimit, workerMs, blobs, saved } = reply.value.body;
     if (ended === 'finished') this.deps.preemptor.onPartFinished(job.manifest.submitter, workerMs);
     const handover = checkpointed.end(saved, reply.value.buffers);
+    if (blobs.length > 0) await this.deps.supervisor.waitForAdoption(part);
     if (!checked || ended === 'finished' || reachedLimit)
       await partCommit.commitBlobs(blobs, reply.value.buffers);
     await handover;
@@ -143,6 +157,23 @@ export class PartRunner {
     return this.#resolveRemainder(part, { hasFailures, wasInterrupted });
   }
 
+  /** A pause may be long, so the run gives up everything but the item in progress. */
+  async onPaused(part: ClaimedPart): Promise<void> {
+    const active = this.#active.get(part)!;
+    // Votes are cast on whole parts.
+    if (!isVoted(part.job.manifest)) {
+      this.deps.shedder.shedTail(part, 1, 1);
+      active.flushed = active.flushed.then(() => this.#commitFinished(part, active.commit));
+    }
+    await Promise.all([active.flushed, active.checkpointed.handOver()]);
+    if (part.state.kind === 'paused') this.deps.supervisor.setPaused(part, true);
+  }
+
+  async #commitFinished({ record }: ClaimedPart, commit: PartCommit): Promise<void> {
+    const reply = await this.context.ask(executorContract, 'finished', 'delete', { record });
+    if (reply.ok) await commit.commitBlobs(reply.value.body.blobs, reply.value.buffers);
+  }
+
   /** Records the work done, and announces a long item that was interrupted. */
   async #recordRun(
     { job, items, stopCause }: ClaimedPart,
@@ -163,6 +194,7 @@ export class PartRunner {
       interrupted !== null &&
       interrupted.ranMs >= longItemMsMin &&
       (this.deps.view.workers === 0 || isPreempted) &&
+      stopCause !== 'obsolete' &&
       !this.deps.view.hasEnded(job.id)
     ) {
       const round =

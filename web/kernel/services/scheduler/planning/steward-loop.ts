@@ -1,14 +1,14 @@
 // The steward's loop (rule 8): checks each active job, and appends missing parts once this tab's
 // rank is due.
 import { subtract, union } from '../../../lib/collections/range-list.ts';
-import type { GroupId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
+import type { GroupId, JobId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { shardPartTargetMs, stewardDelayMs } from '../../../limits.ts';
 import type { GroupsView } from '../../../protocol/contracts/groups.ts';
 import { isDormant, ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract, type RecordView } from '../../../protocol/contracts/queue.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -18,6 +18,7 @@ import { Allocator, type Allocations } from './member-allocation.ts';
 import { medianRttMs } from '../../../protocol/median-rtt.ts';
 import { favoursFastDonors, isJobActive } from '../job-predicates.ts';
 import { timingsMax, type PartTiming } from './part-sizing.ts';
+import { RecordDeadlines } from './record-deadlines.ts';
 import {
   overdueAfterMs,
   planAppends,
@@ -50,8 +51,7 @@ const lookBackItems = 4_096;
 interface StewardedJob {
   readonly knownAt: number;
   readonly recent: PartTiming[];
-  /** Since when each record has existed while there were workers. */
-  readonly since: Map<RecordId, number>;
+  readonly deadlines: RecordDeadlines;
   readonly speeds: DonorSpeeds;
   /** When the next check is due. */
   checkAt: number;
@@ -189,7 +189,7 @@ export class Stewardship {
         (stewarded = {
           knownAt: this.context.platform.clock.now(),
           recent: [],
-          since: new Map(),
+          deadlines: new RecordDeadlines(),
           speeds: new DonorSpeeds(),
           checkAt: -Infinity,
           missingSince: undefined,
@@ -311,14 +311,22 @@ export class Stewardship {
     const batches = await this.#batches(summary, undecided);
     if (!batches.ok) return batches;
     const current = records.value.body.records.filter(({ range }) => !wasSplit(range, undecided));
-    const live = this.#liveRecords(current, stewarded, summary.manifest.itemMs, partItemsMin);
     const now = this.context.platform.clock.now();
+    const facts = { undecided: undecided.map(({ range }) => range), members: this.#members };
+    const { live, defaulters } = stewarded.deadlines.check({
+      ...facts,
+      now,
+      records: current,
+      workers: this.#workers(),
+      overdueAfterMs: (items) =>
+        overdueAfterMs(items, summary.manifest.itemMs, stewarded.recent, partItemsMin),
+    });
+    for (const donor of defaulters) stewarded.speeds.onOverdue(donor);
     const stragglers = favoursFastDonors(summary)
       ? findStragglers({
+          ...facts,
           records: live,
-          ageMsOf: ({ record }) => now - (stewarded.since.get(record) ?? now),
-          undecided: undecided.map(({ range }) => range),
-          members: this.#members,
+          ageMsOf: (record) => stewarded.deadlines.ageMs(record, now),
           speeds: stewarded.speeds,
         })
       : [];
@@ -372,34 +380,6 @@ export class Stewardship {
     return reply.ok ? success(reply.value.body.batches) : reply;
   }
 
-  /** The records that are neither lost nor overdue. */
-  #liveRecords(
-    records: readonly RecordView[],
-    stewarded: StewardedJob,
-    itemMs: number,
-    partItemsMin: number,
-  ): RecordView[] {
-    const now = this.context.platform.clock.now();
-    const before = new Map(stewarded.since);
-    stewarded.since.clear();
-    // A part that waits behind busy workers is not overdue.
-    const allAreBusy = this.#members.every(
-      ({ offer }) => offer === null || offer.sandbox.claimed >= offer.sandbox.workersAllowed,
-    );
-    for (const { record, state } of this.#workers() > 0 ? records : [])
-      stewarded.since.set(
-        record,
-        state === 'waiting' && allAreBusy ? now : (before.get(record) ?? now),
-      );
-    return records.filter(({ record, range, state, owner }) => {
-      const ageMs = now - (stewarded.since.get(record) ?? now);
-      const isOverdue =
-        ageMs > overdueAfterMs(range[1] - range[0], itemMs, stewarded.recent, partItemsMin);
-      if (isOverdue && owner !== null) stewarded.speeds.onOverdue(owner);
-      return state !== 'lost' && !isOverdue;
-    });
-  }
-
   async #append(job: JobId, plan: readonly PlannedAppend[]): Promise<void> {
     for (const { round, ranges } of plan) {
       unwrap(
@@ -443,8 +423,11 @@ export class Stewardship {
       const items = (byEvent.get(event)?.items ?? 0) + range[1] - range[0];
       byEvent.set(event, { items, tookMs, actor });
     }
-    const { recent, speeds } = this.#stewardedFor(job);
-    for (const part of byEvent.values()) speeds.onResult(part.actor, part);
+    const { recent, speeds, deadlines } = this.#stewardedFor(job);
+    for (const part of byEvent.values()) {
+      speeds.onResult(part.actor, part);
+      deadlines.onResult(part.actor);
+    }
     recent.push(...[...byEvent.values()].slice(-timingsMax));
     recent.splice(0, recent.length - timingsMax);
   }
