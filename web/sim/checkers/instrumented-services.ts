@@ -16,8 +16,11 @@ import type { CheckpointChecker } from './checkpoint-checker.ts';
 import type { ForgeryChecker } from './forgery-checker.ts';
 import type { LedgerDurabilityChecker } from './ledger-durability-checker.ts';
 import type { QueueChecker, ObservedQueue, PeerStatus } from './queue-checker.ts';
+import { instrumentScheduler } from './run-checker.ts';
+import type { Violations } from './violations.ts';
 
 export interface Instrumentation {
+  readonly violations: Violations;
   readonly queue: QueueChecker;
   readonly ledger: LedgerDurabilityChecker;
   readonly forgery: ForgeryChecker;
@@ -38,6 +41,8 @@ export function instrumentedServices(instrumentation: Instrumentation): ServiceC
     [...serviceCatalogue].map(([name, factory]) => {
       const planted = instrumentation.plant?.(name, factory) ?? factory;
       if (name === 'queue') return [name, instrumentQueue(planted, instrumentation)];
+      if (name === 'scheduler')
+        return [name, instrumentScheduler(planted, instrumentation.violations)];
       if (name === 'blocks') return [name, instrumentBlocks(planted, instrumentation)];
       return [name, name === 'ledger' ? instrumentLedger(planted, instrumentation) : planted];
     }),

@@ -17,6 +17,7 @@ export type Invariant =
   | 'S12'
   | 'S13'
   | 'S14'
+  | 'S17'
   | 'L';
 
 export interface Violation {

@@ -2,6 +2,8 @@
 // service or port of every tab, as a programming mistake would.
 import { success } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
+import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
+import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import type { Call, Service, ServiceContext } from '../../kernel/service.ts';
 import type { PlantedBug } from '../world/world.ts';
@@ -213,6 +215,14 @@ export const plantedBugs: Readonly<Record<string, PlantedBug>> = {
             );
       },
   ),
+  'a run stops when it loses its lease': patchRequests('scheduler', (ask, context) => {
+    context.watch(
+      queueContract,
+      'lost',
+      (lost) => void ask(executorContract, 'runs', 'delete', lost),
+    );
+    return ask;
+  }),
   'stewards append nothing again': patchRequests(
     'scheduler',
     (ask) => async (contract, resource, verb, request, options) => {

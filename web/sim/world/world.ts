@@ -196,6 +196,7 @@ export class SimWorld extends CheckedWorld<SimTab> {
     );
     const planted = this.options.plant?.storage?.(storage, draw) ?? storage;
     const catalogue = instrumentedServices({
+      violations: this.violations,
       queue: this.queueChecker,
       checkpoints: this.checkpointChecker,
       ledger: this.ledgerChecker,

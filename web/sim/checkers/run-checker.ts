@@ -1,0 +1,144 @@
+// Checks S17: a scheduler stops a started run only if its results are not needed, or for a reason
+// that concerns the donor or the item itself. What happens to other peers is no such reason.
+import type { JobId, RecordId } from '../../kernel/lib/ids.ts';
+import { longRunMsMin } from '../../kernel/limits.ts';
+import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
+import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import type { ServiceContext, ServiceFactory } from '../../kernel/service.ts';
+import { patienceMs } from '../../kernel/services/scheduler/balancing/long-run-preemptor.ts';
+import { abbreviateId } from './queue-checker.ts';
+import type { Violations } from './violations.ts';
+
+type Scheduler = typeof schedulerContract;
+
+/** A part may be released just as it gets its core. */
+const startingMs = 100;
+
+interface ObservedRun extends Running {
+  readonly ranMs: number;
+  readonly at: number;
+}
+
+export function instrumentScheduler(
+  factory: ServiceFactory<Scheduler>,
+  violations: Violations,
+): ServiceFactory<Scheduler> {
+  return (context) => {
+    const checker = new RunChecker(context, violations);
+    const ask: typeof context.ask = (contract, resource, verb, request, options) => {
+      const operation = `${contract.name} ${resource} ${verb}`;
+      if (operation === 'executor runs delete')
+        for (const record of (request as { records: RecordId[] }).records)
+          void checker.onStop(record);
+      if (operation === 'scheduler moves update')
+        checker.moving.add((request as { job: JobId }).job);
+      return context.ask(contract, resource, verb, request, options);
+    };
+    const service = factory({ ...context, ask });
+    const { items, orphans } = service.handlers;
+    return {
+      ...service,
+      start: () => {
+        checker.start();
+        return service.start();
+      },
+      handlers: {
+        ...service.handlers,
+        items: {
+          ...items,
+          delete: (request, call) => {
+            checker.moving.add(request.job);
+            return items.delete(request, call);
+          },
+        },
+        orphans: {
+          delete: (request, call) => {
+            checker.rejected.add(request.record);
+            return orphans.delete(request, call);
+          },
+        },
+      },
+    };
+  };
+}
+
+class RunChecker {
+  /** The jobs of which this tab has begun to move an item. */
+  readonly moving = new Set<JobId>();
+  /** The runs that their job's home does not need. */
+  readonly rejected = new Set<RecordId>();
+  #runs = new Map<RecordId, ObservedRun>();
+  #jobs: readonly JobSummary[] = [];
+
+  constructor(
+    private readonly context: ServiceContext<Scheduler>,
+    private readonly violations: Violations,
+  ) {}
+
+  start(): void {
+    this.context.watch(ledgerContract, 'jobs', ({ jobs }) => (this.#jobs = jobs));
+    this.context.watch(executorContract, 'running', ({ running }) => {
+      const at = this.context.scope.now();
+      this.#runs = new Map(
+        running.map((run) => [run.record, { ...run, ranMs: this.#ranMs(run.record), at }]),
+      );
+    });
+  }
+
+  async onStop(record: RecordId): Promise<void> {
+    const run = this.#runs.get(record);
+    const ranMs = this.#ranMs(record);
+    if (run === undefined || ranMs < startingMs || this.#hasOwnReason(run, ranMs)) return;
+    if (!(await this.#isNeeded(run, ranMs)) || (await this.#isTakenOver(run))) return;
+    this.violations.add(
+      'S17',
+      `${abbreviateId(this.context.self.peer)} stopped item ${run.item} after ${ranMs.toFixed(0)} ms, although it was needed`,
+    );
+  }
+
+  #ranMs(record: RecordId): number {
+    const run = this.#runs.get(record);
+    return (run?.ranMs ?? 0) + (run?.phase === 'running' ? this.context.scope.now() - run.at : 0);
+  }
+
+  #hasOwnReason({ job: id, record }: Running, ranMs: number): boolean {
+    const active = this.#jobs.filter(({ state }) => state === 'queued' || state === 'running');
+    const job = active.find((each) => each.id === id);
+    if (job === undefined || this.context.scope.isClosed) return true;
+    const isBarred =
+      job.unwritable === true || job.caught?.includes(this.context.self.identity) === true;
+    const hasRival = active.some(({ manifest }) => manifest.submitter !== job.manifest.submitter);
+    return (
+      isBarred ||
+      (hasRival && ranMs >= patienceMs) ||
+      this.moving.has(id) ||
+      this.rejected.has(record)
+    );
+  }
+
+  /** A short run is needed only while its group has the item. */
+  async #isNeeded({ job, item = 0, finished, items }: Running, ranMs: number): Promise<boolean> {
+    const scope = ranMs < longRunMsMin + startingMs ? 'runnable' : 'job';
+    const reply = await this.context.ask(ledgerContract, 'decisions', 'lookup', {
+      job,
+      from: item,
+      end: item + 1,
+      max: 1,
+      scope,
+    });
+    const [span] = reply.ok ? reply.value.body.undecided : [];
+    // A later round or a split vote may have replaced the part.
+    return finished < items && span?.round === 0 && !span.votes?.split;
+  }
+
+  async #isTakenOver({ job, item = 0 }: Running): Promise<boolean> {
+    const reply = await this.context.ask(queueContract, 'checkpoints', 'query', {
+      job,
+      range: [item, item + 1],
+    });
+    const [furthest] = reply.ok ? reply.value.body.checkpoints : [];
+    return furthest !== undefined && furthest.by !== this.context.self.identity;
+  }
+}
