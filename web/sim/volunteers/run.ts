@@ -1,6 +1,7 @@
 // Runs one job through the public API on a population of volunteers, with odd donors among them.
-import type { Clock } from '../../kernel/platform.ts';
-import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
+import type { Clock, Sandbox } from '../../kernel/platform.ts';
+import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
+import { pauseDelayMs, scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
 import { Cluster } from '../scaling/cluster.ts';
 import { centralQueueMs } from './central-queue.ts';
@@ -14,8 +15,9 @@ import {
   isBlocked,
   leadMs,
   quietMs,
-  type Visit,
 } from './population.ts';
+import { timeAccountOf, type TimeAccount } from './time-account.ts';
+import { VisitRecorder } from './visit-log.ts';
 
 const keyEveryMs = 5_000;
 const itemMsLimit = 3_600_000;
@@ -31,6 +33,8 @@ export interface VolunteerScenario {
   readonly idealSeconds: number;
   /** Only speeds differ: donors have one core, stay free and all connect, and items are equal. */
   readonly steady?: boolean;
+  /** Whether the job's code can be paused, like Python. Otherwise it is killed. */
+  readonly pausable?: boolean;
   /** One donor for each. They stay throughout. */
   readonly odd: readonly Oddity[];
 }
@@ -42,6 +46,9 @@ export interface VolunteerRun {
   readonly seconds: number;
   /** The job's work, as a share of what the honest tabs offered in that time. */
   readonly efficiency: number;
+  /** What they offered, in ms of a median core, and where it went. */
+  readonly donatedMs: number;
+  readonly account: TimeAccount;
   readonly central: { readonly seconds: number; readonly efficiency: number };
 }
 
@@ -50,7 +57,16 @@ export interface VolunteerRun {
  * result is wrong although no donor lies (S1).
  */
 export async function simulateVolunteers(scenario: VolunteerScenario): Promise<VolunteerRun> {
-  const { seed, donors, groupSize, itemSeconds, idealSeconds, steady, odd } = scenario;
+  const {
+    seed,
+    donors,
+    groupSize,
+    itemSeconds,
+    idealSeconds,
+    steady,
+    pausable = false,
+    odd,
+  } = scenario;
   const deadlineMs = 5_000 * idealSeconds + 100_000 * itemSeconds;
   const visits = (steady ? drawSteadyVisits : drawVisits)(seed, donors, deadlineMs);
   const items = Math.ceil(donatedMs(visits, 1_000 * idealSeconds) / (1_000 * itemSeconds));
@@ -68,14 +84,19 @@ export async function simulateVolunteers(scenario: VolunteerScenario): Promise<V
     cluster.open({ donating: false, limits, sandbox: (own) => scriptedSandbox(own, computing(1)) }),
   );
   const submittedAt = clock.now() + leadMs;
-  for (const visit of visits)
-    play(cluster, visit, submittedAt, (index) => {
+  const logs = visits.map((visit) => new VisitRecorder(visit, () => clock.now() - submittedAt));
+  const lateMs = 2 + (pausable ? pauseDelayMs : 0);
+  for (const log of logs) {
+    const { visit } = log;
+    const compute = (index: number) => {
       // Otherwise the efficiency would count time that was never offered.
       const now = clock.now() - submittedAt;
-      if (!freeIntervalsOf(visit).some(([from, end]) => from - 2 <= now && now <= end + 2))
+      if (!freeIntervalsOf(visit).some(([from, end]) => from - 2 <= now && now <= end + lateMs))
         cluster.bugs.push(`${visit.profile} began an item at ${now} ms, and was not free.`);
       return computing(visit.speed)(index);
-    });
+    };
+    play(cluster, log, submittedAt, (own) => log.sandbox(own, compute, pausable));
+  }
   for (const [n, oddity] of odd.entries())
     clock.after((5_000 * (n + 0.5)) / odd.length, () => {
       const sandbox = (tabClock: Clock) => oddDonors[oddity](tabClock, computing(1));
@@ -106,23 +127,31 @@ export async function simulateVolunteers(scenario: VolunteerScenario): Promise<V
     efficiency: workMs / donatedMs(visits, ms),
   });
   const central = timing(centralQueueMs(visits, itemTimes));
-  return { items, wrong: items - right, ...timing(tookMs), central };
+  return {
+    items,
+    wrong: items - right,
+    ...timing(tookMs),
+    donatedMs: donatedMs(visits, tookMs),
+    account: timeAccountOf(logs, items, tookMs),
+    central,
+  };
 }
 
 /** Schedules a visit's tab, with its pauses. */
 function play(
   cluster: Cluster,
-  { profile, cores, during, pauses }: Visit,
+  log: VisitRecorder,
   submittedAt: number,
-  compute: (index: number) => Computed,
+  sandbox: (clock: Clock) => Sandbox,
 ): void {
+  const { profile, cores, during, pauses } = log.visit;
   const { clock } = cluster;
   const at = (ms: number, act: () => void) =>
     void clock.after(Math.max(0, Math.round(submittedAt + ms - clock.now())), act);
   const visit = async () => {
     const limits = { cores, idleAfterSeconds: quietMs / 1_000 };
-    const sandbox = (own: Clock) => scriptedSandbox(own, compute);
     const tab = await cluster.open({ profile, donating: true, limits, sandbox });
+    tab.kernel.bus.watch(executorContract, 'running', ({ running }) => log.setRunning(running));
     at(during[1], tab.close);
     for (const { kind, during: pause } of pauses) {
       const [from, end] = pause;

@@ -31,9 +31,11 @@ test('the central queue repeats a straggler, and an item whose donor has left', 
   expect(centralQueueMs([visit(2, 1_000), visit(1, 60_000)], [4_000, 3_000])).toBe(7_000);
 });
 
-test('on volunteers in three groups, a job takes less than twice as long as with a central queue', async () => {
-  const run = await simulateVolunteers({ ...small, donors: 9, groupSize: 4 });
+test('on volunteers in three groups, a job takes less than twice as long as with a central queue, and all time is accounted for', async () => {
+  const run = await simulateVolunteers({ ...small, donors: 9, groupSize: 4, pausable: true });
   expect(run.seconds / run.central.seconds).toBeLessThan(2);
+  expect(Object.values(run.account).reduce((sum, ms) => sum + ms)).toBeCloseTo(run.donatedMs, 0);
+  expect(run.account.useful / run.donatedMs).toBeCloseTo(run.efficiency, 3);
 });
 
 test.each([24, 4])('no odd donor costs an item, in groups of %i', async (groupSize) => {
