@@ -1,11 +1,14 @@
 // Decides whether interrupted runs may stay in memory, and which of them fit there.
 import { pausedRunMsMax } from '../../limits.ts';
-import type { ResourceState } from '../../protocol/contracts/resources.ts';
+import type { Reason, ResourceState } from '../../protocol/contracts/resources.ts';
 
 /**
- * Whether the donor may compute again soon, and can spare the memory until then. A frozen page runs
- * no timers, so it could neither verify a pause nor end it.
+ * The donor has asked to be left alone, or needs the memory. A frozen page runs no timers, so it
+ * could neither verify a pause nor end it.
  */
+const reasonsToDrop: ReadonlySet<Reason['code']> = new Set(['paused', 'memory-low', 'frozen']);
+
+/** Whether the donor may compute again soon, and can spare the memory until then. */
 export const mayPauseRuns = ({
   donating,
   finishing,
@@ -15,7 +18,7 @@ export const mayPauseRuns = ({
   donating &&
   !finishing &&
   (resumesInMs ?? 0) < pausedRunMsMax &&
-  !reasons.some(({ code }) => code === 'memory-low' || code === 'frozen');
+  !reasons.some(({ code }) => reasonsToDrop.has(code));
 
 interface PausedRun {
   readonly memoryMiB: number;

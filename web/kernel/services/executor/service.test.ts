@@ -1008,6 +1008,7 @@ describe('pausing', () => {
     ['the donor only finishes what is running', { finishing: true }],
     ['work will not resume in time', { resumesInMs: pausedRunMsMax }],
     ['the browser is low on memory', { reasons: [{ code: 'memory-low', sentence: '' }] }],
+    ['the donor pauses Lull', { reasons: [{ code: 'paused', sentence: '' }] }],
     ['the page is frozen', { reasons: [{ code: 'frozen', sentence: '' }] }],
   ])('a paused run is dropped at once if %s', async (_, changes) => {
     const { allow, clock, limit, outcome, sandbox } = await begun();
