@@ -124,6 +124,14 @@ test('a paused part gives up all its items but the current one', async () => {
   expect(net.runs).toBe(301);
 });
 
+test('a part whose items turn out to be long commits them as it goes', async () => {
+  const script = (index: number) => ({ ms: index >= 150 ? 40_000 : 10, value: 3 * index });
+  const net = await TestNetwork.open('as it goes', { groups: 1, size: 2, script });
+  const job = await net.map(300, { limits });
+  await net.eventually(() => net.tabs[1]!.started.includes(152));
+  expect(job.progress.committed).toBeGreaterThan(150);
+});
+
 test('a member that only pretends to run all items delays the job, but cannot stop it', async () => {
   const net = await TestNetwork.open('pretender', { groups: 1, script: tripleIn(500) });
   const job = await net.map(100, { limits: { itemMs: 1_000 } });

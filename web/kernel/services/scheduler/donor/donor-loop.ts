@@ -297,6 +297,7 @@ export class DonorLoop {
   #tick(): void {
     this.#pump();
     this.supervisor.tick();
+    this.#runner.tick();
     this.#shedder.tick();
     this.#parts.releaseBeyond(this.#claimsMax());
     void this.#preemptor.tick();

@@ -2,6 +2,7 @@
 // items.
 //
 //   look up what is undecided --> run (the executor fetches while it waits for a slot) --> commit
+import { isShardable } from '../../../formats/job-rules.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
@@ -35,6 +36,8 @@ import type { PartOutcome } from './claim-ending.ts';
 
 /** An item that was stopped sooner says nothing about how long items take. */
 const longItemMsMin = 5_000;
+/** Parts are sized for seconds. One whose items turn out to be long commits them as it goes. */
+const flushEveryMs = 30_000;
 
 interface PartRunnerDeps {
   readonly backoff: JobBackoff;
@@ -57,8 +60,10 @@ interface PartRunnerDeps {
 interface ActiveRun {
   readonly commit: PartCommit;
   readonly checkpointed: CheckpointedRun;
-  /** Settles when the results taken at its pauses are committed. */
+  /** Settles when the results taken from it so far are committed. */
   flushed: Promise<void>;
+  /** How long it had run when they were last taken. */
+  flushedAtMs: number;
 }
 
 export class PartRunner {
@@ -97,7 +102,7 @@ export class PartRunner {
     part.enqueue(runnable, { preempted: found.preempted, checkpoints: checkpointed.saved });
     const ranges = runnable.map(({ range }): [number, number] => [range[0], range[1]]);
     const partCommit = this.#createPartCommit(part, resumePolicy);
-    const active = { commit: partCommit, checkpointed, flushed: Promise.resolve() };
+    const active = { commit: partCommit, checkpointed, flushed: Promise.resolve(), flushedAtMs: 0 };
     this.#active.set(part, active);
     const endEarly = checked
       ? async () => undefined
@@ -163,15 +168,37 @@ export class PartRunner {
     // Votes are cast on whole parts.
     if (!isVoted(part.job.manifest)) {
       this.deps.shedder.shedTail(part, 1, 1);
-      active.flushed = active.flushed.then(() => this.#commitFinished(part, active.commit));
+      this.#flush(part, active);
     }
     await Promise.all([active.flushed, active.checkpointed.handOver()]);
     if (part.state.kind === 'paused') this.deps.supervisor.setPaused(part, true);
   }
 
-  async #commitFinished({ record }: ClaimedPart, commit: PartCommit): Promise<void> {
-    const reply = await this.context.ask(executorContract, 'finished', 'delete', { record });
-    if (reply.ok) await commit.commitBlobs(reply.value.body.blobs, reply.value.buffers);
+  /** Called periodically. */
+  tick(): void {
+    for (const part of this.deps.parts.all()) {
+      const {
+        job: { manifest },
+        state,
+      } = part;
+      // The parts of a job without shards are sized to fit in its one ledger.
+      if (state.kind !== 'running' || isVoted(manifest) || !isShardable(manifest)) continue;
+      const active = this.#active.get(part)!;
+      const isDue = part.ranMs(this.context.scope.now()) >= active.flushedAtMs + flushEveryMs;
+      if (isDue && state.run.finished > active.commit.items) this.#flush(part, active);
+    }
+  }
+
+  /** Commits the finished items of a run that goes on. */
+  #flush(part: ClaimedPart, active: ActiveRun): void {
+    const { record } = part;
+    active.flushedAtMs = part.ranMs(this.context.scope.now());
+    active.flushed = active.flushed.then(async () => {
+      const reply = await this.context.ask(executorContract, 'finished', 'delete', { record });
+      if (!reply.ok || reply.value.body.blobs.length === 0) return;
+      await this.deps.supervisor.waitForAdoption(part);
+      await active.commit.commitBlobs(reply.value.body.blobs, reply.value.buffers);
+    });
   }
 
   /** Records the work done, and announces a long item that was interrupted. */
