@@ -54,6 +54,7 @@ export const soak = [
     command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'],
   },
   { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
+  { name: 'field', command: ['node', 'e2e/run.mjs', 'field/main.ts'], env },
   {
     name: 'browser-repeated',
     command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'],

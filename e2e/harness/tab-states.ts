@@ -6,14 +6,14 @@ import type { Profile } from './profile.ts';
 /** A frozen tab never answers. */
 const answerMsMax = 5_000;
 
-const stateOf = (page: Page): Promise<string> =>
-  page.evaluate(async () => {
+const stateOf = (page: Page, otherJobs: readonly string[]): Promise<string> =>
+  page.evaluate(async (ids) => {
     const { lull } = globalThis;
     const members = lull
       .peers()
       .map(({ name, status, offer }) => `${name} (${status}, ${offer?.state}, ${offer?.reason})`);
     const jobs = await Promise.all(
-      lull.jobs().map(async (job) => {
+      [...lull.jobs(), ...ids.flatMap((id) => lull.job(id) ?? [])].map(async (job) => {
         const { name, state, reason, open, progress } = job;
         const { sentence, waiting, claimed } = await job.standing();
         return JSON.stringify({ name, state, reason, open, progress, sentence, waiting, claimed });
@@ -22,15 +22,20 @@ const stateOf = (page: Page): Promise<string> =>
     return [`${lull.self.name} in ${lull.self.group} sees ${members.join(', ')}`, ...jobs].join(
       '\n  ',
     );
-  });
+  }, otherJobs);
 
-export async function describeTabs(profiles: readonly Profile[]): Promise<string> {
+/** Each tab reports on its own jobs, and on `otherJobs`. */
+export async function describeTabs(
+  profiles: readonly Profile[],
+  otherJobs: readonly string[] = [],
+): Promise<string> {
   const states = await Promise.all(
     profiles
       .flatMap(({ context }) => context.pages())
+      .filter((page) => page.url() !== 'about:blank')
       .map((page) =>
         Promise.race([
-          stateOf(page).catch((error: Error) => `${page.url()}: ${error.message}`),
+          stateOf(page, otherJobs).catch((error: Error) => `${page.url()}: ${error.message}`),
           setTimeout(answerMsMax, `${page.url()}: no answer`, { ref: false }),
         ]),
       ),

@@ -1,0 +1,72 @@
+// The conditions of a field run: the site, its volunteers, and what happens to them.
+import type { Random } from '../../web/kernel/platform.ts';
+import type { Volunteer, VolunteerOptions } from './volunteer.ts';
+
+/** The bounds of a uniform distribution. */
+export type Seconds = readonly [min: number, max: number];
+
+export const drawSeconds = (random: Random, [min, max]: Seconds): number =>
+  Math.round(min + random.fraction() * (max - min));
+
+export interface Disturbance {
+  readonly name: string;
+  /** How often it occurs in each round of the schedule. */
+  readonly count: number;
+  readonly lasts: Seconds;
+  begin(volunteer: Volunteer): Promise<void> | void;
+  end?(volunteer: Volunteer): Promise<void> | void;
+}
+
+export interface Scenario {
+  readonly serverEnv: Readonly<Record<string, string>>;
+  readonly volunteers: readonly VolunteerOptions[];
+  readonly item: Seconds;
+  /** The time between two disturbances, anywhere on the site. */
+  readonly interval: Seconds;
+  readonly disturbances: readonly Disturbance[];
+}
+
+export const defaultScenario: Scenario = {
+  serverEnv: {},
+  volunteers: [{}, {}, {}, {}],
+  item: [60, 120],
+  interval: [10, 50],
+  disturbances: [
+    {
+      name: 'typing',
+      count: 5,
+      lasts: [1, 20],
+      begin: (it) => it.startTyping(),
+      end: (it) => it.stopTyping(),
+    },
+    { name: 'reload', count: 1, lasts: [0, 0], begin: (it) => it.reload() },
+    {
+      name: 'closed tab',
+      count: 1,
+      lasts: [5, 60],
+      begin: (it) => it.closeTab(),
+      end: (it) => it.openTab(),
+    },
+    {
+      name: 'killed browser',
+      count: 1,
+      lasts: [5, 60],
+      begin: (it) => it.kill(),
+      end: (it) => it.restart(),
+    },
+    {
+      name: 'frozen browser',
+      count: 1,
+      lasts: [5, 60],
+      begin: (it) => it.freeze(),
+      end: (it) => it.thaw(),
+    },
+    {
+      name: 'new identity',
+      count: 1,
+      lasts: [0, 20],
+      begin: (it) => it.leave(),
+      end: (it) => it.join(),
+    },
+  ],
+};
