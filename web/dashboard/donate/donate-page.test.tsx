@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
+import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
@@ -75,6 +76,29 @@ test('Stop donating releases the claims long before their leases end', async () 
   await net.eventually(async () => !(await isClaimed()), leaseMs / 4);
   await net.clock.advance(10_000);
   expect(donor.started).toHaveLength(started);
+});
+
+test('a paused part shows its memory and its deadline, until the donor stops', async () => {
+  const net = await TestNetwork.open('paused', { groups: 1, size: 1 });
+  const sandbox = scriptedSandbox(net.clock, () => ({ ms: 600_000, value: 0 }), {
+    isPausable: () => true,
+    heapBytes: () => 136 * 2 ** 20,
+  });
+  const donor = await net.join('donor', true, { sandbox });
+  await net.map(1, { limits: { itemMs: 3_600_000 } }, donor);
+  let page = openPage(net, donor, '/');
+  await page.shows(/started 1\d s ago/);
+  await net.setLimits([donor], { uploadMiBPerDay: 0, memoryMiB: 512 });
+  await page.shows('paused, 200 MB');
+  await page.shows('about 200 MB of the 512 MB');
+  await page.shows('dropped in 60 min');
+  page = openPage(net, donor, '/network');
+  await page.part('region', 'Peers').click(new RegExp(donor.lull.self.name));
+  await page.part('region', 'Selected peer').shows('(paused)');
+  page = openPage(net, donor, '/');
+  await page.click('Stop donating');
+  await page.shows('No job is running in this tab.');
+  expect(sandbox.alive()).toBe(0);
 });
 
 test('finishing first commits every item that has started', async () => {

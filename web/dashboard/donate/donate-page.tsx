@@ -1,6 +1,7 @@
 // The Donate page: what this tab is doing, its running parts, its history and its limits.
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { LocalAppsCard } from '../apps/local-apps-card.tsx';
@@ -21,6 +22,7 @@ import { LastHourChart } from './history/last-hour-chart.tsx';
 import { JobDialog } from './moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
+import { PausedPartsNote } from './paused-parts-note.tsx';
 import { startDonating } from './start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
@@ -31,7 +33,9 @@ export function DonatePage() {
   const running = useSnapshot((snapshot) => snapshot.running.value);
   const waitingFor = useSnapshot((snapshot) => snapshot.contributed.waitingFor);
   const secondTab = useSnapshot(isSecondTab);
-  const showsSeconds = running.length > 0 || typeof resources?.value.resumesInMs === 'number';
+  const showsSeconds =
+    running.some(({ phase }) => phase !== 'paused') ||
+    typeof resources?.value.resumesInMs === 'number';
   const now = useNow(showsSeconds ? 1_000 : 30_000);
   const { lull, durable, donor } = useDeps();
   const { run, busy, error } = useCommand();
@@ -57,7 +61,7 @@ export function DonatePage() {
   const on = resources.value.donating;
   const paused = resources.value.reason.code === 'paused';
   const working = running.some(({ phase }) => phase === 'running');
-  // Otherwise reaching for the button has already stopped the parts that it would finish.
+  // Otherwise reaching for the button has already interrupted the parts that it would finish.
   const runsWhileInUse =
     resources.value.limits.coresInUse > 0 || resources.value.limits.whenBusy === 'ignore';
   return (
@@ -138,6 +142,7 @@ export function DonatePage() {
         <h2>Running now</h2>
         <div className="running">
           <RunningTable />
+          <PausedPartsNote />
         </div>
         <SessionTotals secondTab={secondTab} />
       </section>
@@ -251,7 +256,7 @@ function RunningTable() {
             'Job',
             ['From', 'wide'],
             ['Part', 'wide'],
-            'Running for',
+            'State',
             ['Done', 'wide'],
             { unseen: 'More' },
           ]}
@@ -281,11 +286,7 @@ function RunningTable() {
                 </td>
                 <td className="nowrap wide">{formatItemRange(run.range)}</td>
                 <td>
-                  {run.phase === 'running' ? (
-                    duration(run.startedAgoMs + Math.max(0, now - running.atMs))
-                  ) : (
-                    <span className="mute">{run.phase}</span>
-                  )}
+                  <RunState run={run} ageMs={Math.max(0, now - running.atMs)} />
                 </td>
                 <td className="bar-cell wide">
                   <SegmentedBar
@@ -311,6 +312,26 @@ function RunningTable() {
       ) : null}
       {dialog}
     </div>
+  );
+}
+
+/** @param ageMs how long ago `run` was published */
+function RunState({
+  run: { phase, paused, startedAgoMs },
+  ageMs,
+}: {
+  run: Running;
+  ageMs: number;
+}) {
+  if (phase === 'running') return <>started {duration(startedAgoMs + ageMs)} ago</>;
+  if (paused === undefined) return <span className="mute">{phase}</span>;
+  return (
+    <>
+      paused, {bytes(paused.memoryMiB * 2 ** 20)}
+      <div className="mute sm">
+        dropped in {Math.max(1, Math.ceil((paused.dropsInMs - ageMs) / 60_000))} min
+      </div>
+    </>
   );
 }
 

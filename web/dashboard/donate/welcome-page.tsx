@@ -5,7 +5,8 @@ import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
-import { bytes, plural, rate } from '../../text/format.ts';
+import { pausedRunMsMax } from '../../kernel/limits.ts';
+import { bytes, duration, plural, rate } from '../../text/format.ts';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from './idle-detection.ts';
@@ -110,7 +111,8 @@ export function WelcomePage() {
             <dt>How to stop</dt>
             <dd>
               A key or the mouse in any tab of this site stops the work immediately, until you leave
-              again. {otherPrograms} Press “Stop donating” or close the tab to stop for good.
+              again. {otherPrograms} Unfinished work may stay paused in memory for up to{' '}
+              {duration(pausedRunMsMax)}. Press “Stop donating” or close the tab to stop for good.
               Clearing this site’s data removes everything.
             </dd>
           </div>

@@ -215,7 +215,10 @@ function usePeerActivity(peer: string | null): PeerActivity {
 function Activity({ activity }: { activity: PeerActivity }) {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const { storageUsage } = activity;
-  const running = activity.running && activeParts(activity.running);
+  const running = activity.running && [
+    ...activeParts(activity.running),
+    ...activity.running.filter(({ phase }) => phase === 'paused'),
+  ];
   return (
     <>
       <div>
@@ -238,6 +241,7 @@ function Activity({ activity }: { activity: PeerActivity }) {
                       `job ${run.job.slice(0, 8)}`}
                   </Link>
                   , {formatItemRange(run.range)}
+                  {run.phase === 'paused' ? ' (paused)' : ''}
                 </li>
               ))}
               {running.length > runsShown ? (

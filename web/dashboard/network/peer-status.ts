@@ -98,7 +98,7 @@ export function withLiveWork(member: Member, claimed: readonly Running[] | null)
       sandbox: {
         ...offer.sandbox,
         workersRunning: activeParts(claimed).length,
-        claimed: claimed.length,
+        claimed: claimed.filter(({ phase }) => phase !== 'paused').length,
       },
     },
   };

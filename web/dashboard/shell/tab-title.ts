@@ -15,7 +15,7 @@ function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
   if (reason.code === 'paused') return 'Paused';
   if (reason.code === 'frozen') return 'Asleep';
   if (workersAllowed === 0) return 'Waiting';
-  if (running.value.length > 0) return 'Computing';
+  if (running.value.some(({ phase }) => phase !== 'paused')) return 'Computing';
   return runsApp ? 'Running an app' : 'Ready';
 }
 
