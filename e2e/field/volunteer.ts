@@ -177,7 +177,9 @@ function emulateOwnMachine(): void {
   let visibleUntil = 0;
   addEventListener('keydown', () => (visibleUntil = performance.now() + 15_000), true);
   Object.defineProperty(document, 'visibilityState', {
-    get: () => (performance.now() < visibleUntil ? 'visible' : 'hidden'),
+    get() {
+      return performance.now() < visibleUntil ? 'visible' : 'hidden';
+    },
   });
 }
 
