@@ -272,9 +272,10 @@ export interface SandboxInstance {
   /**
    * Saves the state of the running item of a stoppable program. Undefined if the item has ended,
    * its state is too large, or the job saves its own state. With `stay` the item remains paused; a
-   * sandbox that does not pause promptly is killed.
+   * sandbox that does not pause promptly is killed. A `standalone` state is full, and later
+   * increments ignore it.
    */
-  save(stay: boolean): Promise<SavedStateChunk | undefined>;
+  save(stay: boolean, standalone?: boolean): Promise<SavedStateChunk | undefined>;
   /**
    * Replaces the layers between the job's programs and their machine, also for the running item.
    * Only for compiled programs.

@@ -17,7 +17,7 @@ export interface Program {
    * continue. Resolves to undefined if the item has ended meanwhile. Absent if the code saves its
    * own state (`task.checkpoint`).
    */
-  save?(stay: boolean): Promise<EngineSnapshot | undefined>;
+  save?(stay: boolean, standalone?: boolean): Promise<EngineSnapshot | undefined>;
   /**
    * For stoppable programs: whether running from one saved state reaches the other. An empty `from`
    * is the item's start.

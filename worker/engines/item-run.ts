@@ -139,7 +139,7 @@ export class ItemRun {
   /**
    * The machine is paused here, because the page's messages are only handled between time slices.
    */
-  save(stay: boolean): EngineSnapshot {
+  save(stay: boolean, standalone?: boolean): EngineSnapshot {
     this.#stopped ||= stay;
     const extra: ExtraState = {
       ticks: this.#ticks,
@@ -147,7 +147,8 @@ export class ItemRun {
       chance: this.#random.state(),
       said: [...this.#stderr].map(([id, text]) => [id, text.tail]),
     };
-    return this.#snapshots.take(this.machine, this.#scheduler.memories(), extra, stay);
+    const snapshots = standalone ? new Snapshots() : this.#snapshots;
+    return snapshots.take(this.machine, this.#scheduler.memories(), extra, stay);
   }
 
   stderrOf = ({ id }: Process): StderrBuffer => this.#textOf(id);

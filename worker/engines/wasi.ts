@@ -148,8 +148,8 @@ class CommandProgram implements Program {
     return equalBytes(await repeated.stateAt(polls), expected);
   }
 
-  async save(stay: boolean): Promise<EngineSnapshot | undefined> {
-    return this.#concurrent ? this.#currentRun?.save(stay) : undefined;
+  async save(stay: boolean, standalone?: boolean): Promise<EngineSnapshot | undefined> {
+    return this.#concurrent ? this.#currentRun?.save(stay, standalone) : undefined;
   }
 
   setLayers(layers: readonly Layer[]): void {

@@ -150,7 +150,7 @@ function onMessage(event: MessageEvent<FrameToWorker>): void {
   } else if (message.t === 'restore') {
     restoring = [...restoring.slice(0, message.keep), ...message.pieces.map(bytesOf)];
   } else if (message.t === 'save') {
-    saving = saving.then(() => save(message.stay));
+    saving = saving.then(() => save(message.stay, message.standalone));
   } else if (message.t === 'prestart') {
     prestarted = prestart(message);
     // `open` reports it.
@@ -310,14 +310,14 @@ const pause = () =>
 const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(assets[name]!);
 
 /** Sends the running item's state to the page. */
-async function save(stay: boolean): Promise<void> {
+async function save(stay: boolean, standalone?: boolean): Promise<void> {
   stopping ||= stay;
   if (stay && task !== undefined && isIsolated(task.job)) post({ t: 'still' });
   const index = currentIndex;
   let state: Blob | null = null;
   let follows = false;
   try {
-    const chunk = await task?.program.save?.(stay);
+    const chunk = await task?.program.save?.(stay, standalone);
     if (chunk && chunk.parts.reduce((sum, part) => sum + part.length, 0) <= stateBytesMax)
       state = new BrowserBlob([...chunk.parts]);
     follows = chunk?.follows === true;

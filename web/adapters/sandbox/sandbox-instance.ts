@@ -216,7 +216,7 @@ export function createInstance(
       send({ t: 'run', span: rest });
       watchdog.start(span.careful, span.pace?.shareOfTime);
     },
-    save(stay) {
+    save(stay, standalone) {
       if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
       if (stay) cancelKill = clock.after(pauseMsMax, kill);
       const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
@@ -226,7 +226,7 @@ export function createInstance(
         if (stay && state === 'running') state = 'still';
         return saved;
       });
-      send({ t: 'save', stay });
+      send({ t: 'save', stay, standalone });
       const read = Promise.all([responded, lastRead]).then(
         ([saved]) => saved && readSavedState(saved),
       );

@@ -154,7 +154,7 @@ export function scriptedSandbox(
           return alive.has(die) ? { memoryBytes: heapBytes ?? 0 } : undefined;
         },
         resume: () => itemClock.thaw(),
-        save: (stay) => Promise.resolve(alive.has(die) ? hooks.save?.(stay) : undefined),
+        save: (...how) => Promise.resolve(alive.has(die) ? hooks.save?.(...how) : undefined),
         kill: () => void alive.delete(die),
       };
       clock.after(
@@ -180,7 +180,7 @@ interface InstanceHooks {
   die(event: SandboxEvent): void;
   processDies(): void;
   /** Saves the state of the running item, if it is stoppable. */
-  save: ((stay: boolean) => SavedStateChunk | undefined) | undefined;
+  save: ((stay: boolean, standalone?: boolean) => SavedStateChunk | undefined) | undefined;
 }
 
 function runSpan(
@@ -292,8 +292,9 @@ function runSpan(
         : [0, seed];
     let still = false;
     let [chunks, savedAt]: [number, ChainState] = [restored.length, [done, value]];
-    const save = (stay: boolean): SavedStateChunk => {
+    const save = (stay: boolean, standalone?: boolean): SavedStateChunk => {
       still ||= stay;
+      if (standalone) return { index, state: encodeValue([done, value]), follows: false };
       const follows = chunks++ % fullStateEvery !== 0;
       const state = encodeValue(follows ? incrementOf(savedAt, [done, value]) : [done, value]);
       savedAt = [done, value];

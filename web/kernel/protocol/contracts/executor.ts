@@ -230,11 +230,11 @@ export const executorContract = contract({
     states: {
       /**
        * The running item's latest state; for a stoppable program, its current state. 'not-found' if
-       * the run has ended.
+       * the run has ended. A `standalone` state is full, and not one of the run's numbered chunks.
        */
       get: operation(
         'local',
-        v.strictObject({ record: recordIdSchema }),
+        v.strictObject({ record: recordIdSchema, standalone: v.optional(v.boolean()) }),
         v.strictObject({ saved: savedStateSchema }),
       ),
       /** Fetches the state and the programs of an item that is about to move here. */

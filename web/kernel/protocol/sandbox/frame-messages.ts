@@ -86,6 +86,7 @@ export interface HostResponse {
 export interface SaveRequest {
   readonly t: 'save';
   readonly stay: boolean;
+  readonly standalone?: boolean | undefined;
 }
 /** Replaces the job's layers. */
 export interface SetLayers {

@@ -113,15 +113,24 @@ export class ItemStates {
   save({ index: item, state, follows }: SavedStateChunk): void {
     if (follows && !(this.#acceptsIncrements && this.#latest?.item === item)) return;
     const now = this.now();
-    const before = this.#resumedFrom?.item === item ? this.#resumedFrom.step : 0;
-    const last = this.#latest?.item === item ? this.#latest.step : 0;
-    const step = Math.max(last + 1, Math.round(before + now - this.#since));
+    const step = this.#stepOf(item, now);
     if (follows) {
       this.#latest = { ...this.#latest!, step, chunks: [...this.#latest!.chunks, state] };
       this.#count++;
     } else this.#set({ item, step, chunks: [state], inherited: [] });
     this.#acceptsIncrements = true;
     this.#savedAt = now;
+  }
+
+  /** Describes a full state without recording it. */
+  standalone({ index: item, state }: SavedStateChunk): LocalItemState {
+    return {
+      item,
+      step: this.#stepOf(item, this.now()),
+      chunks: [state],
+      before: 0,
+      inherited: [],
+    };
   }
 
   /** The items before `next` have their results. */
@@ -141,6 +150,12 @@ export class ItemStates {
     if (this.#latest?.item === item) this.#latest = undefined;
     this.#resumedFrom = undefined;
     return blamed;
+  }
+
+  #stepOf(item: number, now: number): number {
+    const before = this.#resumedFrom?.item === item ? this.#resumedFrom.step : 0;
+    const last = this.#latest?.item === item ? this.#latest.step : 0;
+    return Math.max(last + 1, Math.round(before + now - this.#since));
   }
 
   #set(state: Omit<LocalItemState, 'before'>): void {

@@ -203,7 +203,11 @@ export class Run {
   }
 
   /** The latest state of the current item. A stoppable program is saved on the spot. */
-  async save(): Promise<LocalItemState | undefined> {
+  async save(standalone = false): Promise<LocalItemState | undefined> {
+    if (standalone && this.#span?.isStoppable) {
+      const chunk = await this.#span.saveStandalone();
+      return chunk?.index === this.#next ? this.#states.standalone(chunk) : undefined;
+    }
     await this.#span?.save(false);
     return this.#states.latest;
   }

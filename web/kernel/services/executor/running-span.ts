@@ -85,6 +85,8 @@ export class RunningSpan {
     if (this.isStoppable) this.owner.saved(await this.sandbox.save(stay));
   }
 
+  saveStandalone = () => this.sandbox.save(false, true);
+
   setLayers(layers: readonly Layer[]): void {
     if (this.isStoppable) this.sandbox.setLayers(layers);
   }

@@ -184,7 +184,7 @@ export class SandboxPool {
           instance?.run({ ...span, pace: this.pace() });
         },
         preload: (chunks) => instance!.preload?.(chunks),
-        save: (stay) => instance!.save(stay),
+        save: (...how) => instance!.save(...how),
         setLayers: (layers) => instance!.setLayers(layers),
         pause: async () => {
           const paused = await instance!.pause();

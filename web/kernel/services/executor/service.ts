@@ -182,10 +182,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           await prefetch.prefetch(job, objects);
           return {};
         },
-        get: async ({ record }) => {
+        get: async ({ record, standalone }) => {
           const run = runs.find(record);
           if (run === undefined) throw notRunning();
-          const saved = await run.save();
+          const saved = await run.save(standalone);
           return new WithBuffers({ saved: describeItemState(saved, 0) }, saved?.chunks ?? []);
         },
       },
