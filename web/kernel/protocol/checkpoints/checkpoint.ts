@@ -16,6 +16,10 @@ import {
 
 /** The media type of a state object. Members drop no other type when a checkpoint is replaced. */
 export const checkpointType = 'application/x-lull-checkpoint';
+/** The type of a state that stays in its author's store: it is evictable, and never replicated. */
+export const localStateType = `${checkpointType};local`;
+export const isLocalState = (object: { readonly type: string } | undefined): boolean =>
+  object?.type.startsWith(localStateType) === true;
 
 const fields = {
   job: jobIdSchema,
@@ -46,6 +50,8 @@ export const checkpointSchema = v.strictObject({
 export type Checkpoint = v.InferOutput<typeof checkpointSchema>;
 export const newCheckpointSchema = v.strictObject(fields);
 export type NewCheckpoint = v.InferOutput<typeof newCheckpointSchema>;
+/** Which computation a state belongs to, and how far that has got. */
+export type CheckpointPosition = Omit<NewCheckpoint, 'before' | 'object'>;
 
 /** Who computed an item and for how long, given the last checkpoint of each donor's run. */
 export function computeTimeByDonor<One extends Pick<Checkpoint, 'step' | 'by'>>(
@@ -86,3 +92,9 @@ export const objectsOf = ({
   before,
   object,
 }: Pick<Checkpoint, 'before' | 'object'>): ObjectId[] => [...(before ?? []), object];
+
+/** The inverse of `objectsOf`. */
+export const chainOf = (objects: readonly ObjectId[]): Pick<Checkpoint, 'before' | 'object'> => ({
+  object: objects.at(-1)!,
+  ...(objects.length > 1 && { before: objects.slice(0, -1) }),
+});

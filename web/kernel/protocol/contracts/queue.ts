@@ -222,6 +222,12 @@ export const queueContract = contract({
         v.strictObject({ ...checkpoints.entries, ends: checkpoints.entries.checkpoints }),
       ),
     },
+    /** This donor's checkpoints of states that only its own store has, one for each item. */
+    localCheckpoints: {
+      /** Durable before the reply. Deletes the state that it replaces. */
+      replace: operation('local', newCheckpointSchema, empty),
+      query: operation('local', itemsOfJob, checkpoints),
+    },
     /**
      * In a job checked by intervals: the chain of checkpoints that leads to this one. `query` asks
      * one member, `lookup` all.

@@ -1,6 +1,7 @@
 // Contract of the scheduler service, which picks this tab's next work and, while this tab is the
 // steward, keeps the queue filled.
 import * as v from 'valibot';
+import { checkpointSchema } from '../checkpoints/checkpoint.ts';
 import { contract, operation } from '../contract.ts';
 import { groupPeersMax } from '../../limits.ts';
 import {
@@ -41,6 +42,7 @@ const runningItemSchema = v.strictObject({
 });
 export type RunningItem = v.InferOutput<typeof runningItemSchema>;
 
+export const offeredStatesMax = 8;
 export const receiptsMax = 500;
 
 /** What this machine did for one job. */
@@ -165,6 +167,17 @@ export const schedulerContract = contract({
     },
     /** Stops an orphaned run that the job's home does not need. */
     orphans: { delete: operation('local', v.strictObject({ record: recordIdSchema }), empty) },
+    /** The states of unfinished items that only the receiver has. */
+    states: {
+      /** Its local checkpoints of these items, if its upload allowance lets the sender fetch them. */
+      query: operation(
+        'member',
+        v.strictObject({ job: jobIdSchema, range: rangeSchema }),
+        v.strictObject({ checkpoints: listOf(checkpointSchema, offeredStatesMax) }),
+      ),
+      /** Starts the handover of all running items, which keep running. */
+      submit: operation('local', empty, empty),
+    },
     /** A job's status. */
     standings: {
       /** As the receiver sees it. */
@@ -220,6 +233,8 @@ export const schedulerContract = contract({
     /** This tab's long runs whose items are not leased to its group. */
     orphans: announcedRunsSchema,
     handOver: handOverSchema,
+    /** Whether closing the tab would take much work with it that a handover could save. */
+    unsent: v.strictObject({ isMuch: v.boolean() }),
     /** This tab's contribution since it was opened, counted like its receipts. */
     given: v.strictObject({
       parts: natural,

@@ -135,6 +135,19 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           jobs.get(job)?.sharding && (await fetchRemoteCheckpoints(context, job, range)),
         ),
     },
+    localCheckpoints: {
+      replace: async (fresh) => {
+        await whenLoaded();
+        await checkpoints.replaceLocal(fresh);
+        return {};
+      },
+      query: async ({ job, range: [first, end] }) => {
+        await whenLoaded();
+        return {
+          checkpoints: checkpoints.localOf(job).filter(({ item }) => first <= item && item < end),
+        };
+      },
+    },
     trails: {
       query: (head) => ({ checkpoints: checkpoints.trail(head) }),
       lookup: async (head) => ({ checkpoints: await checkpoints.queryGroupTrail(head) }),

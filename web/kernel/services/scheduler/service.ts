@@ -110,6 +110,15 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
           return {};
         },
       },
+      states: {
+        query: async ({ job, range }) => ({
+          checkpoints: await donor.checkpoints.offer(job, range),
+        }),
+        submit: () => {
+          void donor.checkpoints.handOverAll();
+          return {};
+        },
+      },
       standings: {
         get: ({ job }) => localStatus(job),
         query: ({ job }) => groupJobStatus(context, job, members, () => localStatus(job)),

@@ -92,7 +92,7 @@ export function createObjectHandlers(
         const ids = requested.filter(
           (id) => type === undefined || store.facts(id)?.type.split(';')[0] === type,
         );
-        await admission.ban(ids);
+        await admission.ban(ids, uploads.isInUse);
         return {};
       },
       query: async ({ of, after, max, named }) => {

@@ -15,6 +15,7 @@ import { isResultType } from '../../../formats/result-metadata.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { expiryGraceMs, slowTransferMsMax } from '../../../limits.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
@@ -297,7 +298,7 @@ export class ObjectReader {
 
   /** The author's tabs, if the object is staged and cannot be read without them yet. */
   #uploadersOf(id: ObjectId, manifest: ObjectManifest): Member[] {
-    if (!isStaged(manifest)) return [];
+    if (!isStaged(manifest) || isLocalState(manifest)) return [];
     const others = this.holdings.of(id).filter(({ identity }) => identity !== manifest.by);
     const { online, k } = objectHealthOf(others, 1);
     if (online >= k) return [];
@@ -497,8 +498,10 @@ export class ObjectReader {
     if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
+    // Nothing would delete another donor's local state here.
     const isOnlyCached =
-      this.remoteReader.isHinted(id) && isResultType(manifest.type) && isSmall(manifest);
+      isLocalState(manifest) ||
+      (this.remoteReader.isHinted(id) && isResultType(manifest.type) && isSmall(manifest));
     if (isOnlyCached || !(await this.store.storeManifest(id, bytes, manifest)).ok)
       this.#unstored.put(id, [bytes]);
     return found;

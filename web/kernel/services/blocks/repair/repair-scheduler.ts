@@ -10,6 +10,7 @@ import {
   stewardDelayMs,
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { Timer } from '../../../runtime/timer.ts';
@@ -267,6 +268,7 @@ export class RepairScheduler {
 
   /** Whether this tab holds part of the object, and so shares responsibility for its repair. */
   #holds(id: ObjectId): boolean {
+    if (isLocalState(this.store.facts(id))) return false;
     return (
       this.holdings.ownSlots(id).length > 0 ||
       (this.store.hasAllSegments(id) && !this.isForeign(id))

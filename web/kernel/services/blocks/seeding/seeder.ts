@@ -1,6 +1,7 @@
 // The uploads of this tab's staged objects. A staged object is hashed and stored here first, so that
 // it has an id, and can be read, before any of it has been sent.
 import type { ObjectId } from '../../../lib/ids.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import { isStaged } from '../coding/layout.ts';
 import { copiesOf } from '../holdings/object-health.ts';
 import type { PlacedObject } from '../write/slice-placer.ts';
@@ -32,7 +33,7 @@ export class Seeder {
     const { store, bus } = this.deps;
     const [manifest, bytes] = [store.manifest(id), store.manifestBytes(id)];
     if (manifest?.by !== bus.self.identity || bytes === undefined || !isStaged(manifest)) return;
-    if (this.#running.has(id) || this.#attempted.has(id)) return;
+    if (isLocalState(manifest) || this.#running.has(id) || this.#attempted.has(id)) return;
     if (this.isReplicated(id) || !store.hasAllSegments(id)) return;
     const seeding = new Seeding(this.deps, id, { manifest, bytes });
     const done = this.#follow(id, manifest.size, seeding).finally(() => this.#running.delete(id));

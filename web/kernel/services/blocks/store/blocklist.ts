@@ -43,12 +43,13 @@ export class Blocklist {
     await this.store.dropObjects(gone);
   }
 
-  async ban(ids: readonly ObjectId[]): Promise<void> {
+  /** `isInUse`: whether a running put needs the slice. */
+  async ban(ids: readonly ObjectId[], isInUse?: (hash: string) => boolean): Promise<void> {
     for (const id of ids) {
       this.#banned.add(id);
       evictOldest(this.#banned, bannedMax);
     }
-    await this.store.dropObjects(ids);
+    await this.store.dropObjects(ids, isInUse);
   }
 
   async dropBundled(results: readonly { id: ObjectId; by: IdentityId }[]): Promise<void> {

@@ -1,6 +1,7 @@
 // Chooses what a full store evicts, and in which order. Pure.
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { manifestsMax } from '../../../limits.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
 import type { SliceMeta } from './slice-persistence.ts';
 import type { Slot } from '../holdings/slot-types.ts';
@@ -27,8 +28,8 @@ export interface StoreContents {
 }
 
 /**
- * Evictable slices in order: expired ones, cached copies, then surplus slots. Slices that are
- * needed are never included.
+ * Evictable slices in order: expired ones, cached copies, surplus slots, then local states. A slice
+ * may come twice. Slices that are needed are never included.
  */
 export function* evictableSlices(
   { slices, referrers, catalog, identity }: StoreContents,
@@ -36,16 +37,19 @@ export function* evictableSlices(
   wall: number,
 ): Iterable<string> {
   for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
-  const isEvictable = (id: ObjectId) => catalog.facts(id)?.by !== identity || policy.readable(id);
-  for (const [hash, meta] of slices) {
-    if (
-      meta.expires > wall &&
-      meta.pinned &&
-      meta.orphanUntil === null &&
-      [...(referrers.get(hash) ?? [])].every(isEvictable)
-    )
-      yield hash;
+  function* cached(isEvictable: (id: ObjectId) => boolean): Iterable<string> {
+    for (const [hash, meta] of slices) {
+      if (
+        meta.expires > wall &&
+        meta.pinned &&
+        meta.orphanUntil === null &&
+        [...(referrers.get(hash) ?? [])].every(isEvictable)
+      )
+        yield hash;
+    }
   }
+  const isCopy = (id: ObjectId) => catalog.facts(id)?.by !== identity || policy.readable(id);
+  yield* cached(isCopy);
   for (const id of catalog.ids()) {
     const segments = catalog.facts(id)!.segments;
     for (const slot of catalog.slots(id)) {
@@ -59,6 +63,7 @@ export function* evictableSlices(
       }
     }
   }
+  yield* cached((id) => isLocalState(catalog.facts(id)) || isCopy(id));
 }
 
 export const manifestsFit = (catalog: ObjectCatalog, bytes: number) =>

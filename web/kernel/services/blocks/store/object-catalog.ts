@@ -2,6 +2,7 @@
 // complete.
 import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { codingsPerObjectMax } from '../../../limits.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import { indexesOf, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
@@ -188,7 +189,8 @@ export class ObjectCatalog {
     isRetained: (hash: string) => boolean,
   ): { added: Slot[]; removed: Slot[] } {
     const entry = this.#objects.get(id);
-    if (entry === undefined) return { added: [], removed: [] };
+    // A local state may share its slices with an upload, but is never announced.
+    if (entry === undefined || isLocalState(entry.facts)) return { added: [], removed: [] };
     const slots: Slot[] = [];
     for (const layout of this.layouts(id)) {
       // Checked from the end: slices arrive in order, so an incomplete slot is detected

@@ -8,6 +8,7 @@ import {
   segmentBytesMax,
   smallBytesMax,
 } from '../../../limits.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Coder } from '../../../platform.ts';
 import {
@@ -221,7 +222,7 @@ export class ObjectUpload {
       k > 1 || !storesLocally,
     );
     // A reader that is waiting for the segment will request it next.
-    void this.store.cache(hash, [bytes], true);
+    if (!isLocalState(this.settings)) void this.store.cache(hash, [bytes], true);
     const slices = await this.#slicesOf(hash, bytes);
     const writingSlot =
       k > 1 && storesLocally

@@ -82,6 +82,7 @@ export function createUploads(
     abort,
     abortIdle,
     discard,
+    isInUse: refCounts.has,
     onPlaced,
     clear: () => puts.clear(),
   };

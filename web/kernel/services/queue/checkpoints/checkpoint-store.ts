@@ -7,6 +7,8 @@
 // further checkpoint. One more checkpoint, from another donor, is retained in case the furthest is
 // unavailable or unusable. A job checked by intervals also retains up to 48 that lead to the
 // furthest, and a job with lanes retains checkpoints for each of an item's eight newest lanes.
+//
+// This donor's local checkpoints are stored and swept like the others, but never replicated.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
@@ -38,6 +40,7 @@ const queryTimeoutMs = 2_000;
 const learnedMax = 10_000;
 const table = 'meta';
 const prefix = 'checkpoint/';
+const localSuffix = '/local';
 
 /** Includes the round, because a new round restarts the item. */
 const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>) =>
@@ -99,12 +102,8 @@ export class CheckpointStore {
         'conflict',
         'The checkpoint builds on a state that was replaced by a later one.',
       );
-    const { self, platform } = this.context;
-    const unsigned = { ...fresh, by: self.identity };
-    const checkpoint = {
-      ...unsigned,
-      signature: await platform.signer.sign(checkpointStatement(unsigned)),
-    };
+    const { self } = this.context;
+    const checkpoint = await this.#sign(fresh);
     const peers = [{ peer: self.peer, identity: self.identity }, ...this.#others()];
     const needed = Math.min(ackStoresMin, new Set(peers.map(({ identity }) => identity)).size);
     const acknowledgers = new Set<string>();
@@ -162,9 +161,32 @@ export class CheckpointStore {
     );
   }
 
-  /** This tab's checkpoints for these items. */
+  /** Durable when this resolves. @throws FaultError */
+  async replaceLocal(fresh: NewCheckpoint): Promise<void> {
+    const key = keyOf(fresh) + localSuffix;
+    const checkpoint = await this.#sign(fresh);
+    if (!this.#byItem.has(key) && !this.#hasCapacity(checkpoint.by))
+      throw new FaultError('overloaded', 'This tab has reached its checkpoint limit.');
+    unwrap(await this.#write([{ table, key, value: encodeWire([checkpoint]) }]));
+    const replaced = this.#byItem.get(key)?.flatMap(objectsOf) ?? [];
+    this.#byItem.set(key, [checkpoint]);
+    this.#dropObjects(replaced.filter((object) => !objectsOf(checkpoint).includes(object)));
+  }
+
+  has(job: JobId): boolean {
+    return [...this.#byItem.values()].some(([one]) => one?.job === job);
+  }
+
+  localOf(job: JobId): Checkpoint[] {
+    return [...this.#byItem].flatMap(([key, list]) =>
+      list[0]?.job === job && key.endsWith(localSuffix) ? list : [],
+    );
+  }
+
+  /** This tab's replicas of the checkpoints for these items. */
   of(job: JobId, [first, end]: Range): Checkpoint[] {
-    return [...this.#byItem.values()]
+    return [...this.#byItem]
+      .flatMap(([key, list]) => (key.endsWith(localSuffix) ? [] : [list]))
       .filter(([one]) => one?.job === job && one.item >= first && one.item < end)
       .flatMap((all) => [...new Set([...furthestCheckpoints(all), ...runSegmentEnds(all)])])
       .slice(0, checkpointsPerReplyMax);
@@ -249,21 +271,20 @@ export class CheckpointStore {
 
   /** Deletes the checkpoints of items that are decided or in a later round, and of ended jobs. */
   async sweep(among: (one: Checkpoint) => boolean = () => true): Promise<void> {
-    const gone = new Map<string, readonly Checkpoint[]>();
+    const gone: string[] = [];
     for (const [key, list] of this.#byItem) {
       const [one] = list;
       if (one === undefined || !among(one)) continue;
       const round = this.deps.wants(one.job) ? await this.deps.roundOf(one.job, one.item) : null;
-      if (round === null || (round !== undefined && round > one.round)) gone.set(key, list);
+      if (round === null || (round !== undefined && round > one.round)) gone.push(key);
     }
-    if (gone.size === 0) return;
-    const written = await this.#write(
-      [...gone.keys()].map((key) => ({ table, key, delete: true })),
-    );
+    if (gone.length === 0) return;
+    const written = await this.#write(gone.map((key) => ({ table, key, delete: true })));
     // Otherwise the next sweep tries again.
     if (!written.ok) return;
-    for (const key of gone.keys()) this.#byItem.delete(key);
-    this.#dropObjects([...gone.values()].flat().flatMap(objectsOf));
+    // Read only now, because a checkpoint may have been replaced during the write.
+    this.#dropObjects(gone.flatMap((key) => this.#byItem.get(key) ?? []).flatMap(objectsOf));
+    for (const key of gone) this.#byItem.delete(key);
   }
 
   /** A second tab of the profile does not write to the store. */
@@ -286,6 +307,12 @@ export class CheckpointStore {
     let ofOne = 0;
     for (const list of this.#byItem.values()) if (list.some((one) => one.by === by)) ofOne++;
     return this.#byItem.size < checkpointsMax && ofOne < checkpointsPerIdentityMax;
+  }
+
+  async #sign(fresh: NewCheckpoint): Promise<Checkpoint> {
+    const { self, platform } = this.context;
+    const unsigned = { ...fresh, by: self.identity };
+    return { ...unsigned, signature: await platform.signer.sign(checkpointStatement(unsigned)) };
   }
 
   #isSigned(checkpoint: Checkpoint): Promise<boolean> {

@@ -79,7 +79,7 @@ export class RecordSweeper {
     // Only the root ledger says when items that have left this group no longer need their
     // checkpoints.
     for (const job of jobs.values())
-      if (job.partial && isDormant(job) && checkpoints.of(job.id, [0, job.items]).length > 0)
+      if (job.partial && isDormant(job) && checkpoints.has(job.id))
         void context.ask(ledgerContract, 'finds', 'lookup', { job: job.id });
     // Soon after the start, a job may be unknown only because it is still in flight.
     if (now - this.#startedAt >= unknownJobMs) await checkpoints.sweep();

@@ -20,7 +20,8 @@ import {
   type RunningItem,
 } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
-import type { RunCheckpointer, CheckpointManager } from '../checkpoints/checkpointer.ts';
+import type { CheckpointManager } from '../checkpoints/checkpointer.ts';
+import type { RunCheckpointer } from '../checkpoints/run-checkpointer.ts';
 
 const roundsMax = 5;
 /** Another round would save less time than the claim takes. */
@@ -90,15 +91,14 @@ export class ItemMigrator {
   }
 
   items(job: JobId): RunningItem[] {
-    const now = this.context.platform.clock.now();
     return this.#current
       .filter((one) => one.job === job)
       .slice(0, statusRunsMax)
-      .map(({ item, progress, record, saver, since }) => ({
+      .map(({ item, progress, record, saver }) => ({
         item,
         progress,
         moving: this.#moving.has(record),
-        ...saver.atRisk(now - since),
+        ...saver.atRisk(),
       }));
   }
 
@@ -135,6 +135,14 @@ export class ItemMigrator {
       oldest,
       (target) => target !== undefined && target.itemMs * speedupMin <= itemMs,
     );
+  }
+
+  /** Stops and releases a running part. `target` gets a head start on it. */
+  yieldTo(record: RecordId, target: PeerId | undefined): void {
+    const one = this.#current.find((each) => each.record === record);
+    if (one === undefined) return;
+    if (target !== undefined) evictOldest(this.#targets.set(record, target), statusRunsMax);
+    this.host.leave(one.job, one.item);
   }
 
   /** Removes and returns the peer that should get a released part. */
@@ -197,9 +205,7 @@ export class ItemMigrator {
       fastest !== undefined && (await this.#preCopy(one, fastest.peer)) ? fastest : undefined;
     this.#moving.delete(record);
     if (!accepts(target) || this.#find(job, item)?.saver !== one.saver) return;
-    if (target !== undefined) this.#targets.set(record, target.peer);
-    evictOldest(this.#targets, statusRunsMax);
-    this.host.leave(job, item);
+    this.yieldTo(record, target?.peer);
   }
 
   async #fastestFree(job: JobId): Promise<MigrationTarget | undefined> {

@@ -1,94 +1,121 @@
-// Uploads the chunks of an item's state as objects, and counts the bytes for the upload budget and
-// the handover progress.
+// Uploads the states of one run, and announces their checkpoints. A state is a list of chunks: a
+// full state, then increments. Each chunk is uploaded once, and those inherited from the previous
+// donor not at all.
+import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
-import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
-import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
+import {
+  chainOf,
+  checkpointType,
+  type Checkpoint,
+  type CheckpointPosition,
+} from '../../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { SavedState } from '../../../protocol/contracts/executor.ts';
+import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../service.ts';
+import { putChunk } from './put-chunk.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';
 
-/** For one segment, so that a large state gets through a slow line too. */
-const timeoutMs = 120_000;
-
-interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires'> {
-  readonly type: string;
-  readonly owner: JobManifest['submitter'];
+export interface ItemState extends Pick<NonNullable<SavedState>, 'before' | 'inherited'> {
+  readonly position: CheckpointPosition;
+  readonly chunks: readonly Uint8Array[];
 }
-type StoredChunk = { readonly id: ObjectId; readonly copies: number } | undefined;
 
 export class StateUpload {
+  /** The chunks that this run has stored as objects, by their number. */
+  readonly #stored = new Map<number, ObjectId>();
+  /** False once stores have dropped something that the state was built on. */
+  #inherits = true;
+  #acknowledged: CheckpointPosition | undefined;
   /** How much of the current chunk has been uploaded. */
-  sentBytes = 0;
+  #sentBytes = 0;
 
   constructor(
     private readonly bus: Bus,
     private readonly manifest: JobManifest,
     private readonly budget: CheckpointUploadBudget,
+    /** The group's checkpoints that the run may resume from. */
+    private readonly replicated: readonly Checkpoint[],
   ) {}
 
-  /**
-   * `mark` makes the object new even if an equal one was dropped before. Undefined if no store
-   * accepts it.
-   */
-  async store(mark: string, chunk: Uint8Array): Promise<ObjectId | undefined> {
+  /** Whether others have this state, or a later one. */
+  isSent({ position: { item, step }, chunks, inherited }: ItemState): boolean {
+    return (
+      chunks.length === inherited.length ||
+      (this.#acknowledged?.item === item && this.#acknowledged.step >= step)
+    );
+  }
+
+  unsentBytes({ before, chunks, inherited }: ItemState): number {
+    const unsent = chunks.filter(
+      (_, index) =>
+        !this.#stored.has(before + index) && !(this.#inherits && index < inherited.length),
+    );
+    return Math.max(0, totalLength(unsent) - this.#sentBytes);
+  }
+
+  /** Resolves to true once others can resume from this state. One call at a time. */
+  async send(state: ItemState): Promise<boolean> {
+    if (this.isSent(state)) return true;
+    const { position } = state;
+    // The item had to restart, and members would drop its checkpoints until it has caught up.
+    const ahead = this.replicated.filter(
+      ({ item, step }) => item === position.item && step >= position.step,
+    );
+    if (ahead.length > 1 || !this.budget.allows(this.unsentBytes(state))) return false;
+    const objects = await this.#objectsOf(state);
+    if (objects === undefined) return false;
+    const checkpoint = { ...position, ...chainOf(objects) };
+    const reply = await this.bus.ask(queueContract, 'checkpoints', 'create', checkpoint);
+    if (!reply.ok && reply.fault.code === 'conflict') {
+      this.#stored.clear();
+      this.#inherits = false;
+    }
+    if (!reply.ok || !reply.value.body.kept) return false;
+    this.#acknowledged = position;
+    return true;
+  }
+
+  /** Stores the chunks that others lack. Undefined if no store accepts them. */
+  async #objectsOf({
+    position,
+    before,
+    chunks,
+    inherited,
+  }: ItemState): Promise<ObjectId[] | undefined> {
+    for (const number of this.#stored.keys()) if (number < before) this.#stored.delete(number);
+    const objects: ObjectId[] = [];
+    for (const [index, chunk] of chunks.entries()) {
+      const inheritedObject =
+        this.#inherits && !this.#stored.has(before + index) ? inherited[index] : undefined;
+      if (inheritedObject !== undefined && (await this.#isHeld(inheritedObject))) {
+        objects.push(inheritedObject);
+        continue;
+      }
+      const object =
+        this.#stored.get(before + index) ??
+        (await this.#store(`step=${position.step};piece=${index}`, chunk));
+      if (object === undefined) return undefined;
+      this.#stored.set(before + index, object);
+      objects.push(object);
+    }
+    return objects;
+  }
+
+  /** `mark` makes the object new even if an equal one was dropped before. */
+  async #store(mark: string, chunk: Uint8Array): Promise<ObjectId | undefined> {
     const { expires, submitter: owner } = this.manifest;
     const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };
-    const stored = await (chunk.length > segmentBytes
-      ? this.#putInSegments(settings, chunk)
-      : this.#putWhole(settings, chunk));
-    this.sentBytes = 0;
+    const stored = await putChunk(this.bus, settings, chunk, (bytes) => (this.#sentBytes += bytes));
+    this.#sentBytes = 0;
     if (stored !== undefined) this.budget.recordUpload(chunk.length, stored.copies);
     return stored?.id;
   }
 
   /** Whether others could still read the object without this tab. */
-  async isHeld(id: ObjectId): Promise<boolean> {
+  async #isHeld(id: ObjectId): Promise<boolean> {
     const health = await this.bus.ask(blocksContract, 'objects', 'lookup', { id });
     return health.ok && health.value.body.copies > 0;
-  }
-
-  async #putWhole(settings: ObjectSettings, chunk: Uint8Array): Promise<StoredChunk> {
-    const stored = await this.bus.ask(
-      blocksContract,
-      'objects',
-      'insert',
-      { ...settings, segments: [0] },
-      { buffers: [chunk], timeoutMs },
-    );
-    return stored.ok ? stored.value.body : undefined;
-  }
-
-  async #putInSegments(settings: ObjectSettings, chunk: Uint8Array): Promise<StoredChunk> {
-    const begun = await this.bus.ask(blocksContract, 'puts', 'create', settings);
-    if (!begun.ok) return undefined;
-    const { put } = begun.value.body;
-    let next = 0;
-    const send = async (): Promise<boolean> => {
-      while (next < chunk.length) {
-        const segment = chunk.subarray(next, (next += segmentBytes));
-        if (
-          !(
-            await this.bus.ask(
-              blocksContract,
-              'puts',
-              'insert',
-              { put, data: 0 },
-              { buffers: [segment], timeoutMs },
-            )
-          ).ok
-        )
-          return false;
-        this.sentBytes += segment.length;
-      }
-      return true;
-    };
-    const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
-    const stored = sent.every(Boolean)
-      ? await this.bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs })
-      : undefined;
-    if (stored?.ok === true) return stored.value.body;
-    await this.bus.ask(blocksContract, 'puts', 'delete', { put });
-    return undefined;
   }
 }

@@ -53,6 +53,7 @@ const commitsMax = (workers: number) => 2 * workers + 4;
 export class DonorLoop {
   readonly contribution = new ContributionCounter();
   readonly receipts: ReceiptStore;
+  readonly checkpoints: CheckpointManager;
   readonly migrator: ItemMigrator;
   readonly supervisor: RunSupervisor;
   readonly #committer: Committer;
@@ -103,12 +104,10 @@ export class DonorLoop {
     this.#deferral = new ItemDeferral(context, clock, () => view.members);
     this.#unloadable = new UnloadableReporter(clock, context, this.#committer, this.#backoff);
     this.#pacer = new ClaimPacer(clock, () => this.#pump());
-    const checkpoints = new CheckpointManager(
-      context,
-      () => view.resources?.limits.uploadMiBPerDay ?? 0,
-      () => view.resources?.today.uploadMiB ?? 0,
+    this.checkpoints = new CheckpointManager(context, view, (record, peer) =>
+      this.migrator.yieldTo(record, peer),
     );
-    this.migrator = new ItemMigrator(context, checkpoints, {
+    this.migrator = new ItemMigrator(context, this.checkpoints, {
       members: () => view.members,
       isFreeFor: (id) => this.counts().running < view.workers && this.#mayStart(view.jobs.get(id)),
       mayMove: (job) => view.jobs.has(job) && !isVoted(view.jobs.get(job)!.manifest),
@@ -127,7 +126,7 @@ export class DonorLoop {
     this.#preemptor = new LongRunPreemptor(context, view, parts, () => this.#runnableJobs());
     this.#runner = new PartRunner(context, {
       backoff: this.#backoff,
-      checkpoints,
+      checkpoints: this.checkpoints,
       committer: this.#committer,
       contribution: this.contribution,
       deferral: this.#deferral,
@@ -166,6 +165,7 @@ export class DonorLoop {
   }
 
   setRunning(running: readonly Running[]): void {
+    this.checkpoints.setRunning(running);
     for (const run of running) {
       const part = this.#parts.get(run.record);
       if (part === undefined) continue;
@@ -302,6 +302,7 @@ export class DonorLoop {
     this.#parts.releaseBeyond(this.#claimsMax());
     void this.#preemptor.tick();
     this.#verifier.tick(this.#view.jobs, this.#view.members);
+    this.checkpoints.tick();
     this.migrator.tick();
   }
 

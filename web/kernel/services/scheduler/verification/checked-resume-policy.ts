@@ -17,7 +17,7 @@ import type { ServiceContext } from '../../../service.ts';
 import { checkVerdictOf, type CheckRunner } from './check-runner.ts';
 import type { Committer } from '../commit/committer.ts';
 import { chooseLane, type LaneFacts } from './choose-lane.ts';
-import type { ResumePolicy } from '../checkpoints/checkpointer.ts';
+import type { ResumePolicy } from '../checkpoints/run-checkpointer.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
 import { hasLanes } from '../../../formats/job-rules.ts';
 

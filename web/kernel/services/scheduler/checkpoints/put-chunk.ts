@@ -1,0 +1,51 @@
+// Stores one chunk of an item's state as an object.
+import type { ObjectId } from '../../../lib/ids.ts';
+import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../service.ts';
+
+/** For one segment, so that a large state gets through a slow line too. */
+const timeoutMs = 120_000;
+
+interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires'> {
+  readonly type: string;
+  readonly owner?: JobManifest['submitter'];
+  readonly staged?: true;
+}
+
+/** Undefined if no store accepts it. */
+export async function putChunk(
+  bus: Bus,
+  settings: ObjectSettings,
+  chunk: Uint8Array,
+  onSent?: (bytes: number) => void,
+): Promise<{ readonly id: ObjectId; readonly copies: number } | undefined> {
+  if (chunk.length <= segmentBytes && !settings.staged) {
+    const request = { ...settings, segments: [0] };
+    const options = { buffers: [chunk], timeoutMs };
+    const stored = await bus.ask(blocksContract, 'objects', 'insert', request, options);
+    return stored.ok ? stored.value.body : undefined;
+  }
+  const begun = await bus.ask(blocksContract, 'puts', 'create', settings);
+  if (!begun.ok) return undefined;
+  const { put } = begun.value.body;
+  let next = 0;
+  const send = async (): Promise<boolean> => {
+    while (next < chunk.length) {
+      const segment = chunk.subarray(next, (next += segmentBytes));
+      const options = { buffers: [segment], timeoutMs };
+      const added = await bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, options);
+      if (!added.ok) return false;
+      onSent?.(segment.length);
+    }
+    return true;
+  };
+  const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
+  const stored = sent.every(Boolean)
+    ? await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs })
+    : undefined;
+  if (stored?.ok === true) return stored.value.body;
+  await bus.ask(blocksContract, 'puts', 'delete', { put });
+  return undefined;
+}
