@@ -1,7 +1,7 @@
 // Mounts the dashboard and maps each route to its page.
 import { StrictMode, useDeferredValue } from 'react';
 import { createRoot, type Root } from 'react-dom/client';
-import { confirmCloseDuringHandover } from './donate/handover-notice.tsx';
+import { confirmCloseWithUnsentWork } from './donate/handover-notice.tsx';
 import { HomePage } from './donate/home-page.tsx';
 import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
@@ -57,7 +57,7 @@ const OperatorPage = lazyPage(() =>
  */
 export function mountDashboard(container: HTMLElement, deps: DashboardDeps): Root {
   notifyWhenDone(deps.snapshots, navigate);
-  confirmCloseDuringHandover(deps.snapshots);
+  confirmCloseWithUnsentWork(deps);
   showStateInTitle(deps.snapshots);
   const root = createRoot(container);
   root.render(

@@ -64,6 +64,7 @@ export interface DashboardSnapshot {
   readonly jobs: readonly JobSummary[] | null;
   readonly contributed: PublicationOf<typeof schedulerContract, 'given'>;
   readonly handOver: Timestamped<PublicationOf<typeof schedulerContract, 'handOver'>> | null;
+  readonly hasMuchUnsent: boolean;
   readonly storageUsage: PublicationOf<typeof blocksContract, 'usage'> | null;
   readonly links: readonly LinkInfo[];
   /**
@@ -120,6 +121,7 @@ export function createSnapshotStore(): SnapshotStore {
     jobs: null,
     contributed: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
     handOver: null,
+    hasMuchUnsent: false,
     storageUsage: null,
     links: [],
     relay: null,
@@ -165,6 +167,7 @@ export function connectSnapshots(
     }),
     bus.watch(ledgerContract, 'jobs', ({ jobs }) => soon({ jobs })),
     bus.watch(schedulerContract, 'given', (contributed) => soon({ contributed })),
+    bus.watch(schedulerContract, 'unsent', ({ isMuch }) => immediately({ hasMuchUnsent: isMuch })),
     bus.watch(schedulerContract, 'handOver', (handOver) =>
       immediately({ handOver: timed(handOver) }),
     ),

@@ -25,6 +25,8 @@ export interface DonorSource {
    * Computes one of the user's jobs to its end even while the machine is in use; null cancels that.
    */
   anyway(job: JobId | null): Promise<void>;
+  /** Starts handing over the running items. The snapshot's `handOver` has the outcome. */
+  handOver(): Promise<void>;
   /** This machine's receipts, the latest job first. */
   receipts(): Promise<readonly Receipt[]>;
   /**
@@ -55,6 +57,9 @@ export function donorSource(bus: () => Bus): DonorSource {
     async anyway(job) {
       const reply = await bus().ask(resourcesContract, 'anyway', 'replace', { job });
       if (!reply.ok) throw new Error(reply.fault.message);
+    },
+    async handOver() {
+      await bus().ask(schedulerContract, 'states', 'submit', {});
     },
     async receipts() {
       const reply = await bus().ask(schedulerContract, 'receipts', 'query', {});

@@ -9,9 +9,9 @@ export function formatHandover({
   leftBytes,
 }: HandoverProgress): string {
   if (state === 'done')
-    return `Unfinished work was handed over in ${duration(ms)}. Other donors continue from there.`;
+    return `Unfinished work was handed over in ${duration(ms)}. Other donors can continue from there.`;
   if (state === 'failed')
-    return 'Unfinished work could not be handed over. Other donors continue from its last checkpoint.';
+    return 'Unfinished work could not be handed over. Other donors can continue from its last checkpoint.';
   const sent = totalBytes - leftBytes;
   const left =
     sent > 0 && leftBytes > 0

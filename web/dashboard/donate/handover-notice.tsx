@@ -1,11 +1,10 @@
-import { useSnapshot } from '../shell/deps.ts';
+import { useSnapshot, type DashboardDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import type { SnapshotStore } from '../snapshot-store.ts';
 import { formatHandover } from './handover-message.ts';
 
 const shownForMs = 60_000;
 
-/** Explains why the tab is still uploading after work has stopped, and then shows the outcome. */
+/** Explains why the tab should stay open during a handover, and then shows the outcome. */
 export function HandoverNotice({ now }: { now: number }) {
   const handOver = useSnapshot((snapshot) => snapshot.handOver);
   if (handOver === null || now - handOver.atMs > shownForMs) return null;
@@ -16,15 +15,18 @@ export function HandoverNotice({ now }: { now: number }) {
   );
 }
 
-const warn = (event: Event) => event.preventDefault();
-
 /**
  * A closing tab gets no time to send anything, so the page can only have the browser ask for
- * confirmation.
+ * confirmation. The handover then proceeds if the donor stays.
  */
-export function confirmCloseDuringHandover(snapshots: SnapshotStore): void {
-  snapshots.subscribe(({ handOver }) => {
-    if (handOver?.value.state === 'sending') addEventListener('beforeunload', warn);
-    else removeEventListener('beforeunload', warn);
+export function confirmCloseWithUnsentWork({ snapshots, donor }: DashboardDeps): void {
+  const confirm = (event: Event) => {
+    event.preventDefault();
+    if (snapshots.getState().hasMuchUnsent) void donor.handOver();
+  };
+  snapshots.subscribe(({ handOver, hasMuchUnsent }) => {
+    if (hasMuchUnsent || handOver?.value.state === 'sending')
+      addEventListener('beforeunload', confirm);
+    else removeEventListener('beforeunload', confirm);
   });
 }
