@@ -95,7 +95,7 @@ export interface EngineContext extends Semantics {
   /** A monotonic clock, in milliseconds. */
   elapsed(): number;
   /** Yields to the event loop, so that messages from the page are handled. */
-  pause(): Promise<void>;
+  nextTurn(): Promise<void>;
 }
 
 export interface Engine {

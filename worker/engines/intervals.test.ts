@@ -25,7 +25,7 @@ test('every saved state follows from the one before it, and none with a flipped 
     asset: async () => new ArrayBuffer(0),
     log: () => undefined,
     elapsed: () => (now += 25),
-    pause: async () => {
+    nextTurn: async () => {
       const chunk = await program.save!(false);
       if (chunk) states.push([...(chunk.follows ? states.at(-1)! : []), concatBytes(chunk.parts)]);
     },

@@ -118,7 +118,7 @@ export class ItemRun {
         );
       if (end === 'stuck')
         throw new ProgramError('Stopped', 'Deadlock: the programs wait for each other.');
-      await (end === 'outside' ? bytes.fetchMissing() : context.pause());
+      await (end === 'outside' ? bytes.fetchMissing() : context.nextTurn());
       // The page has taken the state, and will terminate this Worker.
       if (this.#stopped) await new Promise(() => undefined);
     }

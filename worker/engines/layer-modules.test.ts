@@ -54,8 +54,8 @@ test('a module changes what a program reads, and its state starts over with each
 test('module state resumes in another sandbox, and the interval can be replayed', async () => {
   let [now, turns] = [0, 0];
   let paused: () => void;
-  const pause = async () => (++turns < 3 ? undefined : new Promise<void>(() => paused()));
-  const first = await opened(numbering, { elapsed: () => (now += 1_000), pause });
+  const nextTurn = async () => (++turns < 3 ? undefined : new Promise<void>(() => paused()));
+  const first = await opened(numbering, { elapsed: () => (now += 1_000), nextTurn });
   await new Promise<void>((resolve) => {
     paused = resolve;
     void first.run('abcdefgh', task);

@@ -32,12 +32,12 @@ const task = { index: 0 };
 function opened({
   program = stoppable,
   memoryMiB = 8,
-  pause = async (): Promise<void> => undefined,
+  nextTurn = async (): Promise<void> => undefined,
 } = {}): Promise<Program> {
   const bytes = cappedModule(program, pagesOf(memoryMiB));
   let now = 0;
   return engine.open({
-    ...{ url: '', code: 'tool', memoryMiB, epochMs: 0, seed: '0'.repeat(64), app: false, pause },
+    ...{ url: '', code: 'tool', memoryMiB, epochMs: 0, seed: '0'.repeat(64), app: false, nextTurn },
     shared: [{ role: 'stoppable', path: 'tool', bytes: bytes.length }],
     read: async () => Uint8Array.from(bytes),
     asset: () => Promise.reject(new Error('It has none.')),
@@ -49,7 +49,7 @@ function opened({
 
 /** The state after the first time slice, which ends at the bottom of the recursion. */
 async function savedState(): Promise<Uint8Array[]> {
-  const program = await opened({ pause: () => new Promise(() => paused()) });
+  const program = await opened({ nextTurn: () => new Promise(() => paused()) });
   let paused: () => void;
   await new Promise<void>((resolve) => {
     paused = resolve;

@@ -105,9 +105,9 @@ test('the result and the system call count of a version 2 job are unchanged', as
 test('its checkpoints are unchanged, and resume', async () => {
   const chunks: Uint8Array[] = [];
   let now = 0;
-  const pause = async (): Promise<void> =>
+  const nextTurn = async (): Promise<void> =>
     void chunks.push(concatBytes((await program.save!(false))!.parts));
-  const program = await openCommand(prepared, { elapsed: () => (now += 100), pause }, 'stoppable');
+  const program = await openCommand(prepared, { elapsed: () => (now += 100), nextTurn }, 'stoppable');
   const result = sha256(await program.run('input', { index: 3 }));
   expect(chunks.length).toBeGreaterThan(20);
   expect(sha256([result, chunks])).toMatchInlineSnapshot(

@@ -95,13 +95,13 @@ async function timed(
 ) {
   const states = [from ?? []];
   let now = 0;
-  const pause = async (): Promise<void> => {
+  const nextTurn = async (): Promise<void> => {
     const chunk = await program.save!(false);
     if (chunk) states.push([...(chunk.follows ? states.at(-1)! : []), concatBytes(chunk.parts)]);
   };
   const program = await openCommand(
     bytes,
-    { version: 3, ...job, elapsed: () => (now += stepMs), pause },
+    { version: 3, ...job, elapsed: () => (now += stepMs), nextTurn },
     'stoppable',
   );
   const { stdout } = (await program.run('', { index: 0 }, from)) as CommandResult;

@@ -51,7 +51,7 @@ async function opened(
     app: false,
     seed,
     elapsed: () => performance.now(),
-    pause: async () => undefined,
+    nextTurn: async () => undefined,
   };
   const program = await engine.open(around);
   program.setLayers?.(layers);

@@ -6,7 +6,7 @@ import { taskRuntime } from 'virtual:task-runtime';
 import {
   chatterBurstMax,
   chatterPerSecondMax,
-  isPausedMessage,
+  isStillMessage,
   parseWorkerRequest,
   parseSavedState,
   parseWorkerMessage,
@@ -17,7 +17,7 @@ import {
   type FrameToHost,
   type FrameToWorker,
   type HostToFrame,
-  type PausedMessage,
+  type StillMessage,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { isCodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
@@ -115,8 +115,8 @@ function relay(host: MessagePort): void {
       }
       return sendToPage(request);
     }
-    if (pendingSaves > 0 && isPausedMessage(data, job))
-      return host.postMessage({ t: 'still' } satisfies PausedMessage);
+    if (pendingSaves > 0 && isStillMessage(data, job))
+      return host.postMessage({ t: 'still' } satisfies StillMessage);
     const saved = parseSavedState(data, running, pendingSaves > 0);
     if (saved === 'wrong')
       return die('garbled', 'The code sent a saved state that was not requested.');

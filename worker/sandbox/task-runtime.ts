@@ -19,7 +19,7 @@ import {
   type FrameToWorker,
   type ImportableEngine,
   type SentSpan,
-  type PausedMessage,
+  type StillMessage,
   type WorkerToFrame,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { CodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
@@ -57,7 +57,7 @@ const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
   AbortSignal: typeof AbortSignal;
 };
 const post = scope.postMessage.bind(scope) as (
-  message: WorkerToFrame | PausedMessage | CodeCacheEntry,
+  message: WorkerToFrame | StillMessage | CodeCacheEntry,
   transfer?: Transferable[],
 ) => void;
 const clockNow = performance.now.bind(performance);
@@ -253,7 +253,7 @@ async function open({
       ...(seeded && { seeded }),
       app: job.app === true,
       elapsed: clockNow,
-      pause,
+      nextTurn,
     };
     provideRandomUUID(crypto);
     let draws = 0;
@@ -301,7 +301,7 @@ function reportIdle(job: SandboxJob): void {
 }
 
 /** Yields through a MessageChannel, because browsers throttle timers. */
-const pause = () =>
+const nextTurn = () =>
   new Promise<void>((resolve) => {
     yielded.push(resolve);
     yieldChannel.port2.postMessage(null);
@@ -325,7 +325,7 @@ async function save(stay: boolean, standalone?: boolean): Promise<void> {
     taskLog.line(['The state of this item could not be saved:', thrown]);
   }
   // Let an item that has just ended send its result first.
-  if (state === null) await pause();
+  if (state === null) await nextTurn();
   post({ t: 'saved', index, follows, state });
 }
 
@@ -385,7 +385,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     const isLast = index === span.end - 1;
     if (isLast) gate.close();
     // Promise chains that the code leaves behind count as its time.
-    if (isLast && !isIsolated(job)) await pause();
+    if (isLast && !isIsolated(job)) await nextTurn();
     taskLog.endItem();
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;

@@ -5,7 +5,7 @@ import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
 import type { CodeCacheSlot } from './code-cache-store.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
-  isPausedMessage,
+  isStillMessage,
   parseFrameMessage,
   parseWorkerRequest,
   parseSavedState,
@@ -157,7 +157,7 @@ export function createInstance(
 
   port.addEventListener('message', (event) => {
     if (state === 'dead') return;
-    if (cancelKill !== undefined && isPausedMessage(event.data, job)) {
+    if (cancelKill !== undefined && isStillMessage(event.data, job)) {
       cancelKill();
       cancelKill = clock.after(copyMsMax, kill);
       return;

@@ -47,7 +47,7 @@ const jobs = {
       app: false,
       seed: '0'.repeat(64),
       elapsed: () => performance.now(),
-      pause: async () => undefined,
+      nextTurn: async () => undefined,
       ...semantics,
     });
     args = payload === undefined ? undefined : (program.decode ?? decodeValue)(payload);

@@ -14,7 +14,7 @@ export function openCommand(
     asset: () => Promise.reject(new Error('The WASI engine has no assets.')),
     log: () => undefined,
     elapsed: () => performance.now(),
-    pause: async () => undefined,
+    nextTurn: async () => undefined,
     ...overrides,
   });
 }

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { stateBytesMax } from '../../limits.ts';
 import {
   readBytesMax,
-  isPausedMessage,
+  isStillMessage,
   parseFrameMessage,
   parseWorkerRequest,
   parseSavedState,
@@ -181,8 +181,8 @@ test('accepts a saved state only if requested, for a running item, and within th
 test('ignores a pause message from code that could keep computing', () => {
   expect(
     (['wasi', 'js', 'python'] as const).map((runtime) =>
-      isPausedMessage({ t: 'still' }, { runtime }),
+      isStillMessage({ t: 'still' }, { runtime }),
     ),
   ).toEqual([true, false, false]);
-  expect(isPausedMessage({ t: 'still' }, { runtime: 'wasi', modules: ['layer.js'] })).toBe(false);
+  expect(isStillMessage({ t: 'still' }, { runtime: 'wasi', modules: ['layer.js'] })).toBe(false);
 });

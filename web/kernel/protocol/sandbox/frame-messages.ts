@@ -105,7 +105,7 @@ export interface SavedStateMessage {
 }
 
 /** The item has paused, as a `SaveRequest` with `stay` requested, and its state is being copied. */
-export interface PausedMessage {
+export interface StillMessage {
   readonly t: 'still';
 }
 
@@ -113,7 +113,7 @@ export interface PausedMessage {
  * Trusted only from compiled programs: JavaScript and Python share the Worker's realm, and could
  * send it and keep computing.
  */
-export const isPausedMessage = (
+export const isStillMessage = (
   data: unknown,
   job: Pick<SandboxJob, 'runtime' | 'modules'> | undefined,
 ): boolean => job !== undefined && isIsolated(job) && record(data)?.['t'] === 'still';
