@@ -2,12 +2,14 @@
 // its own origin (the control).
 import { browserClock } from '../../web/adapters/browser/browser-clock.ts';
 import { engineFiles } from '../../web/adapters/sandbox/fetch-engine-files.ts';
+import { pauseMsMax } from '../../web/adapters/sandbox/sandbox-instance.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
 import { failure, success } from '../../web/kernel/lib/outcome.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/values/decode-value.ts';
 import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
 import type { SandboxEvent } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import { openPausable, type PausableJob } from './pausing.ts';
 
 /** 'js-after-...': JavaScript in a realm where another runtime's engine has run. */
 export type RangeRuntime = Runtime | 'js-after-python' | 'js-after-wasi';
@@ -214,7 +216,18 @@ async function runInPlainWorker(
   });
 }
 
-const range = { runInJob, runInPlainWorker, sandbox: sandboxOf('/sandbox.html'), heartbeat };
+const patientSandbox = workerSandbox({
+  clock: { ...clock, after: (ms, run) => clock.after(ms === pauseMsMax ? 20_000 : ms, run) },
+});
+
+const range = {
+  openPausable: (job: PausableJob) =>
+    openPausable(job.isPatient ? patientSandbox : sandboxOf(job.page ?? '/sandbox.html'), job),
+  runInJob,
+  runInPlainWorker,
+  sandbox: sandboxOf('/sandbox.html'),
+  heartbeat,
+};
 export type AttackRange = typeof range;
 declare global {
   interface Window {

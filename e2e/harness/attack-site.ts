@@ -28,7 +28,7 @@ export interface AttackSite {
 const plainWorker = `const task = { index: 0, log() {}, progress() {}, now: () => 0, random: Math.random };
 onmessage = async ({ data: { url, code, args, engine } }) => {
   const opened = async () => (await import(URL.createObjectURL(new Blob([engine.script], { type: 'text/javascript' })))).default
-    .open({ url, code, shared: [], asset: (name) => engine.assets[name].arrayBuffer(), log() {}, elapsed: () => 0, memoryMiB: 1024 });
+    .open({ url, code, shared: [], asset: (name) => engine.assets[name].arrayBuffer(), log() {}, elapsed: () => 0, async nextTurn() {}, memoryMiB: 1024 });
   try {
     const run = engine === undefined ? (await import(url)).default : (await opened()).run;
     postMessage({ plain: true, value: await run(0, { ...task, args }) });

@@ -290,7 +290,7 @@ export interface SandboxInstance {
   pause(): Promise<{ readonly memoryBytes: number } | undefined>;
   /** Continues after `pause` has resolved. */
   resume(): void;
-  /** After this returns, nothing runs and no event follows. Idempotent. */
+  /** No event follows. The code stops at once, or within the time for a pause. Idempotent. */
   kill(): void;
 }
 

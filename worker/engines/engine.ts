@@ -46,6 +46,10 @@ export interface Program {
   readonly meter?: Meter;
   /** The size of a memory that all items share. It is metered after each item. */
   memoryBytes?(): number;
+  /** The memory that the running item holds, if it is known. */
+  heldBytes?(): number;
+  /** While the promise from `run` is pending, the code can be expected to yield. */
+  readonly canPause?: boolean;
 }
 
 export interface EngineSnapshot {
@@ -92,9 +96,9 @@ export interface EngineContext extends Semantics {
   readonly memoryMiB: number;
   /** An app, whose items are calls (`SandboxJob.app`). */
   readonly app: boolean;
-  /** A monotonic clock, in milliseconds. */
+  /** A monotonic clock, in milliseconds. It stands still during a pause. */
   elapsed(): number;
-  /** Yields to the event loop, so that messages from the page are handled. */
+  /** Yields to the event loop, so that the page can save or pause the item. */
   nextTurn(): Promise<void>;
 }
 

@@ -1,6 +1,7 @@
 // Replays the interval between two saved states of a pipeline, as a checker does.
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { rewrite } from '../../web/rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import engine from './wasi.ts';
@@ -24,7 +25,7 @@ test('every saved state follows from the one before it, and none with a flipped 
     read: async () => bytes,
     asset: async () => new ArrayBuffer(0),
     log: () => undefined,
-    elapsed: () => (now += 25),
+    elapsed: () => (now += 0.6 * sliceMs),
     nextTurn: async () => {
       const chunk = await program.save!(false);
       if (chunk) states.push([...(chunk.follows ? states.at(-1)! : []), concatBytes(chunk.parts)]);

@@ -1,5 +1,6 @@
 // Drives one item's machine. The machine is synchronous, so between time slices this handles the
 // page's messages and fetches shared files.
+import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { ItemClock, type ClockState } from '../item/clock.ts';
 import { itemRandom, type RandomState, type ItemRandom } from '../item/random.ts';
 import { canonicalBytes } from '../machine/canonical-state-bytes.ts';
@@ -14,12 +15,6 @@ import type { EngineSnapshot, EngineContext } from './engine.ts';
 import { StderrBuffer } from './stderr-buffer.ts';
 import type { SharedFileCache } from './shared-file-cache.ts';
 import type { Meter } from '../item/usage-meter.ts';
-
-/**
- * Bounds how long the page waits for a response, and how long a machine continues after a stop
- * request.
- */
-const sliceMs = 40;
 
 export interface ItemTask {
   readonly index: number;
@@ -53,6 +48,8 @@ export class ItemRun {
   missed: PackedFile | undefined;
   /** Whether standard input was read since this run began or resumed. */
   hasReadStdin = false;
+  /** The size of its memories and files after the latest time slice. */
+  heldBytes = 0;
   readonly #scheduler: Scheduler;
   readonly #snapshots: Snapshots;
   readonly #stderr = new Map<number, StderrBuffer>();
@@ -171,11 +168,10 @@ export class ItemRun {
     const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + sliceMs });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
     // Removing packed files frees names that were never counted.
-    meter.recordMemory(
+    this.heldBytes =
       Math.max(0, room.held) +
-        sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0),
-      context.elapsed() - began,
-    );
+      sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0);
+    meter.recordMemory(this.heldBytes, context.elapsed() - began);
     return end;
   }
 

@@ -58,6 +58,7 @@ export const js: Engine = {
     return {
       run: suspect === undefined ? run : warningOnce(run, () => log(fixedSeedWarning(suspect))),
       allowRandomAtLoad,
+      canPause: true,
     };
   },
 };

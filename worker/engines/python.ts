@@ -3,13 +3,14 @@
 // globals persist between items, as in any Python process.
 import { withShimmedFetch, filesUrl, removeShims } from './python/pyodide-global-shims.ts';
 import createPyodideModule from 'pyodide/pyodide.asm.mjs';
-import { loadPyodide, type PyodideAPI } from 'pyodide';
+import { loadPyodide } from 'pyodide';
 import type { Engine, EngineContext } from './engine.ts';
 import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
 import { pythonOptions } from './python/pyodide-options.ts';
-import { openProgram } from './python/program.ts';
+import { openProgram, type Interpreter } from './python/program.ts';
 import { headerOf, restoreMemory, type Heap } from './python/sparse-snapshot.ts';
-import { noteTrampoline } from './python/stack-switching.ts';
+import { StackSwitcher } from './python/stack-switching.ts';
+import { jspi } from './python/suspension-point.ts';
 
 removeShims();
 redirectGlobals();
@@ -21,25 +22,30 @@ async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
     bytes('python-library.zip'),
     bytes('python.snapshot'),
   ]);
-  return withShimmedFetch({ 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library }, () =>
-    loadPyodide({
-      ...pythonOptions,
-      indexURL: filesUrl,
-      packageBaseUrl: filesUrl,
-      async createPyodideModule(settings) {
-        const module = noteTrampoline(await createPyodideModule(settings));
-        restoreMemory(snapshot, module as unknown as Heap);
-        return module;
-      },
-      _loadSnapshot: headerOf(snapshot),
-      stdout: log,
-      stderr: log,
-    }),
+  const switcher = jspi && new StackSwitcher();
+  const python = await withShimmedFetch(
+    { 'pyodide.asm.wasm': wasm, 'python_stdlib.zip': library },
+    () =>
+      loadPyodide({
+        ...pythonOptions,
+        indexURL: filesUrl,
+        packageBaseUrl: filesUrl,
+        async createPyodideModule(settings) {
+          const module = await createPyodideModule(switcher?.linkedInto(settings) ?? settings);
+          switcher?.attach(module);
+          restoreMemory(snapshot, module as unknown as Heap);
+          return module;
+        },
+        _loadSnapshot: headerOf(snapshot),
+        stdout: log,
+        stderr: log,
+      }),
   );
+  return { python, switcher };
 }
 
 /** An interpreter that has run no job's code. It is handed out once. */
-const unused: PyodideAPI[] = [];
+const unused: Interpreter[] = [];
 
 export default {
   prestart: async (context) => void unused.push(await start(context)),

@@ -107,7 +107,11 @@ test('its checkpoints are unchanged, and resume', async () => {
   let now = 0;
   const nextTurn = async (): Promise<void> =>
     void chunks.push(concatBytes((await program.save!(false))!.parts));
-  const program = await openCommand(prepared, { elapsed: () => (now += 100), nextTurn }, 'stoppable');
+  const program = await openCommand(
+    prepared,
+    { elapsed: () => (now += 100), nextTurn },
+    'stoppable',
+  );
   const result = sha256(await program.run('input', { index: 3 }));
   expect(chunks.length).toBeGreaterThan(20);
   expect(sha256([result, chunks])).toMatchInlineSnapshot(

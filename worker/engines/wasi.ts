@@ -152,6 +152,14 @@ class CommandProgram implements Program {
     return this.#concurrent ? this.#currentRun?.save(stay, standalone) : undefined;
   }
 
+  get canPause(): boolean {
+    return this.#concurrent;
+  }
+
+  heldBytes(): number {
+    return this.#currentRun?.heldBytes ?? 0;
+  }
+
   setLayers(layers: readonly Layer[]): void {
     this.#layers = layers;
     if (this.#currentRun !== undefined) this.#currentRun.machine.layers = layers;

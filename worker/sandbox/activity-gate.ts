@@ -15,15 +15,19 @@ export class ActivityGate {
   #first: Waiting | undefined;
   #last: Waiting | undefined;
 
-  /** `report` gets what a deferred callback throws. */
-  constructor(private readonly report: (thrown: unknown) => void) {}
+  /** `report` gets what a deferred callback throws. Nothing passes while `outer` is closed. */
+  constructor(
+    private readonly report: (thrown: unknown) => void,
+    private readonly outer?: ActivityGate,
+  ) {}
 
   get isOpen(): boolean {
-    return this.#isOpen;
+    return this.#isOpen && this.outer?.isOpen !== false;
   }
 
   /** Calls `callback` now, or when the gate opens. */
   run(callback: () => void): void {
+    if (this.outer?.isOpen === false) return this.outer.run(() => this.run(callback));
     if (this.#isOpen) return callback();
     const waiting = { callback, next: undefined };
     if (this.#last === undefined) this.#first = waiting;
@@ -49,7 +53,7 @@ export class ActivityGate {
     this.#first = this.#last = undefined;
     for (; waiting !== undefined; waiting = waiting.next) {
       try {
-        waiting.callback();
+        this.run(waiting.callback);
       } catch (thrown) {
         this.report(thrown);
       }

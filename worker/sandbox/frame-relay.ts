@@ -19,10 +19,13 @@ import {
   type HostToFrame,
   type StillMessage,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { isCodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
 import { CodeCacheWriter } from './code-cache-writer.ts';
+import { PausableClock } from './pausable-clock.ts';
+import { PauseVerifier } from './pause-verifier.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
 
@@ -31,6 +34,7 @@ const awaitedBytesMin = 64 * 1024;
 
 function relay(host: MessagePort): void {
   const worker = new Worker(blobUrl([taskRuntime]));
+  const clock = new PausableClock(() => performance.now());
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let engineUrl: string | undefined;
@@ -58,7 +62,7 @@ function relay(host: MessagePort): void {
   let awaitedSince = 0;
   let unreadBytes = 0;
   let tokens = chatterBurstMax;
-  let refilledAt = performance.now();
+  let refilledAt = clock.now();
   let dead = false;
 
   const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) =>
@@ -66,6 +70,7 @@ function relay(host: MessagePort): void {
   const emit = (event: SandboxEvent) => sendToPage({ t: 'event', event });
   const sendToWorker = (message: FrameToWorker, transfer: Transferable[] = []) =>
     worker.postMessage(message, transfer);
+  const verifier = new PauseVerifier(sendToWorker);
   // One URL, so that a job gets the module that was prestarted.
   const importable = ({ script, assets }: EngineFiles) => ({
     url: (engineUrl ??= blobUrl([script as Blob])),
@@ -78,7 +83,7 @@ function relay(host: MessagePort): void {
     emit({ type: 'dead', cause, index: running?.next ?? null, message });
   };
   const exceedsRateLimit = () => {
-    const now = performance.now();
+    const now = clock.now();
     tokens = Math.min(chatterBurstMax, tokens + ((now - refilledAt) * chatterPerSecondMax) / 1000);
     refilledAt = now;
     return --tokens < 0;
@@ -92,7 +97,17 @@ function relay(host: MessagePort): void {
   );
 
   const fromWorker = (data: unknown) => {
-    if (dead) return;
+    if (dead || verifier.accept(data)) return;
+    if (pendingSaves > 0 && isStillMessage(data, job))
+      return host.postMessage({ t: 'still' } satisfies StillMessage);
+    const saved = parseSavedState(data, running, pendingSaves > 0);
+    if (saved === 'wrong')
+      return die('garbled', 'The code sent a saved state that was not requested.');
+    if (saved !== undefined) {
+      pendingSaves--;
+      return sendToPage(saved);
+    }
+    if (clock.isPaused) return die('garbled', 'The code ran while it was paused.');
     if (cacheWriter !== undefined && isCodeCacheEntry(data))
       return cacheWriter.add(data.entry)
         ? undefined
@@ -109,20 +124,11 @@ function relay(host: MessagePort): void {
         return die('flood', 'The code made too many requests at once.');
       pendingReads.add(request.id);
       if (unreadBytes > 0) {
-        if (awaited.size === 0) awaitedSince = performance.now();
+        if (awaited.size === 0) awaitedSince = clock.now();
         awaited.add(request.id);
         unreadBytes -= Math.max(request.range.end - request.range.from, awaitedBytesMin);
       }
       return sendToPage(request);
-    }
-    if (pendingSaves > 0 && isStillMessage(data, job))
-      return host.postMessage({ t: 'still' } satisfies StillMessage);
-    const saved = parseSavedState(data, running, pendingSaves > 0);
-    if (saved === 'wrong')
-      return die('garbled', 'The code sent a saved state that was not requested.');
-    if (saved !== undefined) {
-      pendingSaves--;
-      return sendToPage(saved);
     }
     const expected = running &&
       job && { next: running.next, end: running.end, resultItemBytesMax: job.resultItemBytesMax };
@@ -156,7 +162,7 @@ function relay(host: MessagePort): void {
           return die('flood', 'The code sent too many messages.');
         const { results } = message;
         running!.next += results.ends.length;
-        sinceMs = performance.now();
+        sinceMs = clock.now();
         const event = { type: 'results', results } as const;
         sendToPage({ t: 'event', event, lines: message.lines }, [
           results.bytes.buffer,
@@ -176,6 +182,7 @@ function relay(host: MessagePort): void {
       case 'log':
         if (exceedsRateLimit()) return die('flood', 'The code wrote to its log too often.');
         return emit({ type: 'log', lines: message.lines });
+      case 'pausable':
       case 'probe':
         if (exceedsRateLimit()) return die('flood', 'The code sent too many reports.');
         return sendToPage(message);
@@ -205,7 +212,7 @@ function relay(host: MessagePort): void {
         job = message.job;
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
         loading = true;
-        sinceMs = performance.now();
+        sinceMs = clock.now();
         const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
@@ -218,7 +225,7 @@ function relay(host: MessagePort): void {
         if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
         if (!pendingReads.delete(message.id)) return undefined;
         if (awaited.delete(message.id) && awaited.size === 0)
-          sinceMs += performance.now() - Math.max(awaitedSince, sinceMs);
+          sinceMs += clock.now() - Math.max(awaitedSince, sinceMs);
         return sendToWorker(message);
       case 'layers':
       case 'restore':
@@ -226,9 +233,17 @@ function relay(host: MessagePort): void {
       case 'save':
         pendingSaves++;
         return sendToWorker(message);
+      case 'pause':
+        return verifier.challenge(message.forGood, (memoryBytes) => {
+          clock.pause();
+          sendToPage({ t: 'paused', memoryBytes });
+        });
+      case 'resume':
+        clock.resume();
+        return sendToWorker(message);
       case 'run': {
         running = { next: message.span.first, end: message.span.end };
-        sinceMs = performance.now();
+        sinceMs = clock.now();
         const { inputs } = message.span;
         const buffers = inputs.kind === 'range' ? [] : [inputs.bytes.buffer as ArrayBuffer];
         return sendToWorker({ t: 'run', span: message.span }, buffers);
@@ -236,14 +251,19 @@ function relay(host: MessagePort): void {
       case 'taken':
         // A Worker without credits has to wait for the page, so that time does not count as its
         // own.
-        if (creditsOut >= sandboxCreditsMax) sinceMs = performance.now();
+        if (creditsOut >= sandboxCreditsMax) sinceMs = clock.now();
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
         // A stop during a long import or item then loses little.
         cacheWriter?.flush();
+        if (clock.isPaused) {
+          const pong = () => sendToPage({ t: 'pong', n: message.n, stalledMs: 0 });
+          // An isolated program cannot wake itself, and its Worker may be busy copying its state.
+          return isIsolated(job!) ? pong() : verifier.challenge(false, pong);
+        }
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
-        const now = awaited.size > 0 ? awaitedSince : performance.now();
+        const now = awaited.size > 0 ? awaitedSince : clock.now();
         return sendToPage({
           t: 'pong',
           n: message.n,

@@ -1,5 +1,6 @@
 // Routes every way in which the globals of scrub-globals.ts can call code later through the gate.
 import type { ActivityGate } from './activity-gate.ts';
+import type { StartTimer, Timers } from './pausable-timers.ts';
 
 type Callback = (...args: unknown[]) => unknown;
 type Scope = typeof globalThis;
@@ -7,6 +8,7 @@ type WaitAsync = (...args: unknown[]) => { async: boolean; value: unknown };
 
 const { apply, construct, defineProperty } = Reflect;
 const { stopImmediatePropagation } = Event.prototype;
+const { then } = Promise.prototype;
 
 /** The events that the browser itself sends to a Worker. */
 const scopeEvents = [
@@ -20,9 +22,14 @@ const scopeEvents = [
   'unhandledrejection',
 ];
 
+let compilations = 0;
+
+/** The browser compiles on other threads, which no gate can hold. */
+export const isCompiling = (): boolean => compilations > 0;
+
 /** Call it once, before an engine or untrusted code can retain the originals. */
-export function gateGlobals(scope: Scope, gate: ActivityGate): void {
-  gateTimers(scope, gate);
+export function gateGlobals(scope: Scope, gate: ActivityGate, gatedTimers: Timers): void {
+  replaceTimers(scope, gatedTimers);
   gateFinalizers(scope, gate);
   gateAtomics(scope, gate);
   if (scope.WebAssembly !== undefined) gateWebAssembly(scope.WebAssembly, gate);
@@ -36,34 +43,25 @@ export function gateGlobals(scope: Scope, gate: ActivityGate): void {
 /** Keeps an event from the listeners that were added later. */
 export const hideEvent = (event: Event): void => apply(stopImmediatePropagation, event, []);
 
-function gateTimers(scope: Scope, gate: ActivityGate): void {
+function replaceTimers(scope: Scope, { after, every }: Timers): void {
   const cancels = new Map<number, () => void>();
-  const gated =
-    (start: (callback: () => void, ms?: number) => number, repeats: boolean) =>
-    (callback: Callback, ms?: number, ...args: unknown[]) => {
-      let isDue = false;
+  let lastId = 0;
+  const numbered =
+    (start: StartTimer) =>
+    (callback: Callback, ms = 0, ...args: unknown[]) => {
+      const id = ++lastId;
       const fire = () => {
-        if (!isDue) return;
-        isDue = false;
-        if (!repeats) cancels.delete(id);
+        if (start === after) cancels.delete(id);
         callback(...args);
       };
-      const id = start(() => {
-        // An interval is due once at most.
-        if (isDue) return;
-        isDue = true;
-        gate.run(fire);
-      }, ms);
-      cancels.set(id, () => (isDue = false));
+      cancels.set(id, start(ms | 0, fire));
       return id;
     };
-  const setTimeout = gated(scope.setTimeout.bind(scope), false);
-  const setInterval = gated(scope.setInterval.bind(scope), true);
-  const nativeClear = scope.clearTimeout.bind(scope);
+  const setTimeout = numbered(after);
+  const setInterval = numbered(every);
   const clear = (id: number) => {
-    cancels.get(id)?.();
-    cancels.delete(id);
-    nativeClear(id);
+    cancels.get(id | 0)?.();
+    cancels.delete(id | 0);
   };
   Object.assign(scope, { setTimeout, setInterval, clearTimeout: clear, clearInterval: clear });
   scope.AbortSignal.timeout = (ms) => {
@@ -97,7 +95,14 @@ function gateAtomics({ Atomics }: Scope, gate: ActivityGate): void {
 
 function gateWebAssembly(wasm: typeof WebAssembly, gate: ActivityGate): void {
   const { Instance, Module, compile: nativeCompile } = wasm;
-  const compile = (bytes: BufferSource) => gate.follow(nativeCompile(bytes));
+  const compile = (bytes: BufferSource) => {
+    const compiling = nativeCompile(bytes);
+    compilations++;
+    const compiled = gate.follow(compiling);
+    const done = () => void compilations--;
+    void apply(then, compiling, [done, done]);
+    return compiled;
+  };
   // The browser's own would read the imports and run the start function in a later task.
   const instantiate = async (
     source: BufferSource | WebAssembly.Module,

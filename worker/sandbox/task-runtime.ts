@@ -15,6 +15,7 @@ import {
   flushItems,
   reportsIdle,
   sandboxCreditsMax,
+  sliceMs,
   type EngineFiles,
   type FrameToWorker,
   type ImportableEngine,
@@ -48,8 +49,12 @@ import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
 import { capWebAssembly } from './wasm-memory-limit.ts';
 import { ActivityGate } from './activity-gate.ts';
-import { gateGlobals, hideEvent } from './gate-globals.ts';
+import { gateGlobals, hideEvent, isCompiling } from './gate-globals.ts';
+import { PausableClock } from './pausable-clock.ts';
+import { pausableTimers, type StartTimer } from './pausable-timers.ts';
+import { queueTask } from './task-queue.ts';
 import { provideImportStandIn, replaceDynamicImports } from './replace-dynamic-imports.ts';
+import { ItemTimeout } from '../item/item-timeout.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -60,19 +65,15 @@ const post = scope.postMessage.bind(scope) as (
   message: WorkerToFrame | StillMessage | CodeCacheEntry,
   transfer?: Transferable[],
 ) => void;
-const clockNow = performance.now.bind(performance);
+const closeWorker = scope.close.bind(scope);
+const clock = new PausableClock(performance.now.bind(performance));
+const clockNow = clock.now;
 const nativeSetTimeout = setTimeout.bind(scope);
 const nativeClearTimeout = clearTimeout.bind(scope);
-const nativeSetInterval = setInterval.bind(scope);
-const nativeClearInterval = clearInterval.bind(scope);
-const yieldChannel = new MessageChannel();
-const yielded: (() => void)[] = [];
-yieldChannel.port1.addEventListener('message', () => yielded.shift()?.());
-yieldChannel.port1.start();
-/** Replies from a task of its own, after all promise chains have ended. */
-const idleChannel = new MessageChannel();
-idleChannel.port1.addEventListener('message', () => post({ t: 'idle' }));
-idleChannel.port1.start();
+const nativeTimer: StartTimer = (ms, callback) => {
+  const id = nativeSetTimeout(callback, ms);
+  return () => nativeClearTimeout(id);
+};
 const nothing = new Uint8Array(0);
 const nothingToWaitFor = Promise.resolve();
 const prober = new Prober(clockNow);
@@ -106,6 +107,7 @@ let prestarted: Promise<Engine> | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
+let currentTimeout: ItemTimeout;
 /** The `task.checkpoint` state from which the current item resumed. */
 let currentCheckpoint: Uint8Array | undefined;
 /**
@@ -119,6 +121,7 @@ let saving = Promise.resolve();
 let restoring: readonly Promise<ArrayBuffer>[] = [];
 /** Once set, no further item starts. */
 let stopping = false;
+let isKnownPausable = false;
 const taskLog = new TaskLog(
   clockNow,
   () => currentIndex,
@@ -126,8 +129,13 @@ const taskLog = new TaskLog(
 );
 
 const log = (line: string) => taskLog.line([line]);
-const gate = new ActivityGate((thrown) => taskLog.line(['A callback threw:', thrown]));
+const logThrown = (thrown: unknown) => taskLog.line(['A callback threw:', thrown]);
+/** Closed during a pause. It holds the runtime too, which calls built-ins that code can replace. */
+const pauseGate = new ActivityGate(logThrown);
+const gate = new ActivityGate(logThrown, pauseGate);
+const timers = pausableTimers(nativeTimer, clock, pauseGate);
 
+const NativePromise = Promise;
 const BrowserBlob = Blob;
 const createObjectURL = URL.createObjectURL.bind(URL);
 const revokeObjectURL = URL.revokeObjectURL.bind(URL);
@@ -137,9 +145,40 @@ const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
 const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)));
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
 
-function onMessage(event: MessageEvent<FrameToWorker>): void {
+const dataOf = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data')!.get!;
+
+function onMessage(event: MessageEvent): void {
   hideEvent(event);
-  const message = event.data;
+  // The code can dispatch events of its own.
+  if (!event.isTrusted) return;
+  const message = apply(dataOf, event, []) as FrameToWorker;
+  if (message.t === 'pause') pause(message);
+  else if (message.t === 'resume') resume();
+  else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
+  else pauseGate.run(() => handle(message));
+}
+
+function pause({ token, forGood }: Extract<FrameToWorker, { t: 'pause' }>): void {
+  const wasPaused = clock.isPaused;
+  clock.pause();
+  pauseGate.close();
+  // Measuring may call the job's code, so the proof comes from a later task.
+  const measured = wasPaused ? 0 : task?.program.heldBytes?.();
+  const memoryBytes = typeof measured === 'number' ? measured : 0;
+  const prove = (): void => {
+    if (isCompiling()) return void nativeTimer(sliceMs, prove);
+    post({ t: 'paused', token, memoryBytes });
+    if (forGood) closeWorker();
+  };
+  queueTask(prove);
+}
+
+function resume(): void {
+  clock.resume();
+  pauseGate.open();
+}
+
+function handle(message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'save' }>): void {
   if (message.t === 'credits') {
     credits += message.messages;
     whenCredited?.();
@@ -148,9 +187,10 @@ function onMessage(event: MessageEvent<FrameToWorker>): void {
   } else if (message.t === 'layers') {
     task?.program.setLayers?.(message.layers);
   } else if (message.t === 'restore') {
-    restoring = [...restoring.slice(0, message.keep), ...message.pieces.map(bytesOf)];
-  } else if (message.t === 'save') {
-    saving = saving.then(() => save(message.stay, message.standalone));
+    restoring = [
+      ...restoring.slice(0, message.keep),
+      ...message.pieces.map((piece) => pauseGate.follow(bytesOf(piece))),
+    ];
   } else if (message.t === 'prestart') {
     prestarted = prestart(message);
     // `open` reports it.
@@ -174,7 +214,8 @@ function onUnhandledRejection(event: PromiseRejectionEvent): void {
 // Capturing listeners run before any that the code adds.
 scope.addEventListener('message', onMessage, true);
 scope.addEventListener('unhandledrejection', onUnhandledRejection, true);
-gateGlobals(globalThis, gate);
+gateGlobals(globalThis, gate, pausableTimers(nativeTimer, clock, gate));
+Performance.prototype.now = clockNow;
 const unremovable = scrub(scope);
 pinLocaleAndTimeZone(globalThis);
 Object.assign(scope, heldFiles);
@@ -239,7 +280,7 @@ async function open({
       shared,
       packed,
       codeCache: codeCache && (await openCodeCache(codeCache)),
-      restartItem: () => itemContext(currentIndex, job, currentCheckpoint).task,
+      restartItem: () => itemContext(currentIndex, job, currentCheckpoint),
       moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
       read,
       asset: assetsOf(engine?.assets ?? {}),
@@ -253,7 +294,7 @@ async function open({
       ...(seeded && { seeded }),
       app: job.app === true,
       elapsed: clockNow,
-      nextTurn,
+      nextTurn: () => nextTurn(gate),
     };
     provideRandomUUID(crypto);
     let draws = 0;
@@ -297,17 +338,15 @@ async function openCodeCache(file: FileLike): Promise<CodeCache | undefined> {
 function reportIdle(job: SandboxJob): void {
   // It came from a Promise that the code may have replaced.
   whenCredited = undefined;
-  if (reportsIdle(job)) idleChannel.port2.postMessage(null);
+  if (reportsIdle(job)) queueTask(() => pauseGate.run(() => post({ t: 'idle' })));
 }
 
-/** Yields through a MessageChannel, because browsers throttle timers. */
-const nextTurn = () =>
-  new Promise<void>((resolve) => {
-    yielded.push(resolve);
-    yieldChannel.port2.postMessage(null);
-  });
+/** Yields to the event loop, and goes on once `through` is open. */
+const nextTurn = (through: ActivityGate) =>
+  new Promise<void>((resolve) => queueTask(() => through.run(resolve)));
 
-const assetsOf = (assets: EngineFiles['assets']) => (name: string) => bytesOf(assets[name]!);
+const assetsOf = (assets: EngineFiles['assets']) => (name: string) =>
+  pauseGate.follow(bytesOf(assets[name]!));
 
 /** Sends the running item's state to the page. */
 async function save(stay: boolean, standalone?: boolean): Promise<void> {
@@ -325,7 +364,7 @@ async function save(stay: boolean, standalone?: boolean): Promise<void> {
     taskLog.line(['The state of this item could not be saved:', thrown]);
   }
   // Let an item that has just ended send its result first.
-  if (state === null) await nextTurn();
+  if (state === null) await new NativePromise<void>(queueTask);
   post({ t: 'saved', index, follows, state });
 }
 
@@ -348,13 +387,14 @@ async function runSpan(span: SentSpan): Promise<void> {
     flushedAt = clockNow();
   };
   // Flush finished results while a later item is awaiting.
-  const idle = nativeSetInterval(() => {
+  const stopFlushing = timers.every(flushEveryMs, () => {
     taskLog.sendDue();
     if (finished.count > 0 && credits > 0) flush();
-  }, flushEveryMs);
+  });
   const restRatio = 100 / (span.pace?.shareOfTime ?? 100) - 1;
   let owedMs = 0;
   let startedAt = flushedAt;
+  let yieldedAt = flushedAt;
   for (let index = span.first; index < span.end && !stopping; index++) {
     currentIndex = index;
     packed?.trim();
@@ -362,7 +402,12 @@ async function runSpan(span: SentSpan): Promise<void> {
     taskLog.beginItem(span.end - index);
     let value = nothing;
     let error: ReturnType<typeof describeThrown> | undefined;
-    let timer: ReturnType<typeof nativeSetTimeout> | undefined;
+    const timeout = (currentTimeout = new ItemTimeout(
+      job.itemMs,
+      startedAt,
+      clockNow,
+      timers.after,
+    ));
     try {
       const from = index === span.first && saved.length > 0 ? saved : undefined;
       // A `task.checkpoint` state is one value. An engine with `save` restores its own snapshots.
@@ -370,10 +415,11 @@ async function runSpan(span: SentSpan): Promise<void> {
       const context = itemContext(index, job, currentCheckpoint);
       const input = inputOf(span, index, program.decode);
       let result = span.check
-        ? runCheck(span.check, program, input, context.task, saved)
-        : program.run(input, context.task, program.save && from);
+        ? runCheck(span.check, program, input, context, saved)
+        : program.run(input, context, program.save && from);
       if (isThenable(result)) {
-        timer = nativeSetTimeout(context.timeUp, job.itemMs);
+        if (program.canPause && !isKnownPausable) post({ t: 'pausable' });
+        isKnownPausable = true;
         result = await result;
       }
       value = encodeResult(result, job.resultItemBytesMax);
@@ -381,11 +427,11 @@ async function runSpan(span: SentSpan): Promise<void> {
     } catch (thrown) {
       error = describeThrown(thrown, index, codeUrl);
     }
-    if (timer !== undefined) nativeClearTimeout(timer);
+    timeout.cancel();
     const isLast = index === span.end - 1;
     if (isLast) gate.close();
     // Promise chains that the code leaves behind count as its time.
-    if (isLast && !isIsolated(job)) await nextTurn();
+    if (isLast && !isIsolated(job)) await nextTurn(pauseGate);
     taskLog.endItem();
     const endedAt = clockNow();
     const tookMs = endedAt - startedAt;
@@ -414,10 +460,13 @@ async function runSpan(span: SentSpan): Promise<void> {
       if (finished.count > 0 && credits > 0) flush();
       await sleep(owedMs);
       owedMs = 0;
-      startedAt = clockNow();
+      yieldedAt = startedAt = clockNow();
+    } else if (endedAt - yieldedAt >= sliceMs && !isLast) {
+      await nextTurn(pauseGate);
+      yieldedAt = clockNow();
     }
   }
-  nativeClearInterval(idle);
+  stopFlushing();
   while (credits <= 0) await nextCredit();
   if (finished.count > 0) flush();
   reportIdle(job);
@@ -425,7 +474,7 @@ async function runSpan(span: SentSpan): Promise<void> {
 
 const sleep = (ms: number) =>
   new Promise<void>((resolve) => {
-    nativeSetTimeout(resolve, ms);
+    timers.after(ms, resolve);
   });
 
 const nextCredit = () =>
@@ -436,62 +485,52 @@ const nextCredit = () =>
 /**
  * Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works.
  */
-function itemContext(
-  index: number,
-  job: SandboxJob,
-  saved: Uint8Array | undefined,
-): { readonly task: object; readonly timeUp: () => void } {
+function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefined): object {
   const before = saved === undefined ? undefined : decodeItemCheckpoint(saved);
   let random: ItemRandom | undefined;
   let ticks = before?.ticks ?? 0;
   const generator = () => (random ??= itemRandom(job.seed, index, before?.chance));
   globalRandom &&= itemRandom(job.seed, index, before?.globals, 'globals');
-  let abort: AbortController | undefined;
+  const timeout = currentTimeout;
   return {
-    timeUp: () =>
-      abort?.abort(
-        new DOMException(`The item took longer than ${job.itemMs / 1000} s.`, 'TimeoutError'),
-      ),
-    task: {
-      index,
-      args: task!.args,
-      get signal() {
-        return (abort ??= new AbortController()).signal;
-      },
-      progress: (fraction: number) => {
-        if (taskLog.mayReport())
-          post({ t: 'progress', index, fraction: Math.min(1, Math.max(0, Number(fraction) || 0)) });
-      },
-      log: (...parts: unknown[]) => taskLog.line(parts),
-      read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
-      text: async (path: unknown) => task!.files.text(path),
-      now: () => {
-        if (ticks === pollingReadings && task!.program.clockReadsNow !== true)
-          taskLog.notice(
-            'Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.',
-          );
-        return job.epochMs + ticks++;
-      },
-      random: () => generator()(),
-      restored: before?.state,
-      checkpoint: (value: unknown) => {
-        const state = encodeResult(
-          value,
-          checkpointBytesMaxOf(job) - checkpointOverheadBytes,
-          'state',
+    index,
+    args: task!.args,
+    get signal() {
+      return timeout.signal;
+    },
+    progress: (fraction: number) => {
+      if (taskLog.mayReport())
+        post({ t: 'progress', index, fraction: Math.min(1, Math.max(0, Number(fraction) || 0)) });
+    },
+    log: (...parts: unknown[]) => taskLog.line(parts),
+    read: async (path: unknown, from?: number, end?: number) => task!.files.read(path, from, end),
+    text: async (path: unknown) => task!.files.text(path),
+    now: () => {
+      if (ticks === pollingReadings && task!.program.clockReadsNow !== true)
+        taskLog.notice(
+          'Lull: task.now() advances 1 ms per reading. Use performance.now() to measure time.',
         );
-        return job.checkpoints === true
-          ? pageRequests.storeCheckpoint(
-              index,
-              encodeItemCheckpoint({
-                ticks,
-                chance: generator().state(),
-                globals: globalRandom?.state(),
-                state,
-              }),
-            )
-          : nothingToWaitFor;
-      },
+      return job.epochMs + ticks++;
+    },
+    random: () => generator()(),
+    restored: before?.state,
+    checkpoint: (value: unknown) => {
+      const state = encodeResult(
+        value,
+        checkpointBytesMaxOf(job) - checkpointOverheadBytes,
+        'state',
+      );
+      return job.checkpoints === true
+        ? pageRequests.storeCheckpoint(
+            index,
+            encodeItemCheckpoint({
+              ticks,
+              chance: generator().state(),
+              globals: globalRandom?.state(),
+              state,
+            }),
+          )
+        : nothingToWaitFor;
     },
   };
 }

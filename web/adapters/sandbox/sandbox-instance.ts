@@ -1,5 +1,6 @@
 // The host's side of the protocol with one sandbox frame, from loading a job until it is killed.
 import { failure } from '../../kernel/lib/outcome.ts';
+import { isIsolated } from '../../kernel/lib/jobs/runtimes.ts';
 import type { Cancel, Clock, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
 import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
 import type { CodeCacheSlot } from './code-cache-store.ts';
@@ -7,12 +8,14 @@ import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
   isStillMessage,
   parseFrameMessage,
+  parsePausedMessage,
   parseWorkerRequest,
   parseSavedState,
   type EngineFiles,
   type ExpectedResults,
   type FrameToHost,
   type HostToFrame,
+  type PausedMessage,
   type WorkerRequest,
   type SavedStateMessage,
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
@@ -22,13 +25,13 @@ import type {
   SandboxJob,
   SavedStateChunk,
 } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { SharedProcess } from './shared-process.ts';
 import { Watchdog, type SandboxState } from './watchdog.ts';
 
-/**
- * An item that does not pause within this time is killed, so that a returning user does not have to
- * wait.
- */
-const pauseMsMax = 500;
+/** Of the 100 ms in which input stops all work, this leaves enough to end the frames' process. */
+export const pauseMsMax = 70;
+/** An item that does not stop for its last save within this time is killed. */
+const stopMsMax = 500;
 /**
  * Once the item is paused, only our own code runs, to copy its state. That takes longer for a large
  * memory.
@@ -42,14 +45,28 @@ interface Loading {
   readonly codeCache: CodeCacheSlot | undefined;
 }
 
+interface Frame {
+  readonly port: MessagePort;
+  readonly process: SharedProcess;
+  remove(mayBeRunning: boolean): void;
+}
+
+type Suspension =
+  | { readonly is: 'none' | 'verified' }
+  | { readonly is: 'requested'; settle(paused?: PausedMessage): void };
+
 export function createInstance(
-  port: MessagePort,
+  frame: Frame,
   { job, engine, modules, codeCache }: Loading,
   clock: Clock,
   host: SandboxHost,
-  close: () => void,
 ): SandboxInstance {
-  let state: SandboxState = 'loading';
+  const { port, process } = frame;
+  let state: Exclude<SandboxState, 'paused'> = 'loading';
+  let suspension: Suspension = { is: 'none' };
+  let isPausable = false;
+  /** From a call of `pause` until `resume`. */
+  let pausing: Promise<PausedMessage | undefined> | undefined;
   let next = 0;
   let end = 0;
   /** Kills an item that takes too long to pause or to return its state. */
@@ -62,24 +79,64 @@ export function createInstance(
   let missingData: SandboxEvent | undefined;
 
   const send = (message: HostToFrame) => port.postMessage(message);
-  const kill = () => {
-    if (state === 'dead') return;
+  const markDead = () => {
     state = 'dead';
     watchdog.stop();
-    close();
     for (const settle of pendingSaves.splice(0)) settle(undefined);
   };
+  const remove = (mayBeRunning = true) => {
+    markDead();
+    if (suspension.is === 'requested') suspension.settle();
+    frame.remove(mayBeRunning);
+  };
+  const suspend = (forGood: boolean) =>
+    new Promise<PausedMessage | undefined>((resolve) => {
+      const cancel = clock.after(pauseMsMax, () => remove());
+      const settle = (paused?: PausedMessage) => {
+        cancel();
+        resolve(paused);
+      };
+      suspension = { is: 'requested', settle };
+      send({ t: 'pause', forGood });
+      process.review();
+    });
+  const onPaused = (paused: PausedMessage) => {
+    if (suspension.is !== 'requested') return;
+    if (state === 'dead') return remove(false);
+    suspension.settle(paused);
+    suspension = { is: 'verified' };
+    watchdog.watchPause();
+  };
+  const kill = () => {
+    if (state === 'dead') return;
+    markDead();
+    // Saving a paused program may have woken its layer module.
+    if (suspension.is === 'verified') remove(isStoppableWith(job.shared) && !isIsolated(job));
+    else if (!process.isWorthKeeping()) remove();
+    // Unless this Worker verifiably stops, its neighbours cannot stay paused.
+    else if (suspension.is === 'none') void suspend(true);
+  };
   const finish = (event: SandboxEvent) => {
-    kill();
+    remove();
     host.event(event);
   };
   const expected = (): ExpectedResults | undefined =>
     state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
   const watchdog = new Watchdog(clock, job.itemMs, loadTimeLimitMs(job, engine !== undefined), {
-    state: () => state,
+    state: () => (suspension.is === 'verified' && state !== 'dead' ? 'paused' : state),
     nextItem: () => next,
     ping: (n) => send({ t: 'ping', n }),
     fail: finish,
+  });
+  process.enter(port, {
+    isSuspended: () => suspension.is !== 'none',
+    isWorthKeeping: () =>
+      state !== 'dead' && (suspension.is !== 'none' || (isPausable && state === 'running')),
+    evict() {
+      if (suspension.is !== 'verified') return remove();
+      const message = 'The paused sandbox was closed in order to stop another one.';
+      finish({ type: 'dead', cause: 'unresponsive', index: null, message });
+    },
   });
 
   const onCheckpoint = ({ id, index, state: bytes }: Extract<WorkerRequest, { t: 'keep' }>) => {
@@ -106,7 +163,7 @@ export function createInstance(
     });
   };
 
-  const onFrame = (message: FrameToHost | undefined) => {
+  const onFrame = (message: Exclude<FrameToHost, PausedMessage> | undefined) => {
     if (message === undefined) {
       finish({
         type: 'dead',
@@ -118,6 +175,7 @@ export function createInstance(
     }
     if (message.t === 'pong') return watchdog.onPong(message.n, message.stalledMs);
     if (message.t === 'up') return undefined;
+    if (message.t === 'pausable') return void (isPausable = true);
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
     if (message.t === 'keep') return onCheckpoint(message);
@@ -156,10 +214,12 @@ export function createInstance(
   };
 
   port.addEventListener('message', (event) => {
+    const paused = parsePausedMessage(event.data);
+    if (paused !== undefined) return onPaused(paused);
     if (state === 'dead') return;
     if (cancelKill !== undefined && isStillMessage(event.data, job)) {
       cancelKill();
-      cancelKill = clock.after(copyMsMax, kill);
+      cancelKill = clock.after(copyMsMax, () => remove());
       return;
     }
     if (codeCache !== undefined && isCodeCacheUpdate(event.data)) {
@@ -218,7 +278,7 @@ export function createInstance(
     },
     save(stay, standalone) {
       if (state !== 'running' || !isStoppableWith(job.shared)) return Promise.resolve(undefined);
-      if (stay) cancelKill = clock.after(pauseMsMax, kill);
+      if (stay) cancelKill = clock.after(stopMsMax, () => remove());
       const responded = new Promise<SavedStateMessage | undefined>((resolve) =>
         pendingSaves.push(resolve),
       ).then((saved) => {
@@ -236,8 +296,16 @@ export function createInstance(
     setLayers(layers) {
       if (state !== 'dead') send({ t: 'layers', layers });
     },
-    pause: () => Promise.resolve(void kill()),
-    resume: () => undefined,
+    pause() {
+      if (!isPausable) kill();
+      return state === 'dead' ? Promise.resolve(undefined) : (pausing ??= suspend(false));
+    },
+    resume() {
+      if (state === 'dead' || suspension.is !== 'verified') return;
+      suspension = { is: 'none' };
+      pausing = undefined;
+      send({ t: 'resume' });
+    },
     kill,
   };
 }

@@ -21,7 +21,7 @@ const itemGraceMs = 250;
 /** Check right after the item's deadline, not up to a second later. */
 const deadlineSlackMs = 20;
 
-export type SandboxState = 'loading' | 'ready' | 'running' | 'still' | 'dead';
+export type SandboxState = 'loading' | 'ready' | 'running' | 'paused' | 'still' | 'dead';
 
 interface WatchedSandbox {
   state(): SandboxState;
@@ -32,9 +32,9 @@ interface WatchedSandbox {
 }
 
 export class Watchdog {
-  /** The time of the latest results, for which the Worker pauses before its next item. */
+  /** The time of the latest results, for which the Worker rests before its next item. */
   lastTookMs = 0;
-  /** The percentage of time spent computing. Pauses do not count as stalling. */
+  /** The percentage of time spent computing. Rests do not count as stalling. */
   #shareOfTime = 100;
   #careful = false;
   #pinged = 0;
@@ -58,6 +58,12 @@ export class Watchdog {
     this.#pinged = this.#ponged = 0;
     this.#busySince = this.clock.now();
     this.#scheduleCheck(Math.min(pingEveryMs, this.#limitMs() + deadlineSlackMs));
+  }
+
+  /** Call when the sandbox has paused. The relay's pongs then confirm that it still is. */
+  watchPause(): void {
+    this.#ponged = this.#pinged;
+    this.#scheduleCheck(pingEveryMs);
   }
 
   stop(): void {
@@ -89,18 +95,18 @@ export class Watchdog {
     });
   }
 
-  #pauseMs() {
+  #restMs() {
     return (Math.min(this.lastTookMs, this.itemMs) + flushEveryMs) * (100 / this.#shareOfTime - 1);
   }
 
   #limitMs() {
     return this.sandbox.state() === 'loading'
       ? this.loadMsMax
-      : this.itemMs + this.#pauseMs() + itemGraceMs;
+      : this.itemMs + this.#restMs() + itemGraceMs;
   }
 
   #busy() {
-    return this.sandbox.state() === 'loading' || this.sandbox.state() === 'running';
+    return ['loading', 'running', 'paused'].includes(this.sandbox.state());
   }
 
   #loadsLate() {
@@ -119,7 +125,9 @@ export class Watchdog {
 
   #checkLiveness(): void {
     if (!this.#busy()) return;
-    if (this.#pinged - this.#ponged >= (this.#blames() ? pingsMissedBlamingMax : pingsMissedMax)) {
+    // During a pause, the machine's user may be keeping it busy.
+    const isPatient = this.#blames() || this.sandbox.state() === 'paused';
+    if (this.#pinged - this.#ponged >= (isPatient ? pingsMissedBlamingMax : pingsMissedMax)) {
       this.sandbox.fail({
         type: 'dead',
         cause: 'unresponsive',

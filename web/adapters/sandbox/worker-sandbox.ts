@@ -1,11 +1,9 @@
 // The Sandbox port in a browser. Each instance is an invisible frame of /sandbox.html with an
 // opaque origin. In it, a relay (worker/sandbox/frame-relay.ts) runs one Worker with the untrusted
-// code. Removing the frame is the only way to stop it immediately. Chromium runs all frames of a
-// site in one process. When the last one is removed, an endless loop in it ends within
-// milliseconds. While another one exists, even an unused one, a loop was measured to continue for
-// up to 2 s. So to stop everything, all frames must be removed.
+// code. Removing the frame is the only way to stop it immediately. To stop everything, all frames
+// must be removed or paused (shared-process.ts).
 //
-//   opening -> up (warm) -> loading -> ready <-> running
+//   opening -> up (warm) -> loading -> ready <-> running <-> paused
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
@@ -20,6 +18,7 @@ import {
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { EngineKind } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { createInstance } from './sandbox-instance.ts';
+import { SharedProcess } from './shared-process.ts';
 
 export interface WorkerSandboxOptions {
   readonly clock: Clock;
@@ -66,13 +65,13 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;
-  let frames = 0;
+  const process = new SharedProcess(clock);
   /** After a failed fetch, the cached page is used until this time. */
   let serverDownUntil = Number.NEGATIVE_INFINITY;
 
   async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
-    if (frames >= framesMax)
-      return failure('overloaded', `This tab already runs ${frames} sandboxes.`);
+    if (process.size >= framesMax)
+      return failure('overloaded', `This tab already runs ${process.size} sandboxes.`);
     const cached = isSiteCached();
     if (!cached || clock.now() >= serverDownUntil) {
       const opened = await tryFrame('fetched', cached ? fetchMsMax : frameUpMsMax, dropped);
@@ -87,11 +86,11 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     upMsMax: number,
     dropped?: AbortSignal,
   ): Promise<Outcome<Frame>> {
-    frames++;
     return new Promise((resolve) => {
       const element = frameElement(url, from);
       const { port1: port, port2 } = new MessageChannel();
       const frame = { element, port };
+      process.enter(port);
       const fail = () => {
         closeFrame(frame);
         resolve(failure('internal', 'The browser did not open a sandbox in time.'));
@@ -133,11 +132,11 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     });
   }
 
-  function closeFrame({ element, port }: Frame): void {
+  function closeFrame({ element, port }: Frame, mayBeRunning = false): void {
     if (!element.isConnected) return;
-    frames--;
     port.close();
     element.remove();
+    process.leave(port, mayBeRunning);
   }
 
   function makeWarm(): void {
@@ -175,11 +174,10 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         host.codeCacheKey === undefined ? undefined : codeCaches.open(host.codeCacheKey);
       return success(
         createInstance(
-          frame.port,
+          { port: frame.port, process, remove: (mayBeRunning) => closeFrame(frame, mayBeRunning) },
           { job, engine: engine.value, modules: modules.value, codeCache },
           clock,
           host,
-          () => closeFrame(frame),
         ),
       );
     },

@@ -4,7 +4,7 @@
 import type { PyodideAPI } from 'pyodide';
 import type { ListedFolder } from '../../../web/values/pack-listing.ts';
 import type { PackedFile, PackedFiles } from '../../sandbox/packed-files.ts';
-import { enableStackSwitching } from './stack-switching.ts';
+import type { StackSwitcher } from './stack-switching.ts';
 import waitOnOpen from './wait_on_open.py?raw';
 
 /** A node of Emscripten's MEMFS. */
@@ -31,18 +31,11 @@ interface Internals {
   };
 }
 
-/** Pyodide would turn a bare promise into a future, whose loop reads the virtual clock. */
-interface PendingFetch {
-  readonly done: Promise<void>;
-  resumed(): void;
-}
-
 const [folderMode, fileMode] = [0o40777, 0o100666];
 
 export class PackedMount {
   /** The files that were read before they were fetched. */
   readonly missed = new Set<PackedFile>();
-  readonly canSuspend: boolean;
   /** How long Python has been suspended. */
   waitedMs = 0;
   readonly #python: Internals;
@@ -54,26 +47,30 @@ export class PackedMount {
     python: PyodideAPI,
     private readonly packed: PackedFiles,
     private readonly elapsed: () => number,
+    switcher: StackSwitcher | undefined,
   ) {
     this.#python = python as unknown as Internals;
-    this.canSuspend = enableStackSwitching(python);
     this.#addFolder(this.#python.FS.analyzePath('.').object!, packed.folders[0]!);
-    if (!this.canSuspend) return;
-    const globals = python.toPy({ start_fetch: (path: string) => this.#startFetch(path) });
+    if (switcher === undefined) return;
+    const globals = python.toPy({ fetch: (path: string) => this.#fetch(path, switcher) });
     python.runPython(waitOnOpen, { globals });
   }
 
-  /** The file counts as missed until Python resumes, because not every stack can be suspended. */
-  #startFetch(path: string): PendingFetch | undefined {
+  /**
+   * Returns a function for Python to call next. The file counts as missed unless it has arrived by
+   * then, because not every stack can be suspended.
+   */
+  #fetch(path: string, switcher: StackSwitcher): (() => void) | undefined {
     const file = this.#files.get(this.#python.FS.analyzePath(path).object);
     if (file === undefined || this.packed.isCached(file) || this.missed.has(file)) return undefined;
     this.missed.add(file);
     const began = this.elapsed();
-    const resumed = () => {
-      this.missed.delete(file);
+    let hasArrived = false;
+    switcher.blockOn(this.packed.fetch(file).then(() => void (hasArrived = true)));
+    return () => {
+      if (hasArrived) this.missed.delete(file);
       this.waitedMs += this.elapsed() - began;
     };
-    return { done: this.packed.fetch(file), resumed };
   }
 
   #addFolder(parent: FileNode, { entries }: ListedFolder): void {

@@ -9,6 +9,7 @@ import traceback
 import types
 from array import array
 from datetime import date, datetime, time, timezone
+from time import monotonic
 
 from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, run_blocking, watch_time_zone
 from pyodide import webloop
@@ -25,6 +26,9 @@ PLAIN_OR_NONE = PLAIN | {type(None)}
 FRAMES_MAX = 30
 STACK_CHARS_MAX = 2_000
 LINE_CHARS_MAX = 2_000
+# Browsers make a shorter timer this long, and a longer one expire at once.
+TIMER_MS_MIN = 4
+TIMER_MS_MAX = 2**31 - 1
 # How the typed arrays of JavaScript are called in Python's `array`.
 CODES = {
     "Int8Array": "b",
@@ -458,6 +462,19 @@ def open_job(source, functions, version, checked, seeded):
         return tell(error)
 
 
+def suspending_sleep(seconds: float) -> None:
+    """Emscripten's sleep is a busy loop, which cannot be paused. It gets only what a timer leaves."""
+    if (isinstance(seconds, float) or hasattr(seconds, "__index__")) and 0 < seconds < TIMER_MS_MAX / 1000:
+        end = monotonic() + seconds
+        timer_ms = int(float(seconds) * 1000) - 1
+        outside.suspend(timer_ms if timer_ms >= TIMER_MS_MIN else 0)
+        seconds = max(0, end - monotonic())
+    busy_sleep(seconds)
+
+
+busy_sleep, webloop._orig_sleep = webloop._orig_sleep, suspending_sleep
+
+
 def report_sleeps() -> None:
     """The virtual clock of a checked job advances by the time slept."""
     module = sys.modules["time"]
@@ -524,7 +541,8 @@ def run(index, item, is_encoded):
         elif type(item) not in PLAIN:
             item = arrived(item)
         value = entry(item, task) if takes_task else entry(item)
-        return finished(value) if type(value) not in PLAIN and inspect.isawaitable(value) else result(value)
+        # In a box, or JavaScript would await it as part of this call.
+        return Boxed(finished(value)) if type(value) not in PLAIN and inspect.isawaitable(value) else result(value)
     except BaseException as error:
         return tell(error)
     finally:

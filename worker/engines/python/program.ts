@@ -13,8 +13,15 @@ import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { PackedMount } from './packed-mount.ts';
+import type { StackSwitcher } from './stack-switching.ts';
 import { encodedInputOf, forPython } from './values.ts';
 import { Meter } from '../../item/usage-meter.ts';
+
+export interface Interpreter {
+  readonly python: PyodideAPI;
+  /** Undefined if the browser cannot suspend it. */
+  readonly switcher: StackSwitcher | undefined;
+}
 
 /** The part of an item's task that this engine uses. */
 interface Task {
@@ -78,11 +85,12 @@ let task: Task | undefined;
 /** Runs the job's module. @throws the load error, with a name, a message and a traceback */
 export async function openProgram(
   context: EngineContext,
-  start: () => Promise<PyodideAPI>,
+  start: () => Promise<Interpreter>,
 ): Promise<Program> {
   let heap: { readonly HEAP8: Int8Array };
   let running: Program | undefined;
   let mount: PackedMount | undefined;
+  let switcher: StackSwitcher | undefined;
   let wastedMs = 0;
   const bytecode = context.codeCache && new BytecodeCache(context.codeCache);
 
@@ -90,13 +98,20 @@ export async function openProgram(
     // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
     const elapsed = () => context.elapsed() - (mount?.waitedMs ?? 0);
     const environment = Environment.activate({ ...context, elapsed });
-    const python = await start();
+    const { python, switcher: offered } = await start();
+    switcher = offered?.enable(context.nextTurn) ? offered : undefined;
     heap = (python as unknown as { readonly _module: typeof heap })._module;
     allowAnyFileName(python);
-    mount = context.packed && new PackedMount(python, context.packed, context.elapsed);
+    mount = context.packed && new PackedMount(python, context.packed, context.elapsed, switcher);
     await putFiles(python, context);
     if (bytecode !== undefined) cacheImports(python, bytecode);
-    running = await programIn(python, context, environment, mount, () => (running = undefined));
+    running = await programIn(
+      { python, switcher },
+      context,
+      environment,
+      mount,
+      () => (running = undefined),
+    );
     return running;
   }
 
@@ -129,6 +144,8 @@ export async function openProgram(
     ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
     memoryBytes: () => heap.HEAP8.length,
+    heldBytes: () => heap.HEAP8.length,
+    canPause: switcher !== undefined,
     run:
       context.packed === undefined
         ? run
@@ -163,7 +180,7 @@ function cacheImports(python: PyodideAPI, cache: BytecodeCache): void {
 }
 
 async function programIn(
-  python: PyodideAPI,
+  { python, switcher }: Interpreter,
   context: EngineContext,
   environment: Environment,
   mount: PackedMount | undefined,
@@ -172,7 +189,7 @@ async function programIn(
   /** After a miss, nothing that the code does may leave the interpreter. */
   const isValid = () => mount === undefined || mount.missed.size === 0;
   const suspendable = <Args extends unknown[]>(call: (...args: Args) => unknown) =>
-    mount?.canSuspend ? (...args: Args) => (call as PyCallable).callPromising(...args) : call;
+    switcher ? (...args: Args) => switcher.call(call as PyCallable, args) : call;
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -193,6 +210,8 @@ async function programIn(
         isExact ? ({ state, clock: environment.clockState() } satisfies Checkpoint) : state,
       );
     },
+    suspend: (ms: number) =>
+      switcher?.blockOn(ms > 0 ? new Promise((wake) => setTimeout(wake, ms)) : undefined),
     slept: (seconds: number) => environment.slept(seconds),
     logAtLocalTime: (line: string) => {
       environment.onLocalTime = () => functions.log(line);
@@ -247,9 +266,10 @@ async function programIn(
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
   };
-  const awaited = async (promise: PyProxy & PromiseLike<unknown>) => {
+  const awaited = async (boxed: PyProxy) => {
+    const promise = boxed['value'] as PyProxy & PromiseLike<unknown>;
     const value = await promise;
-    promise.destroy();
+    boxed.destroy();
     check();
     return resultOf(value);
   };
@@ -280,7 +300,7 @@ async function programIn(
     return compute(await item);
   }
 
-  function isProxy(value: unknown): value is PyProxy & PromiseLike<unknown> {
+  function isProxy(value: unknown): value is PyProxy {
     return value instanceof python.ffi.PyProxy;
   }
 }

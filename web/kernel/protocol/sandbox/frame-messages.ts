@@ -33,6 +33,8 @@ export const sandboxCreditsMax = 64;
 export const flushEveryMs = 50;
 export const flushBytes = 64 * 1024;
 export const flushItems = 16_384;
+/** Code that can yield does so this often, so that the Worker hears a request to pause or save. */
+export const sliceMs = 15;
 /** The most items in one span. The executor splits longer runs. */
 export const spanItemsMax = 65_536;
 
@@ -128,6 +130,25 @@ export interface RestoreMessage {
   readonly pieces: readonly FileLike[];
 }
 
+/** `forGood`: the frame is about to be removed. */
+export interface PauseRequest {
+  readonly t: 'pause';
+  readonly forGood: boolean;
+}
+
+/** No job code runs any more. `memoryBytes`: what its engine holds; 0 if that is unknown. */
+export interface PausedMessage {
+  readonly t: 'paused';
+  readonly memoryBytes: number;
+}
+
+export function parsePausedMessage(data: unknown): PausedMessage | undefined {
+  const { t, memoryBytes } = record(data) ?? {};
+  return t === 'paused' && Number.isSafeInteger(memoryBytes) && (memoryBytes as number) >= 0
+    ? { t, memoryBytes: memoryBytes as number }
+    : undefined;
+}
+
 export type SentSpan = Omit<SandboxSpan, 'restored'>;
 
 export type HostToFrame =
@@ -149,11 +170,15 @@ export type HostToFrame =
   | SetLayers
   | RestoreMessage
   | { readonly t: 'run'; readonly span: SentSpan }
+  | PauseRequest
+  | { readonly t: 'resume' }
   | { readonly t: 'taken'; readonly messages: number }
   | { readonly t: 'ping'; readonly n: number };
 
 export type FrameToHost =
   | { readonly t: 'up' }
+  | { readonly t: 'pausable' }
+  | PausedMessage
   | { readonly t: 'event'; readonly event: SandboxEvent; readonly lines?: readonly LogLine[] }
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement }
   | WorkerRequest
@@ -185,6 +210,8 @@ export type FrameToWorker =
   | SetLayers
   | RestoreMessage
   | { readonly t: 'run'; readonly span: SentSpan }
+  | (PauseRequest & { readonly token: string })
+  | { readonly t: 'resume' }
   | { readonly t: 'credits'; readonly messages: number };
 
 /** Such a sandbox stays open while others use its core, so it holds the core until it is idle. */
@@ -194,6 +221,9 @@ export type WorkerToFrame =
   | { readonly t: 'ready' }
   /** If it `reportsIdle`, after loading and after each span: nothing that it has started still runs. */
   | { readonly t: 'idle' }
+  /** The code yields, so a pause is worth trying. Only a hint. */
+  | { readonly t: 'pausable' }
+  | (PausedMessage & { readonly token: string })
   | { readonly t: 'failed'; readonly error: SandboxError }
   /** `lines`: what these items wrote to their logs and was not sent yet. */
   | { readonly t: 'results'; readonly results: SandboxResults; readonly lines: readonly LogLine[] }
@@ -278,11 +308,12 @@ export function parseSavedState(
 export function parseWorkerMessage(
   data: unknown,
   expected: ExpectedResults | undefined,
-): Exclude<WorkerToFrame, WorkerRequest | SavedStateMessage> | undefined {
+): Exclude<WorkerToFrame, WorkerRequest | PausedMessage | SavedStateMessage> | undefined {
   const message = record(data);
   switch (message?.['t']) {
     case 'ready':
     case 'idle':
+    case 'pausable':
       return { t: message['t'] };
     case 'failed': {
       const error = parseError(message['error'], 0, 1);
@@ -337,9 +368,9 @@ function parseLines(value: unknown): LogLine[] | undefined {
 export function parseFrameMessage(
   data: unknown,
   expected: ExpectedResults | undefined,
-): Exclude<FrameToHost, WorkerRequest | SavedStateMessage> | undefined {
+): Exclude<FrameToHost, WorkerRequest | PausedMessage | SavedStateMessage> | undefined {
   const message = record(data);
-  if (message?.['t'] === 'up') return { t: 'up' };
+  if (message?.['t'] === 'up' || message?.['t'] === 'pausable') return { t: message['t'] };
   if (message?.['t'] === 'pong') {
     const { n, stalledMs } = message;
     return typeof n === 'number' && typeof stalledMs === 'number' && stalledMs >= 0
