@@ -17,7 +17,7 @@ import type { ServiceContext } from '../../../service.ts';
 import { DailyBudget } from './daily-budget.ts';
 import { putChunk } from './put-chunk.ts';
 
-/** Limits the wear on the disk: 64 MiB every 10 s would be 540 GiB a day. */
+/** Limits disk wear and the time spent copying: 64 MiB every 10 s would be 540 GiB a day. */
 const writtenBytesPerDay = 32 * 2 ** 30;
 
 export class LocalStates {

@@ -28,8 +28,6 @@ import type { CheckpointUploadBudget } from './upload-budget.ts';
 const saveEveryMs = 10_000;
 /** While uploads take less than this, and are on time, nothing is saved locally. */
 const uploadLagMsMax = 2_000;
-/** A program stands still during a snapshot. Local saves may take this share of its time. */
-const snapshotShareMax = 0.1;
 /** A busy machine may need this long for a snapshot of a large memory. */
 const snapshotMsMax = 30_000;
 /** Less is not worth a question to the donor who closes the tab. */
@@ -141,12 +139,9 @@ export class RunCheckpointer {
   }
 
   async saveLocally(): Promise<void> {
-    const progress = this.#progress;
-    const { ranMs } = progress;
+    this.#progress.localDueMs = this.#progress.ranMs + saveEveryMs;
     // An increment would lengthen the chain that the next upload has to send.
     const state = await this.#takeState({ standalone: true });
-    const snapshotMs = progress.ranMs - ranMs;
-    progress.localDueMs = ranMs + Math.max(saveEveryMs, snapshotMs / snapshotShareMax);
     if (this.#isUnsent(state)) await this.#write(state);
   }
 
