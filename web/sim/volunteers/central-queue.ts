@@ -1,5 +1,6 @@
 // The yardstick: one queue without latency, which learns at once when a core stops. It hands out
-// items in order, and then has idle cores repeat the running item with the fewest copies.
+// items in order, and then has idle cores repeat the running item with the fewest copies. It
+// never pauses an item.
 import { freeIntervalsOf, type Visit } from './population.ts';
 
 const stepMs = 100;

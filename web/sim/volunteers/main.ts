@@ -66,7 +66,9 @@ function parseOptions() {
 }
 
 const timingText = ({ seconds, efficiency }: { seconds: number; efficiency: number }) =>
-  `${seconds.toFixed(0)} s, efficiency ${efficiency.toFixed(2)}`;
+  seconds === Infinity
+    ? 'never finishes'
+    : `${seconds.toFixed(0)} s, efficiency ${efficiency.toFixed(2)}`;
 
 function printAccount({ account, donatedMs }: VolunteerRun): void {
   for (const [cause, ms] of Object.entries({ ...account, donated: donatedMs })) {
