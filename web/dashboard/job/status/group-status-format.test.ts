@@ -39,7 +39,7 @@ it('describes a member that is running parts, holding parts, idle or silent', ()
     word: 'runs 2 parts',
     more: '14 of 40 items done, 1 more part claimed ahead',
   });
-  expect(memberActivityOf({ ...member, claimed: 1 }).word).toBe('has 1 part');
+  expect(memberActivityOf({ ...member, claimed: 1, reason: '' }).word).toBe('has 1 part');
   expect(memberActivityOf(member)).toEqual({
     tone: 'mute',
     word: 'nothing',
@@ -63,13 +63,21 @@ it('summarises the queue', () => {
   expect(
     formatQueueStatus({
       ...status,
-      members: [{ ...member, claimed: 2 }, member],
+      members: [{ ...member, claimed: 2, reason: '' }, member],
       waiting: 1,
       claimed: 1,
       leasedItems: 200,
     }),
   ).toBe(
     "1 of 2 members is working on the job. 1 part waits in this group's queue, 1 is claimed. 200 items are leased to other groups.",
+  );
+});
+
+it('a member whose parts are paused is not working, and says why', () => {
+  const paused = { ...member, claimed: 1, reason: 'It is in use.' };
+  expect(memberActivityOf(paused)).toMatchObject({ word: '1 part on hold', more: 'It is in use.' });
+  expect(formatQueueStatus({ ...status, members: [paused], claimed: 1 })).toMatch(
+    /^No member is working/,
   );
 });
 

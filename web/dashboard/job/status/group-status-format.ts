@@ -30,6 +30,9 @@ export function memberActivityOf({
       more: `${count(finished)} of ${plural(items, 'item')} done${ahead}`,
     };
   }
+  // Its parts are paused, or wait for storage.
+  if (claimed > 0 && reason !== '')
+    return { tone: 'dusk', word: `${plural(claimed, 'part')} on hold`, more: reason };
   if (claimed > 0)
     return {
       tone: 'tide',
@@ -39,6 +42,9 @@ export function memberActivityOf({
   return { tone: 'mute', word: 'nothing', more: reason };
 }
 
+const isWorking = ({ runs, claimed, reason }: MemberStatus) =>
+  runs.length > 0 || (claimed > 0 && reason === '');
+
 export function formatQueueStatus({
   members,
   waiting,
@@ -46,10 +52,10 @@ export function formatQueueStatus({
   leasedItems,
   homeGroup,
 }: JobStatus): string {
-  const working = members.filter((member) => member.claimed > 0).length;
+  const working = members.filter(isWorking).length;
   const who =
     working === 0
-      ? claimed > 0
+      ? claimed > 0 && members.every((member) => member.claimed === 0)
         ? 'The members that hold parts are not responding.'
         : leasedItems > 0 || homeGroup !== undefined
           ? 'No member of this group is working on the job.'
