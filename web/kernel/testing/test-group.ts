@@ -1,6 +1,5 @@
 // A group of full kernels on the in-memory network: the starting point of integration tests.
 import { readFileSync } from 'node:fs';
-import type { Kernel } from '../kernel.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
 import { decodeResultBlob } from '../formats/result-blob-codec.ts';
 import type { JobId } from '../lib/ids.ts';
@@ -23,7 +22,7 @@ import { seededRandom } from './seeded-random.ts';
 import { testDigest } from './test-crypto.ts';
 import { VirtualClock } from './virtual-clock.ts';
 import { manifestOf } from './fake-jobs.ts';
-import { configureDonor, World } from './world.ts';
+import { configureDonor, World, type OpenTab } from './world.ts';
 
 const bootDocument = readFileSync(new URL('../../../public/boot.xml', import.meta.url), 'utf8');
 
@@ -59,9 +58,8 @@ export interface StartOptions {
   readonly storage?: (kept: Storage) => Storage;
 }
 
-export interface TestPeer {
+export interface TestPeer extends OpenTab {
   readonly name: string;
-  readonly kernel: Kernel;
   readonly storage: Storage;
   readonly bugs: string[];
 }
@@ -119,8 +117,7 @@ export class TestGroup extends World {
       report: (level, message, detail) =>
         void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     });
-    const { kernel } = unwrap(await this.clock.finish(opening));
-    return { name, kernel, storage, bugs };
+    return { ...unwrap(await this.clock.finish(opening)), name, storage, bugs };
   }
 
   /** Kills a tab without a goodbye: its links go silent. */

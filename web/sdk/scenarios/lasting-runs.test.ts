@@ -4,7 +4,6 @@ import { recordId, type JobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
-import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { JobSpec } from '../types.ts';
 
@@ -90,14 +89,14 @@ describe.each([
   test('stays with its donor while others have work', async () => {
     const { net, donors, finish } = await start('stays', shape, 8);
     const item = donors[0]!.started.at(-1)!;
-    await net.settle(pause(donors[0]!, 40_000));
+    await pressKey(net, donors[0]!, 40);
     await finish();
     expect(startsOf(donors, item)).toBe(1);
   });
 
   test('goes to a donor with nothing else to do', async () => {
     const { net, donors, finish } = await start('goes', shape, 3);
-    await net.settle(pause(donors[0]!, 1_800_000));
+    await pressKey(net, donors[0]!, 1_800);
     await net.clock.advance(1_000);
     expect(await runsOn(donors[0]!)).toEqual(['paused']);
     await finish();
@@ -117,7 +116,7 @@ test('a paused part gives up all its items but the current one', async () => {
   const job = await net.map(300, { limits });
   await net.eventually(() => donor.started.includes(150));
   await net.clock.advance(10_000);
-  await net.settle(pause(donor, 1_800_000));
+  await pressKey(net, donor, 1_800);
   await net.donate(other);
   expect(await net.settle(job.values())).toEqual(tripled(300));
   expect(other.started.at(-1)).toBe(150);
@@ -152,6 +151,7 @@ async function runsOn({ kernel }: Tab) {
   return running.map(({ phase }) => phase);
 }
 
-async function pause({ kernel }: Tab, ms: number) {
-  unwrap(await kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms }));
+async function pressKey(net: TestNetwork, donor: Tab, idleAfterSeconds: number) {
+  donor.input();
+  await net.setLimits([donor], { idleAfterSeconds });
 }
