@@ -49,19 +49,19 @@ export class RecordDeadlines {
     const running = runs.filter(({ run }) => run === 'running');
     // The parts that these have claimed ahead wait for their runs.
     const runners = new Set(runs.map(({ owner }) => owner));
-    const isLate = (view: RecordView, patience: number) => {
+    const isLate = (view: RecordView, factor: number) => {
       // An item that is long everywhere would otherwise spread to every donor.
       const copies = view.run
         ? running.filter((other) => other !== view && shareItems(other, view)).length
         : 0;
       return (
-        this.ageMs(view, now) >
-        patience * 4 ** copies * overdueAfterMs(view.range[1] - view.range[0])
+        this.ageMs(view, now) > factor * 4 ** copies * overdueAfterMs(view.range[1] - view.range[0])
       );
     };
-    const onTime = records.filter(
-      (view) => !isLate(view, runners.has(view.owner) ? runPatience : 1),
-    );
+    // A copy displaces nothing while idle workers leave the waiting parts alone.
+    const isQueueStuck = records.some((view) => view.state === 'waiting' && isLate(view, 1));
+    const patience = isQueueStuck ? 1 : runPatience;
+    const onTime = records.filter((view) => !isLate(view, runners.has(view.owner) ? patience : 1));
     const stalled = onTime.filter((view) => view.run === 'paused' || isLate(view, 1));
     const live = without(onTime, stalled.length > 0 ? copiesFor(stalled, onTime, inputs) : []);
     const defaulters = without(records, live).flatMap(({ owner, run }) =>
