@@ -11,3 +11,14 @@ it('counts a lease from before its request, however slow the grants are', async 
   const leftMs = stopAt - cluster.clock.now();
   expect(leftMs).toBeLessThanOrEqual(leaseOwnerShare * leaseMs - 2 * cluster.delayMs);
 });
+
+it('leaves the duplicate of a claimed part alone, but takes a copy that is made later', async () => {
+  const cluster = await QueueCluster.of('abc');
+  const [owner, other] = [cluster.tabs[0]!, cluster.tabs[1]!];
+  for (const steward of [owner, other]) await cluster.append(steward, singles(0, 1));
+  expect(await cluster.claim(owner)).not.toBeNull();
+  await cluster.clock.advance(100);
+  expect([await cluster.claim(owner), await cluster.claim(other)]).toEqual([null, null]);
+  await cluster.append(other, singles(0, 1));
+  expect(await cluster.claim(other)).not.toBeNull();
+});

@@ -126,7 +126,10 @@ export class Claimant {
   onHints(from: PeerId, owned: readonly RecordId[], released: readonly RecordId[]): void {
     const until = this.context.platform.clock.now() + leaseMs;
     for (const id of owned) {
-      if (this.records.get(id) !== undefined) this.#hinted.set(id, { owner: from, until });
+      const entry = this.records.get(id);
+      if (entry === undefined) continue;
+      if (!this.#hinted.has(id)) this.#avoidDuplicatesOf(entry);
+      this.#hinted.set(id, { owner: from, until });
       this.#freeSince.delete(id);
     }
     for (const id of released) {
@@ -296,6 +299,18 @@ export class Claimant {
       if (this.records.get(id) === undefined) this.#unreadable.delete(id);
     for (const id of this.#freeSince.keys())
       if (this.records.get(id) === undefined) this.#freeSince.delete(id);
+  }
+
+  /** Covers the time from a claim until its run is announced, or its items are decided. */
+  #avoidDuplicatesOf({ id, record: { job, round, range } }: QueuedRecord): void {
+    const until = this.context.scope.now() + leaseMs;
+    for (const { id: other, record } of this.records.ofJob(job)) {
+      if (record.range[0] > range[0]) break;
+      const isDuplicate =
+        record.range[0] === range[0] && record.range[1] === range[1] && record.round === round;
+      if (isDuplicate && other !== id)
+        this.#avoid.set(other, Math.max(until, this.#avoid.get(other) ?? 0));
+    }
   }
 
   #isFree(entry: QueuedRecord): boolean {
@@ -478,6 +493,7 @@ export class Claimant {
     }
     this.#claims.set(id, claim);
     claim.expiry.start(claim.stopAt - now);
+    this.#avoidDuplicatesOf(entry);
     this.hints.owned(id);
     return claim;
   }
