@@ -1,7 +1,9 @@
 // A donor's tab yields to its user immediately.
+import { pausedItemMsMin } from '../web/kernel/limits.ts';
 import { busyCode, expect, submitRange, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 import { openFakeDeviceDonor } from './harness/fake-device.ts';
+import { waitForSandboxLog, watchSandboxes } from './harness/sandbox-spy.ts';
 import { sized } from './harness/soak-size.ts';
 
 test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, async ({ cluster }) => {
@@ -60,4 +62,37 @@ test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, asyn
   );
   expect(p95).toBeLessThan(100);
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
+});
+
+test('a Python item outlasts repeated key presses', { tag: '@alone' }, async ({ cluster }) => {
+  const presses = 3;
+  // It ends only if one and the same start has seen all pauses: they stop one of its two clocks.
+  const code = `
+import time
+def run(item):
+    for seen in range(${presses}):
+        began, offset = time.monotonic(), time.time() - time.monotonic()
+        while time.monotonic() < began + (0.2 if seen else ${pausedItemMsMin / 1000 + 0.2}): pass
+        print("pauses:", seen)
+        while time.time() - time.monotonic() < offset + 0.2: pass
+    return "finished"`;
+  const { page } = await openFakeDeviceDonor(cluster);
+  await watchSandboxes(page);
+  await donate(page);
+  const job = await page.evaluateHandle(
+    (source) => ({ values: globalThis.lull.map(source, [0], { runtime: 'python' }).values() }),
+    code,
+  );
+  for (let seen = 0; seen < presses; seen++) {
+    await waitForSandboxLog(page, `pauses: ${seen}`);
+    // It yields only now, so that nothing but the key pauses the item.
+    await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+    await page.keyboard.press('a');
+    await page.waitForFunction(
+      (until) => globalThis.lull.metrics().running[0]?.phase === 'paused' && Date.now() > until,
+      Date.now() + 400,
+    );
+    await donate(page);
+  }
+  expect(await job.evaluate(({ values }) => values)).toEqual(['finished']);
 });
