@@ -16,6 +16,7 @@ import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
 import { million } from './million-items.ts';
 import { pages } from './page-load.ts';
+import { pausing } from './pausing.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -42,6 +43,7 @@ const figures = [
   'sockets',
   'stoppable',
   'blackout',
+  'pausing',
   'apps',
   'terminal',
   'results',
@@ -93,6 +95,7 @@ try {
   await measure('sockets', sockets);
   await measure('stoppable', stoppable);
   await measure('blackout', () => blackout(server));
+  await measure('pausing', pausing);
   await measure('apps', apps);
   await measure('terminal', async () => {
     await donate((await open()).page);
