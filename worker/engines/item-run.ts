@@ -102,12 +102,12 @@ export class ItemRun {
 
   /**
    * Returns the process that failed; undefined if all succeeded, or the machine has reached
-   * `polls`.
+   * `polls`. Unless `isExact`, the running thread finishes its turn.
    */
-  async runToEnd(polls = Infinity): Promise<Process | undefined> {
+  async runToEnd(polls = Infinity, isExact = true): Promise<Process | undefined> {
     const { context, bytes } = this.deps;
     for (;;) {
-      const end = this.#runSlice(polls);
+      const end = this.#runSlice(polls, isExact);
       if (end === 'done' || (end === 'paused' && this.machine.polls >= polls)) return undefined;
       if (end === 'failed')
         return this.machine.processes.find(
@@ -119,6 +119,14 @@ export class ItemRun {
       // The page has taken the state, and will terminate this Worker.
       if (this.#stopped) await new Promise(() => undefined);
     }
+  }
+
+  /**
+   * Runs in whole turns until at least `polls`. A shortened turn starts the program's counter at
+   * another value, and copies of that stay on its stack.
+   */
+  async catchUp(polls: number): Promise<void> {
+    if (this.machine.polls < polls) await this.runToEnd(polls, false);
   }
 
   /**
@@ -160,12 +168,15 @@ export class ItemRun {
     throw new Stopped('A shared file is not fetched yet.');
   }
 
-  #runSlice(polls: number): RunEnd {
+  #runSlice(polls: number, isExact: boolean): RunEnd {
     const { context, meter } = this.deps;
     const { processes, room, sideBySide } = this.machine;
     const live = processes.filter(({ ended }) => ended === undefined);
     const began = context.elapsed();
-    const end = this.#scheduler.run({ polls, mayGoOn: () => context.elapsed() < began + sliceMs });
+    const end = this.#scheduler.run({
+      polls: isExact ? polls : Infinity,
+      mayGoOn: () => this.machine.polls < polls && context.elapsed() < began + sliceMs,
+    });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
     // Removing packed files frees names that were never counted.
     this.heldBytes =

@@ -140,12 +140,15 @@ class CommandProgram implements Program {
     to: readonly Uint8Array[],
   ): Promise<boolean> {
     const claimed = await this.#begin(item, task, to);
+    const repeated = await this.#begin(item, task, from.length > 0 ? from : undefined);
+    if (repeated.machine.polls > claimed.machine.polls) return false;
+    await repeated.catchUp(claimed.machine.polls);
+    // The claimed state may have been saved within a turn, while it waited for a file.
+    await claimed.catchUp(repeated.machine.polls);
     // A state may have been saved in a system call, between two polls. The next poll is an instant
     // that both machines can stop at.
     const polls = claimed.machine.polls + 1;
-    const expected = await claimed.stateAt(polls);
-    const repeated = await this.#begin(item, task, from.length > 0 ? from : undefined);
-    return equalBytes(await repeated.stateAt(polls), expected);
+    return equalBytes(await repeated.stateAt(polls), await claimed.stateAt(polls));
   }
 
   async save(stay: boolean, standalone?: boolean): Promise<EngineSnapshot | undefined> {
