@@ -91,7 +91,8 @@ export function createInstance(
   };
   const suspend = (forGood: boolean) =>
     new Promise<PausedMessage | undefined>((resolve) => {
-      const cancel = clock.after(pauseMsMax, () => remove());
+      // If the page was busy, a timely confirmation may still be in its queue of tasks.
+      let cancel = clock.after(pauseMsMax, () => (cancel = clock.after(0, () => remove())));
       const settle = (paused?: PausedMessage) => {
         cancel();
         resolve(paused);
