@@ -30,7 +30,9 @@ export async function localJobStatus(
   const runs = jobRuns
     .slice(0, statusRunsMax)
     .map(({ range, items, finished, phase }) => ({ range, items, finished, phase }));
-  const claimed = claims.filter((claim) => claim.job === job).length;
+  // A run may have outlived its lease.
+  const parts = [...claims.filter((claim) => claim.job === job), ...jobRuns];
+  const claimed = new Set(parts.map(({ record }) => record)).size;
   const code = excludedBy();
   const isPaused = runs.length > 0 && runs.every(({ phase }) => phase === 'paused');
   // A part stays claimed while its results wait for storage, or its load failure is reported.
