@@ -104,6 +104,21 @@ describe.each([
   });
 });
 
+test('a donor with two cores runs an item once, however often it was queued', async () => {
+  const net = await TestNetwork.open('twice', { groups: 1, size: 2, viewers: 2 });
+  const job = await net.map(1);
+  const copy = () =>
+    net.tabs[0]!.kernel.bus.ask(queueContract, 'records', 'create', {
+      job: job.id as JobId,
+      round: 0,
+      ranges: [[0, 1]],
+    });
+  for (let copies = 0; copies < 2; copies++) unwrap(await net.settle(copy()));
+  await net.donate(net.tabs[1]!, 2);
+  expect(await net.settle(job.values())).toEqual([0]);
+  expect(net.runs).toBe(1);
+});
+
 test('a paused part gives up all its items but the current one', async () => {
   const script = (index: number) => ({ ms: index === 150 ? 30_000 : 10, value: 3 * index });
   const net = await TestNetwork.open('gives up', {

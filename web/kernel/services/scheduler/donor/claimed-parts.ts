@@ -1,8 +1,10 @@
 // The parts that this tab has claimed. The scheduler stops their runs only through `stop`.
 import { assert } from '../../../lib/assert.ts';
+import { intersect } from '../../../lib/collections/range-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
 import { executorContract } from '../../../protocol/contracts/executor.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { Bus } from '../../../service.ts';
 import type { ClaimedPart, StopCause } from './claimed-part.ts';
 
@@ -35,6 +37,18 @@ export class ClaimedParts {
 
   needingCore(): ClaimedPart[] {
     return this.all().filter(({ needsCore }) => needsCore);
+  }
+
+  /** Whether this tab already computes some of these items, under another record. */
+  overlaps({ job, range, round }: Claim): boolean {
+    return this.ofJob(job).some(({ claim, items, isUnstarted, hasStarted }) => {
+      const ranges = (items.length > 0 ? items : [claim]).map((span) => span.range);
+      return (
+        (isUnstarted || hasStarted) &&
+        claim.round === round &&
+        intersect(ranges, [range]).length > 0
+      );
+    });
   }
 
   add(part: ClaimedPart): void {

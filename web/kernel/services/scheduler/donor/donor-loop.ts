@@ -355,6 +355,7 @@ export class DonorLoop {
     const job = this.#view.jobs.get(claim.job);
     if (!this.#mayStart(job) || this.#parts.get(claim.record) !== undefined)
       return this.#endClaim(claim, { kind: 'declined' });
+    if (this.#parts.overlaps(claim)) return this.#endClaim(claim, { kind: 'deferred' });
     const { submitter } = job.manifest;
     const skipped = new Set(
       preference.slice(0, jobs.indexOf(claim.job)).map((backlogged) => backlogged.submitter),

@@ -104,7 +104,8 @@ function copiesFor(
   for (const { peer, status, offer } of members) {
     const owned = records.filter(({ owner }) => owner === peer);
     const workers = status === 'alive' ? (offer?.sandbox.workersAllowed ?? 0) : 0;
-    spare += Math.max(0, workers - owned.length);
+    // Its offer may lag behind: a free core would resume the paused run.
+    if (owned.every(({ run }) => run !== 'paused')) spare += Math.max(0, workers - owned.length);
   }
   // An item may be stalled on several donors, and needs only one copy.
   let uncovered = subtract(undecided, rangesOf(without(records, stalled)));
