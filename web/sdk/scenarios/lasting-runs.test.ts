@@ -97,8 +97,6 @@ describe.each([
   test('goes to a donor with nothing else to do', async () => {
     const { net, donors, finish } = await start('goes', shape, 3);
     await pressKey(net, donors[0]!, 1_800);
-    await net.clock.advance(1_000);
-    expect(await runsOn(donors[0]!)).toEqual(['paused']);
     await finish();
     await net.eventually(async () => (await runsOn(donors[0]!)).length === 0, 5_000);
   });
@@ -167,6 +165,8 @@ async function runsOn({ kernel }: Tab) {
 }
 
 async function pressKey(net: TestNetwork, donor: Tab, idleAfterSeconds: number) {
+  await net.setLimits([donor], { idleAfterSeconds, whenBusy: 'yield' });
   donor.input();
-  await net.setLimits([donor], { idleAfterSeconds });
+  await net.clock.advance(1_000);
+  expect(await runsOn(donor)).toEqual(['paused']);
 }
