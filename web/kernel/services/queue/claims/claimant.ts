@@ -72,6 +72,8 @@ export class Claimant {
   readonly #claiming = new Set<RecordId>();
   /** Until when this tab skips a record. */
   readonly #avoid = new Map<RecordId, number>();
+  /** Records that are skipped for a while, as long as another with the same items has an owner. */
+  readonly #duplicates = new Map<RecordId, { readonly of: RecordId; readonly until: number }>();
   /** The announced owner of each record. Only advisory, and expires after one lease. */
   readonly #hinted = new Map<RecordId, { owner: PeerId; until: number }>();
   /** Records whose holders have all replied, and whose slices do not decode. */
@@ -295,6 +297,7 @@ export class Claimant {
     const now = this.context.platform.clock.now();
     for (const [id, until] of this.#avoid) if (now >= until) this.#avoid.delete(id);
     for (const [id, { until }] of this.#hinted) if (now >= until) this.#hinted.delete(id);
+    for (const [id, { until }] of this.#duplicates) if (now >= until) this.#duplicates.delete(id);
     for (const id of this.#unreadable)
       if (this.records.get(id) === undefined) this.#unreadable.delete(id);
     for (const id of this.#freeSince.keys())
@@ -308,8 +311,7 @@ export class Claimant {
       if (record.range[0] > range[0]) break;
       const isDuplicate =
         record.range[0] === range[0] && record.range[1] === range[1] && record.round === round;
-      if (isDuplicate && other !== id)
-        this.#avoid.set(other, Math.max(until, this.#avoid.get(other) ?? 0));
+      if (isDuplicate && other !== id) this.#duplicates.set(other, { of: id, until });
     }
   }
 
@@ -318,6 +320,8 @@ export class Claimant {
     const now = this.context.platform.clock.now();
     if ((until !== undefined && now < until) || this.#backoff.isBackingOff(entry.id, now))
       return false;
+    const duplicate = this.#duplicates.get(entry.id);
+    if (duplicate !== undefined && this.ownerOf(duplicate.of) !== null) return false;
     const free = this.ownerOf(entry.id) === null && !this.runs.covers(entry);
     if (!free) this.#freeSince.delete(entry.id);
     else if (!this.#freeSince.has(entry.id)) this.#freeSince.set(entry.id, now);
