@@ -102,8 +102,8 @@ describe.each([
   });
 });
 
-test('a donor with two cores runs an item once, however often it was queued', async () => {
-  const net = await TestNetwork.open('twice', { groups: 1, size: 2, viewers: 2 });
+test('neither a second core nor a newcomer repeats an item that was queued thrice', async () => {
+  const net = await TestNetwork.open('twice', { groups: 1, viewers: 3, script: tripleIn(20_000) });
   const job = await net.map(1);
   const copy = () =>
     net.tabs[0]!.kernel.bus.ask(queueContract, 'records', 'create', {
@@ -113,6 +113,9 @@ test('a donor with two cores runs an item once, however often it was queued', as
     });
   for (let copies = 0; copies < 2; copies++) unwrap(await net.settle(copy()));
   await net.donate(net.tabs[1]!, 2);
+  await net.clock.advance(8_000);
+  await net.kill([net.tabs[2]!]);
+  await net.join('tab 2', true);
   expect(await net.settle(job.values())).toEqual([0]);
   expect(net.runs).toBe(1);
 });

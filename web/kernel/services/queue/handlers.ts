@@ -49,6 +49,8 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           call.identity,
           call.local,
         );
+        // A lineage begins with its author's peer id.
+        if (!labels.lineage.startsWith(call.from)) runs.onForwarded(added);
         if (added.length > 0) appended();
         return { kept, refused, why };
       },
@@ -109,7 +111,8 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
       },
     },
     runs: {
-      replace: ({ runs: announced }, { from, local }) => {
+      replace: async ({ runs: announced }, { from, local }) => {
+        await whenLoaded();
         const hasFewer = announced.length < runs.of(from).length;
         claimant.onSuperseded(runs.replace(from, announced));
         if (local) announcer.announce(announced);

@@ -178,7 +178,10 @@ export const queueService: ServiceFactory<typeof queueContract> = (
     appended,
     remove,
   };
-  const sync = new RecordSync(context, group, holder, appender, changed);
+  const sync = new RecordSync(context, group, holder, appender, (added) => {
+    runs.onForwarded(added);
+    changed();
+  });
   const sweeper = new RecordSweeper(deps, sync);
 
   function changed(): void {

@@ -13,7 +13,7 @@ export interface KnownRun extends AnnouncedRun {
    * Records of the same items, queued while the run was unknown or paused. Later ones are a
    * steward's deliberate copies, and stay claimable.
    */
-  readonly supersedes: ReadonlySet<RecordId>;
+  readonly supersedes: Set<RecordId>;
 }
 
 export class RunTable {
@@ -54,6 +54,14 @@ export class RunTable {
     else this.#byOwner.set(owner, { runs, until });
     this.#index();
     return superseded;
+  }
+
+  /** These records were queued earlier, and have reached this tab only now. */
+  onForwarded(entries: readonly QueuedRecord[]): void {
+    for (const run of this.#byRecord.values())
+      for (const entry of entries)
+        if (!run.isPaused && overlaps(run, entry)) run.supersedes.add(entry.id);
+    this.#index();
   }
 
   /** Forgets the runs of members that are lost, or have not repeated them within a lease. */

@@ -6,6 +6,7 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RecordAppender } from './appender.ts';
+import type { QueuedRecord } from './record-index.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import type { RecordHolder } from '../claims/holder.ts';
 
@@ -32,7 +33,7 @@ export class RecordSync {
     private readonly group: QueueMembers,
     private readonly holder: RecordHolder,
     private readonly appender: RecordAppender,
-    private readonly changed: () => void,
+    private readonly onPulled: (added: readonly QueuedRecord[]) => void,
   ) {
     this.#startedAt = this.#now;
   }
@@ -93,7 +94,7 @@ export class RecordSync {
         const functions = labels.functions.map((label) => ({ ...label, slice: null }));
         for (const { record } of functions) if (after === null || record > after) after = record;
         const { added } = await this.holder.insert({ ...labels, functions }, identity, false);
-        if (added.length > 0) this.changed();
+        if (added.length > 0) this.onPulled(added);
       }
       if (after === before) return true;
     }
