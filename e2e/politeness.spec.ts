@@ -83,15 +83,19 @@ def run(item):
     (source) => ({ values: globalThis.lull.map(source, [0], { runtime: 'python' }).values() }),
     code,
   );
-  for (let seen = 0; seen < presses; seen++) {
-    await waitForSandboxLog(page, `pauses: ${seen}`);
+  for (let seen = 0, resumedAt = 0; seen < presses;) {
+    await waitForSandboxLog(page, `pauses: ${seen}`, resumedAt);
     // It yields only now, so that nothing but the key pauses the item.
     await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
     await page.keyboard.press('a');
     await page.waitForFunction(
-      (until) => globalThis.lull.metrics().running[0]?.phase === 'paused' && Date.now() > until,
+      (until) => globalThis.lull.metrics().running[0]?.phase !== 'running' && Date.now() > until,
       Date.now() + 400,
     );
+    // A machine that stalls just then misses the deadline, and the item rightly starts over.
+    const phase = await page.evaluate(() => globalThis.lull.metrics().running[0]?.phase);
+    seen = phase === 'paused' ? seen + 1 : 0;
+    resumedAt = Date.now();
     await donate(page);
   }
   expect(await job.evaluate(({ values }) => values)).toEqual(['finished']);
