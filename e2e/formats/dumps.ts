@@ -17,6 +17,7 @@ export const formats = new Map([
   [7, 'df9431dc'],
   [8, 'cb7bf849'],
   [9, '2f1f28e9'],
+  [10, '6634567b'],
 ]);
 
 /** The first format that has each of these. */
