@@ -30,6 +30,7 @@ interface SupervisedRun {
 
 export class RunSupervisor {
   readonly #runs = new Map<ClaimedPart, SupervisedRun>();
+  readonly #awaitingAdoption = new Set<ClaimedPart>();
   #announced = '[]';
   #published = '[]';
 
@@ -88,8 +89,10 @@ export class RunSupervisor {
     const { scope } = this.context;
     const until = scope.now() + adoptionMsMax;
     await this.review(part);
+    this.#awaitingAdoption.add(part);
     while (this.#runs.get(part)?.status === 'orphaned' && scope.now() < until)
-      if (!(await scope.sleep(adoptionPollMs))) return;
+      if (!(await scope.sleep(adoptionPollMs))) break;
+    this.#awaitingAdoption.delete(part);
   }
 
   #isLong(part: ClaimedPart): boolean {
@@ -141,12 +144,15 @@ export class RunSupervisor {
   #announce(): void {
     const runs: AnnouncedRun[] = [];
     const orphans: AnnouncedRun[] = [];
-    for (const [{ record, job, items }, { status, isPaused }] of this.#runs) {
+    for (const [part, { status, isPaused }] of this.#runs) {
+      const { record, job, items, state } = part;
       if (status === 'obsolete' || runs.length === announcedRunsMax) continue;
       const range = hull(items.map((span) => span.range));
       const run = { record, job: job.id, range, round: items[0]!.round, isPaused };
       runs.push(run);
-      if (status === 'orphaned' && !isPaused) orphans.push(run);
+      // Results that no store accepts must not take their items from other groups again and again.
+      const needsLease = state.kind === 'running' || this.#awaitingAdoption.has(part);
+      if (status === 'orphaned' && needsLease) orphans.push(run);
     }
     const [announced, published] = [JSON.stringify(runs), JSON.stringify(orphans)];
     if (announced !== this.#announced)
