@@ -29,6 +29,8 @@ const surveyValidMs = 1_000;
 
 export class ItemDeferral {
   readonly #deferredSince = new Map<RecordId, number>();
+  /** When items of each job were last reserved for a paused donor. */
+  readonly #reservedAt = new Map<JobId, number>();
   readonly #paused: PausedDonors;
   #survey: { job: JobId; at: number; able: Promise<AbleDonor[]> } | undefined;
 
@@ -81,8 +83,11 @@ export class ItemDeferral {
       (span) => span.failedBy.length === 0 || !awaitsPausedDonor(facts(span), paused),
     );
     // A pause does not use up the time that its donor has for taking the items.
-    if (unreserved.length < candidates.length) this.#deferredSince.delete(record);
-    if (this.#deferredMs(record) >= deferralMsMax(manifest.itemMs)) return candidates;
+    if (unreserved.length < candidates.length)
+      evictOldest(this.#reservedAt.set(id, this.clock.now()), 1_024);
+    const unreservedMs = this.clock.now() - (this.#reservedAt.get(id) ?? -Infinity);
+    if (Math.min(this.#deferredMs(record), unreservedMs) >= deferralMsMax(manifest.itemMs))
+      return candidates;
     const mine = unreserved.filter(
       (span) => span.failedBy.length === 0 || !leavesToOthers(facts(span)),
     );
