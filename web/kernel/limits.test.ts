@@ -8,12 +8,19 @@ import { smallestShard } from './services/shards/planner.ts';
 import { slicesMax } from './services/blocks/store/slice-store.ts';
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
+const units: Record<string, number> = {
+  '': 1,
+  KiB: 2 ** 10,
+  MiB: 2 ** 20,
+  GiB: 2 ** 30,
+  h: 3_600_000,
+};
 
 test("the manual's table of limits agrees with the code", () => {
   const rows = read('../../docs/limits.md').matchAll(/^\| (.+?) +\| +(\d[\d ]*)(\w*) \|/gm);
   const documented = [...rows].map(([, subject, digits, unit]) => [
     subject,
-    Number(digits!.replaceAll(' ', '')) * 1024 ** ['', 'KiB', 'MiB', 'GiB'].indexOf(unit!),
+    Number(digits!.replaceAll(' ', '')) * units[unit!]!,
   ]);
   expect(Object.fromEntries(documented)).toEqual({
     'items of a job': limits.jobItemsMax,
@@ -21,6 +28,7 @@ test("the manual's table of limits agrees with the code", () => {
     'the same, with more memory': limits.itemMiBRange[1] * 2 ** 20,
     'a line or chunk': limits.segmentBytesMax,
     "a function's checkpoint": limits.checkpointValueBytesMax,
+    'a [pause](long-items.md#pausing) of an item': limits.pausedRunMsMax,
     code: limits.codeBytesMax,
     '`args`': limits.argsBytesMax,
     'shared files': limits.sharedFilesMax,
