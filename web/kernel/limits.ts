@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 5;
-export const wireVersionMin = 5;
+export const wireVersion = 6;
+export const wireVersionMin = 6;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -376,6 +376,13 @@ export const logBytesPerPartMax = 64 * 1024;
 export const jobLifeMsDefault = 14 * 24 * 3_600_000;
 export const jobLifeMsMax = 90 * 24 * 3_600_000;
 export const expiryGraceMs = 24 * 3_600_000;
+
+// Releases (rule 12)
+/** Ranges of received items in one release. The shortest ones wait until their gaps have closed. */
+export const receivedRangesMax = 48;
+/** Cancelled or deleted jobs and files of one identity that stores remember. */
+export const deletionsPerIdentityMax = 10_000;
+export const releasesMax = 50_000;
 
 // Abuse
 /** Entries in the operator's deny list. */

@@ -17,6 +17,7 @@ const disclosures: Record<OfferField, string> = {
   memoryMiB: machine,
   keeps: machine,
   usedMiB: machine,
+  evictableMiB: machine,
   allowedMiB: machine,
   state,
   reason: state,

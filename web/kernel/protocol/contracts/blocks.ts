@@ -10,6 +10,7 @@ import {
 } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { objectMetadataSchema, objectManifestSchema } from '../objects/object-manifest.ts';
+import { jobTagSchema } from '../objects/release.ts';
 import {
   amount,
   bufferIndex,
@@ -26,6 +27,7 @@ import {
   storeIdSchema,
   text,
 } from '../schemas.ts';
+import { releaseResources, releasesSchema } from './blocks-releases.ts';
 
 /** This many hashes of 64 digits fit in one body. */
 export const sliceQueryHashesMax = 1_024;
@@ -66,6 +68,18 @@ export const objectRefSchema = v.strictObject({ id: objectIdSchema, size: natura
  * sent as a buffer.
  */
 const manifestBytes = bytes(manifestInlineBytesMax);
+/**
+ * Determines how full a store may be and still accept the data (services/blocks/store/headroom.ts).
+ *
+ *   new        the first copies of an object
+ *   transient  the same, of input that donors can also read from its waiting submitter
+ *   repair     a later copy of an object that has fewer than two
+ *   spare      any other copy
+ */
+const urgencySchema = v.picklist(['new', 'transient', 'repair', 'spare']);
+export type Urgency = v.InferOutput<typeof urgencySchema>;
+/** The request fails unless the store then has this slot: a release may have dropped a shared slice. */
+const expectedSlot = v.optional(v.strictObject({ k: kSchema, index: natural }));
 const offeredSlice = v.strictObject({
   /** The leaf hash of the slice. With k = 1 the slice is the segment itself. */
   hash: hashSchema,
@@ -79,12 +93,18 @@ const offeredSlice = v.strictObject({
    */
   object: v.optional(objectIdSchema),
   manifest: v.optional(manifestBytes),
+  job: v.optional(jobTagSchema),
+  /** The same for all slices that precede one manifest. */
+  upload: v.optional(hashSchema),
+  /** Default: 'new'. */
+  urgency: v.optional(urgencySchema),
 });
 const putSettings = {
   name: text(200),
   type: text(100),
   metadata: objectMetadataSchema,
   transient: v.optional(v.literal(true)),
+  job: v.optional(jobTagSchema),
   expires: amount,
   /**
    * The object's owner, if not this tab's identity. Their store is tried first, and stores it even
@@ -171,6 +191,7 @@ export const blocksContract = contract({
               expires: amount,
               by: identityIdSchema,
               mine: v.boolean(),
+              job: putSettings.job,
               k: positive,
               n: positive,
               held: v.pipe(natural, v.maxValue(objectHoldersMax * 4)),
@@ -186,6 +207,7 @@ export const blocksContract = contract({
         }),
       ),
     },
+    ...releaseResources,
     reservation: {
       /**
        * Reserves quota for the apps service's own data. `usedBytes` count even if they do not fit,
@@ -252,6 +274,7 @@ export const blocksContract = contract({
           header: bufferIndex,
           expires: amount,
           owner: putSettings.owner,
+          job: putSettings.job,
         }),
         v.strictObject({ id: objectIdSchema, missing: bundled }),
       ),
@@ -402,7 +425,11 @@ export const blocksContract = contract({
     },
     /** Between members. */
     manifests: {
-      insert: operation('member', v.strictObject({ manifest: bufferIndex }), empty),
+      insert: operation(
+        'member',
+        v.strictObject({ manifest: bufferIndex, slot: expectedSlot }),
+        empty,
+      ),
       get: operation(
         'member',
         v.strictObject({ id: objectIdSchema }),
@@ -450,7 +477,7 @@ export const blocksContract = contract({
     recodings: {
       insert: operation(
         'member',
-        v.strictObject({ recoding: bufferIndex, signature: bytes(64) }),
+        v.strictObject({ recoding: bufferIndex, signature: bytes(64), slot: expectedSlot }),
         empty,
       ),
       get: operation(
@@ -498,6 +525,8 @@ export const blocksContract = contract({
     },
   },
   publishes: {
+    /** Those that are new or have changed. */
+    releases: releasesSchema,
     usage: v.strictObject({
       usedBytes: amount,
       allowedBytes: amount,

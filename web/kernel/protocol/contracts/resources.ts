@@ -184,6 +184,7 @@ export const resourcesContract = contract({
             workers: workerCountsSchema,
             itemsPerSecond: amount,
             storedBytes: natural,
+            evictableBytes: natural,
           }),
         ),
         empty,

@@ -23,7 +23,13 @@ export const offerSchema = v.strictObject({
      */
     stretchSeconds: v.optional(natural),
   }),
-  storage: v.strictObject({ keeps: v.boolean(), usedMiB: amount, allowedMiB: amount }),
+  storage: v.strictObject({
+    keeps: v.boolean(),
+    usedMiB: amount,
+    /** The part of `usedMiB` that would make room for new data. */
+    evictableMiB: v.optional(amount),
+    allowedMiB: amount,
+  }),
 });
 export type Offer = v.InferOutput<typeof offerSchema>;
 

@@ -152,6 +152,8 @@ export const jobManifestSchema = v.strictObject({
   open: v.optional(v.literal(true)),
   /** Its submitter waits for the results, so stores acknowledge its work before it is on disk. */
   transient: v.optional(v.literal(true)),
+  /** Its submitter chose no expiry, so what a program has received may be released unasked. */
+  autoRelease: v.optional(v.literal(true)),
   runtime: v.picklist(runtimes),
   redundancy: redundancySchema,
   priority: v.pipe(v.number(), v.safeInteger(), v.minValue(-priorityMax), v.maxValue(priorityMax)),

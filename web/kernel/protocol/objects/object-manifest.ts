@@ -19,6 +19,7 @@ import {
   storeIdSchema,
   text,
 } from '../schemas.ts';
+import { jobTagSchema } from './release.ts';
 
 /** The media type of a job's input items. */
 export const itemsType = 'application/x-lull-items';
@@ -41,9 +42,11 @@ export const objectManifestSchema = v.strictObject({
   metadata: objectMetadataSchema,
   /** An input or result of a transient job. Stores may acknowledge it before it is on disk. */
   transient: v.optional(v.literal(true)),
+  /** Absent for a file, an app's object, and any object from before format 11. */
+  job: v.optional(jobTagSchema),
   /** In ms since 1970. */
   expires: amount,
-  /** Who stored it. This is shown and charged; nothing else depends on it. */
+  /** Who stored it. It is charged for the object, and may delete a file. */
   by: identityIdSchema,
   /** When it was written: any k of n slices restore a segment. k = 1 means plain copies. */
   k: positive,
@@ -61,6 +64,10 @@ export const objectManifestSchema = v.strictObject({
   holders: listOf(storeIdSchema, objectHoldersMax),
 });
 export type ObjectManifest = v.InferOutput<typeof objectManifestSchema>;
+
+/** Whether it is its author's own, unlike the results and states that donors store for others. */
+export const isFile = ({ job, type }: Pick<ObjectManifest, 'job' | 'type'>): boolean =>
+  job === undefined && !type.startsWith('application/x-lull-');
 
 /**
  * The slices of an object under another k, made by a steward because the group has grown or shrunk.

@@ -19,6 +19,10 @@ import { ObjectLocator } from './read/object-locator.ts';
 import { MemberView } from './member-view.ts';
 import { SlicePlacer } from './write/slice-placer.ts';
 import { nMaxOf } from './coding/redundancy-policy.ts';
+import { InventoryTaker } from './releases/inventory.ts';
+import { Reclaimer } from './releases/reclaimer.ts';
+import { ReleaseStore } from './releases/release-store.ts';
+import { ReleaseSync } from './releases/release-sync.ts';
 import { RepairScheduler } from './repair/repair-scheduler.ts';
 import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
 import { Seeder } from './seeding/seeder.ts';
@@ -58,6 +62,19 @@ export function createBlocksComponents(
   const placer = new SlicePlacer(platform, context, store, members, own);
   const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
   const admission = createAdmission(platform, self, store, own, onOverShare);
+  const releases: ReleaseStore = new ReleaseStore(platform, async (added, displaced) => {
+    releaseSync.onChanged();
+    context.publish('releases', { releases: added });
+    await reclaimer.apply(added);
+    await admission.dropReleased();
+    // Without its release, a job would no longer make room.
+    for (const release of displaced) await reclaimer.evict(release);
+    onUsageChanged();
+  });
+  const releaseSync = new ReleaseSync(context, platform.random, releases, members);
+  const reclaimer = new Reclaimer(clock, releases.table, store);
+  store.releases = reclaimer;
+  const inventory = new InventoryTaker(context, store, members);
   const locations = new ObjectLocator(clock, context);
   const remoteReader = new RemoteGroupReader(platform, context, members, locations);
   const announcer = new TrackerAnnouncer(clock, context, store, holdings);
@@ -163,6 +180,10 @@ export function createBlocksComponents(
     copier,
     repair,
     seeder,
+    releases,
+    releaseSync,
+    reclaimer,
+    inventory,
     currentHealth,
   };
 }

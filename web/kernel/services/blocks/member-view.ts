@@ -36,6 +36,15 @@ const inboundBytesPerSecondMin = 100_000;
 export const transferMs = (size: number) =>
   transferBaseMs + (size / transferBytesPerSecondMin) * 1_000;
 
+/** How many eighths of the member's store could not be evicted. */
+export const fillLevelOf = ({ offer }: Member): number =>
+  offer === null
+    ? 0
+    : Math.floor(
+        (8 * (offer.storage.usedMiB - (offer.storage.evictableMiB ?? 0))) /
+          Math.max(1, offer.storage.allowedMiB),
+      );
+
 /** Whether the two are equal in everything that matters for placement. */
 const hasSamePlacementState = (a: Member, b: Member) =>
   a.peer === b.peer &&
@@ -43,6 +52,7 @@ const hasSamePlacementState = (a: Member, b: Member) =>
   a.store === b.store &&
   a.status === b.status &&
   (a.rttMs === null) === (b.rttMs === null) &&
+  fillLevelOf(a) === fillLevelOf(b) &&
   a.offer?.storage.keeps === b.offer?.storage.keeps;
 
 export class MemberView {
@@ -65,8 +75,8 @@ export class MemberView {
   ) {}
 
   /**
-   * Calls `changed` when members, links or storage consent change. The rest of an offer changes
-   * constantly and is ignored.
+   * Calls `changed` when members, links, fill levels or storage consent change. The rest of an offer
+   * changes constantly and is ignored.
    */
   watch(changed: () => void): void {
     let previous: readonly Member[] = [];

@@ -13,6 +13,7 @@ import { createBlocksComponents, type BlocksState } from './create-components.ts
 import { createBundleHandlers } from './handlers/bundles.ts';
 import { createStoreHandlers } from './handlers/local-store.ts';
 import { createObjectHandlers } from './handlers/objects.ts';
+import { createReleaseHandlers } from './handlers/releases.ts';
 import { createRemoteReadHandlers } from './handlers/remote-reads.ts';
 import { createDistributionHandlers, createSeedHandlers } from './handlers/seeding.ts';
 
@@ -34,11 +35,13 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const publishTimer = new Timer(scope, () => {
     const repairStatus = repair.status();
     const usage = store.usage();
+    if (isLoaded && (own.storesData() || (own.store() !== null && usage.objects > 0)))
+      releaseSync.replicate();
     context.tell(
       resourcesContract,
       'activity',
       'update',
-      { storedBytes: usage.usedBytes },
+      { storedBytes: usage.usedBytes, evictableBytes: store.evictableBytes() },
       self.peer,
     );
     context.publish('usage', {
@@ -72,10 +75,15 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     reader,
     bundles,
     repair,
+    releases,
+    releaseSync,
+    reclaimer,
   } = components;
 
   const sweep = () => {
     void store.sweep();
+    releases.sweep();
+    if (isLoaded) void reclaimer.sweep();
     admission.sweep();
     reader.sweep();
     bundles.sweep();
@@ -90,12 +98,13 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       ...createBundleHandlers(components),
       ...createStoreHandlers(components),
       ...createRemoteReadHandlers(components),
+      ...createReleaseHandlers(components),
       seeds: createSeedHandlers(components),
       distribution: createDistributionHandlers(components),
     },
 
     async start() {
-      state.loaded = store.load();
+      state.loaded = Promise.all([releases.load(), store.load()]).then(() => reclaimer.sweep());
       context.watch(resourcesContract, 'state', ({ donating, limits }) => {
         state.donating = donating;
         // The limit is on what a user lends. A temporary store holds only its owner's data.
@@ -120,6 +129,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         holdings.start();
         repair.start();
         announcer.start();
+        releaseSync.start();
         publishSoon();
       };
       const begun = state.loaded.then(begin);

@@ -10,6 +10,7 @@ export interface OfferInputs {
   readonly isStoreNode: boolean;
   /** In this network's store. */
   readonly storedBytes: number;
+  readonly evictableBytes?: number;
   /** 0 if the browser does not say. */
   readonly quotaBytes: number;
   readonly workers: WorkerCounts;
@@ -25,12 +26,14 @@ export function offerOf({
   durable,
   isStoreNode,
   storedBytes,
+  evictableBytes = 0,
   quotaBytes,
   workers,
   itemsPerSecond,
   idleSeconds,
 }: OfferInputs): Offer {
   const usedMiB = Math.round(storedBytes / mebibyte);
+  const evictableMiB = usedMiB - Math.round((storedBytes - evictableBytes) / mebibyte);
   const quotaMiB =
     quotaBytes === 0 ? resources.limits.storageMiB : Math.floor(quotaBytes / mebibyte);
   const allowedMiB = durable ? Math.min(resources.limits.storageMiB, quotaMiB) : 0;
@@ -49,7 +52,12 @@ export function offerOf({
       ...(idleSeconds === undefined ? {} : { stretchSeconds: rounded(idleSeconds) }),
     },
     // Storing data for others needs no idle machine, only consent and free space.
-    storage: { keeps: consents && durable && usedMiB < allowedMiB, usedMiB, allowedMiB },
+    storage: {
+      keeps: consents && durable && usedMiB - evictableMiB < allowedMiB,
+      usedMiB,
+      ...(evictableMiB > 0 && { evictableMiB }),
+      allowedMiB,
+    },
   };
 }
 

@@ -77,8 +77,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
         workers,
         itemsPerSecond = this.#itemsPerSecond,
         storedBytes = this.#storedBytes,
+        evictableBytes = this.#evictableBytes,
       }) => {
         [this.#itemsPerSecond, this.#storedBytes] = [itemsPerSecond, storedBytes];
+        this.#evictableBytes = evictableBytes;
         if (workers === undefined) this.#offerSoon();
         else this.#onWorkerCounts(workers);
         return {};
@@ -115,6 +117,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   #quotaBytes = 0;
   /** In this network only. The donor's limit applies to this. */
   #storedBytes = 0;
+  #evictableBytes = 0;
   #offered: Offer | undefined;
   #offeredAt = -Infinity;
   readonly #offerTimer: Timer;
@@ -379,6 +382,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       durable: storage.durable,
       isStoreNode: profileRole === 'store',
       storedBytes: this.#storedBytes,
+      evictableBytes: this.#evictableBytes,
       quotaBytes: this.#quotaBytes,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,

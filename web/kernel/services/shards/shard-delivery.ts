@@ -1,13 +1,14 @@
 // Bundles a shard's results and delivers them to the job's home.
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap, type Outcome } from '../../lib/outcome.ts';
-import { union, type RangeList } from '../../lib/collections/range-list.ts';
+import { hull, union, type RangeList } from '../../lib/collections/range-list.ts';
 import { expiryGraceMs, slowTransferMsMax } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { shardsContract } from '../../protocol/contracts/shards.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { shardRangesMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
+import { jobTagOf } from '../../protocol/objects/release.ts';
 import type { Bus } from '../../service.ts';
 
 export type CallHome = <T>(request: (peer: PeerId) => Promise<Outcome<T>>) => Promise<Outcome<T>>;
@@ -60,11 +61,13 @@ export class ShardDeliverer {
       await bus.ask(ledgerContract, 'bundles', 'get', { job, lease }),
     );
     const objects = [...new Set(body.spans.flatMap(({ results }) => results))];
+    const settled = union(body.spans.map(({ range }) => range));
     const request = {
       objects,
       header: body.header,
       expires: manifest.expires + expiryGraceMs,
       owner: manifest.submitter,
+      job: jobTagOf(manifest, settled.length > 0 ? hull(settled) : undefined),
     };
     const { id, missing } = unwrap(
       await bus.ask(blocksContract, 'bundles', 'create', request, {
@@ -88,7 +91,7 @@ export class ShardDeliverer {
               bundle: id,
               groups: [bus.self.group()],
             },
-      settled: union(body.spans.map(({ range }) => range)),
+      settled,
     };
   }
 }

@@ -22,7 +22,7 @@ export function createBundleHandlers(
 
   return {
     bundles: {
-      create: async ({ objects, header, expires, owner }, call) => {
+      create: async ({ objects, header, expires, owner, job }, call) => {
         await state.loaded;
         admission.checkExpiry(expires);
         const missing: ObjectId[] = [];
@@ -33,7 +33,7 @@ export function createBundleHandlers(
           bufferOf(call, header, bundleHeaderBytesMax),
           missing,
         );
-        const put = uploads.create({ name: '', type: bundleType, expires, owner });
+        const put = uploads.create({ name: '', type: bundleType, expires, owner, job });
         const { id } = uploads.onPlaced(await put.storeAll(segments));
         return { id, missing };
       },

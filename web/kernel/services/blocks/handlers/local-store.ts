@@ -7,6 +7,7 @@ import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
 import { parseManifest, verifyRecoding } from '../coding/manifest-codec.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
+import type { Slot } from '../holdings/slot-types.ts';
 
 export function createStoreHandlers(
   components: BlocksComponents,
@@ -27,15 +28,20 @@ export function createStoreHandlers(
     copier,
     repair,
   } = components;
+  const expectSlot = (slot: Slot) => {
+    if (!store.hasSlot(slot))
+      throw new FaultError('not-found', 'This tab no longer has all slices of the object.');
+  };
   return {
     manifests: {
-      insert: async ({ manifest }, call) => {
+      insert: async ({ manifest, slot }, call) => {
         await state.loaded;
         const bytes = bufferOf(call, manifest, segmentBytesMax);
         const parsed = parseManifest(bytes);
         if (parsed === undefined)
           throw new FaultError('malformed', 'The object manifest is invalid.');
-        await admission.admitManifest(call, bytes, parsed);
+        const object = await admission.admitManifest(call, bytes, parsed);
+        if (slot !== undefined) expectSlot({ object, ...slot });
         return {};
       },
       get: async ({ id }) => {
@@ -77,7 +83,7 @@ export function createStoreHandlers(
       },
     },
     recodings: {
-      insert: async ({ recoding, signature }, call) => {
+      insert: async ({ recoding, signature, slot }, call) => {
         await state.loaded;
         const bytes = bufferOf(call, recoding, segmentBytesMax);
         const parsed = await verifyRecoding(platform, { bytes, signature });
@@ -87,6 +93,7 @@ export function createStoreHandlers(
             'The re-coding is invalid, or not signed by its author.',
           );
         await admission.admitRecoding(call, { bytes, signature }, parsed);
+        if (slot !== undefined) expectSlot({ object: parsed.object, ...slot });
         return {};
       },
       get: async ({ object, k }) => {

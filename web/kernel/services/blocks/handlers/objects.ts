@@ -92,7 +92,7 @@ export function createObjectHandlers(
         const ids = requested.filter(
           (id) => type === undefined || store.facts(id)?.type.split(';')[0] === type,
         );
-        await admission.ban(ids, uploads.isInUse);
+        await admission.ban(ids);
         return {};
       },
       query: async ({ of, after, max, named }) => {
@@ -100,8 +100,9 @@ export function createObjectHandlers(
         const objects = [];
         for (const id of store.objects(after)) {
           const facts = store.facts(id);
-          if (facts === undefined || (named === true && facts.name === '')) continue;
-          const { name, type, size, expires, by } = facts;
+          if (facts === undefined || store.emptied.has(id) || (named === true && facts.name === ''))
+            continue;
+          const { name, type, size, expires, by, job } = facts;
           const mine = by === self.identity;
           if (of === (mine ? 'kept' : 'mine') || (of === 'stewarded' && !isSteward(id, mine)))
             continue;
@@ -117,6 +118,7 @@ export function createObjectHandlers(
             expires,
             by,
             mine,
+            ...(job && { job }),
             heldHereBytes,
             ...health,
             repairing: repair.repairing(id),

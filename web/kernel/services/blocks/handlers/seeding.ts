@@ -11,6 +11,7 @@ import type { Call } from '../../../service.ts';
 import { hashAt, slicesOf } from '../coding/recoding.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 import { bufferOf } from '../store/admission.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import { hasStore } from '../write/placement-order.ts';
 
 const progressEveryMs = 500;
@@ -19,7 +20,7 @@ const forwardsAtOnce = 4;
 const forwardsQueuedMax = 256;
 
 export function createSeedHandlers(components: BlocksComponents): BlocksHandlers['seeds'] {
-  const { platform, state, store, uploads, seeder, currentHealth } = components;
+  const { platform, state, store, seeder, currentHealth } = components;
   return {
     get: async ({ id }) => {
       await state.loaded;
@@ -33,7 +34,7 @@ export function createSeedHandlers(components: BlocksComponents): BlocksHandlers
     delete: async ({ id }) => {
       const running = seeder.get(id);
       running?.seeding.stop();
-      if (running !== undefined) await uploads.discard(id);
+      if (running !== undefined) await store.dropObjects([id]);
       return {};
     },
     lookup: async ({ object, segment }) => {
@@ -66,7 +67,11 @@ export function createDistributionHandlers(
     if (manifest.by !== identity || memberOf(from) === undefined)
       throw new FaultError('refused', "This tab distributes only its group's own uploads.");
     admission.checkDenied(identity, object);
-    return { hash: segment.hash, expires: manifest.expires };
+    const { expires, job } = manifest;
+    return {
+      hash: segment.hash,
+      terms: { expires, job, urgency: urgencyOf(manifest), owner: identity, upload: object },
+    };
   };
 
   return {
@@ -82,7 +87,7 @@ export function createDistributionHandlers(
     },
     create: ({ object, segment, k, slots }, call) =>
       forwards.run(async () => {
-        const { hash, expires } = await admit(object, segment, call);
+        const { hash, terms } = await admit(object, segment, call);
         const chunks = await store.chunks(hash);
         if (chunks === undefined)
           throw new FaultError('not-found', 'This tab no longer has the segment.');
@@ -94,13 +99,13 @@ export function createDistributionHandlers(
           if (bytes === undefined) return false;
           const slice = { hash: k === 1 ? hash : hashAt(hashes, index), bytes };
           if (peer === self.peer) {
-            const offered = { hash: slice.hash, expires, size: bytes.length, data: 0 };
+            const offered = { ...terms, hash: slice.hash, size: bytes.length, data: 0 };
             const admitting = admission.admitSlice(offered, { ...call, buffers: [bytes] });
             return admitting.then(() => true, ignoreFault);
           }
           const to = memberOf(peer);
           if (to === undefined || !hasStore(to)) return false;
-          const sending = placer.sendSlice(to, slice, { expires, owner: call.identity });
+          const sending = placer.sendSlice(to, slice, terms);
           return (await stragglers.race(sending)).ok;
         };
         const delivered = await Promise.all(slots.map(deliver));

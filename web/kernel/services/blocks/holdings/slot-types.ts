@@ -1,7 +1,9 @@
 // Slots and holdings: the types that describe which store has which slices.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
+import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Recoding, signedRecodingSchema } from '../../../protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../protocol/objects/release.ts';
 import type * as v from 'valibot';
 
 /**
@@ -40,6 +42,11 @@ export interface StoreSliceOptions {
   readonly orphan?: boolean;
   /** The object that the slice belongs to, if its manifest is stored here. */
   readonly object?: ObjectId;
+  /** Whose it is, if there is no manifest yet. Default: this identity's. */
+  readonly job?: JobTag | undefined;
+  readonly by?: IdentityId;
+  /** Absent if it may fill the store. */
+  readonly urgency?: Urgency | undefined;
 }
 
 export type SignedRecoding = v.InferOutput<typeof signedRecodingSchema>;

@@ -170,6 +170,7 @@ export class ObjectReader {
       await this.store.storeSlice(hash, segment, {
         expires: manifest.expires,
         transient: manifest.transient,
+        job: manifest.job,
         pinned: true,
         object: id,
       });
@@ -229,6 +230,8 @@ export class ObjectReader {
     index: number,
     remote: boolean,
   ): Promise<BufferList> {
+    if (manifest.job !== undefined && this.store.releases.isReleased(manifest.job))
+      throw new FaultError('not-found', 'The data has been released by its owner.');
     const tried = new Set<number>();
     const attempt = async (
       k: number,
@@ -491,12 +494,14 @@ export class ObjectReader {
 
   /**
    * Stores or caches a manifest that was verified against `id`.
-   * @throws FaultError 'not-found' if it has expired
+   * @throws FaultError 'not-found' if it has expired or is deleted
    */
   async acceptManifest(id: ObjectId, found: EncodedManifest): Promise<EncodedManifest> {
     const { manifest, bytes } = found;
     if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
+    if (this.store.releases.isDeleted(id, manifest))
+      throw new FaultError('not-found', 'The object has been deleted by its owner.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
     // Nothing would delete another donor's local state here.
     const isOnlyCached =

@@ -2,11 +2,15 @@
 // them, and which local slot is surplus. Pure.
 import type { IdentityId, ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
+import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
+import { hasHeadroom } from '../store/headroom.ts';
 import { placementOrder, type StoreMember } from '../write/placement-order.ts';
 import type { Holding } from '../holdings/slot-types.ts';
+
+const MiB = 1024 * 1024;
 
 /** The properties of an object that determine its coding. */
 export interface RepairSubject {
@@ -18,6 +22,11 @@ export interface RepairSubject {
   /** The k in the manifest. */
   readonly k: number;
   readonly by: IdentityId;
+  readonly size?: number;
+  /** Present while it still lacks its first copies. */
+  readonly urgency?: Urgency | undefined;
+  /** Its job may be dropped to make room, so it is copied only into free space. */
+  readonly isEvictable?: boolean;
 }
 
 /** The group as this tab sees it. */
@@ -69,6 +78,7 @@ export interface RepairPlan {
   readonly spare: number;
   /** How many stewards come before this tab. */
   readonly rank: number;
+  readonly urgency: Urgency;
   readonly job: RepairTask | undefined;
   readonly release: SlotRelease | undefined;
 }
@@ -112,14 +122,23 @@ export function planRepair(
     context.ownStore === null ? stores.length : rendezvousRank(facts.id, context.ownStore, stores);
 
   const targetK = targetKOf(facts, current, identities, context);
-  const own = missingSlotsOf(facts, current, holdings, present, context, identities);
+  const urgency =
+    facts.isEvictable === true
+      ? 'spare'
+      : (facts.urgency ?? (spare < current ? 'repair' : 'spare'));
+  const missingUnder = (k: number) => {
+    const members = context.members.filter((member) =>
+      offersRoom(member, urgency, (facts.size ?? 0) / k, facts.isEvictable),
+    );
+    return missingSlotsOf(facts, k, holdings, present, { ...context, members }, identities);
+  };
+  const own = missingUnder(current);
   // Moving to a higher k takes long, so an endangered current coding is repaired first.
   const work =
     targetK !== current && !(targetK > current && spare <= 1 && own.placements.length > 0)
       ? targetK
       : current;
-  const lack =
-    work === current ? own : missingSlotsOf(facts, work, holdings, present, context, identities);
+  const lack = work === current ? own : missingUnder(work);
   const job = lack.placements.length > 0 ? { k: work, placements: lack.placements } : undefined;
   const release = strict
     ? undefined
@@ -132,7 +151,21 @@ export function planRepair(
         identities,
         lack.lacking > 0 && lack.placements.length === 0,
       );
-  return { k: current, held, lacking: lack.lacking, spare, rank, job, release };
+  return { k: current, held, lacking: lack.lacking, spare, rank, urgency, job, release };
+}
+
+/** Whether a copy is worth sending. Only the store knows who may use its reserve for new data. */
+function offersRoom(
+  { offer }: Member,
+  urgency: Urgency,
+  bytes: number,
+  isEvictable = false,
+): boolean {
+  if (offer === null || urgency === 'new') return true;
+  const { usedMiB, evictableMiB = 0, allowedMiB } = offer.storage;
+  // Offers are rounded.
+  const takenMiB = usedMiB + 0.5 - (isEvictable ? 0 : evictableMiB);
+  return hasHeadroom(urgency, allowedMiB * MiB, { bytes: takenMiB * MiB + bytes, objects: 0 });
 }
 
 /** The k that the object should be held under. */

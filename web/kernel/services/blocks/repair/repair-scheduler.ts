@@ -11,6 +11,7 @@ import {
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { Timer } from '../../../runtime/timer.ts';
@@ -20,7 +21,7 @@ import { SliceRebuilder, type RebuildResult } from './slice-rebuilder.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import type { HoldingsSync } from '../holdings/holdings-sync.ts';
 import type { HoldingsChange } from '../holdings/holdings-index.ts';
-import type { MemberView } from '../member-view.ts';
+import { fillLevelOf, type MemberView } from '../member-view.ts';
 import { hasStore } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
@@ -33,6 +34,7 @@ import {
   type RepairContext,
 } from './repair-plan.ts';
 import type { Seeder } from '../seeding/seeder.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slot-types.ts';
 import { ByteThrottle } from '../../../runtime/byte-throttle.ts';
@@ -227,7 +229,9 @@ export class RepairScheduler {
     }
     const current = members
       .filter(hasStore)
-      .map((member) => `${member.store}${storesForOthers(member) ? '+' : '-'}`)
+      .map(
+        (member) => `${member.store}${storesForOthers(member) ? `+${fillLevelOf(member)}` : '-'}`,
+      )
       .toSorted()
       .join(' ');
     if (current !== this.#storesSignature) {
@@ -257,6 +261,7 @@ export class RepairScheduler {
     for (const id of lost) {
       this.#returning.delete(id);
       if (this.#holds(id)) this.#checkIn(id, settleMs);
+      else this.#untrack(id);
     }
     const freshUntil = this.platform.clock.now() + freshMs;
     for (const id of gained) {
@@ -324,7 +329,15 @@ export class RepairScheduler {
 
   #planOf(facts: RepairSubject): RepairPlan {
     this.#context ??= this.#currentContext();
-    return planRepair(facts, this.holdings.of(facts.id), this.#context);
+    const { id } = facts;
+    // The input of a transient job never becomes more urgent than it was at first.
+    const urgency =
+      this.#short.has(id) || facts.urgency === 'transient' ? facts.urgency : undefined;
+    return planRepair(
+      { ...facts, urgency, isEvictable: this.store.isEvictable(id) },
+      this.holdings.of(facts.id),
+      this.#context,
+    );
   }
 
   #consider(id: ObjectId): void {
@@ -444,13 +457,13 @@ export class RepairScheduler {
   }
 
   /** Plans again when the object is dequeued, because another steward may have acted meanwhile. */
-  #stillLacks(id: ObjectId): { facts: TrackedObject; job: RepairTask } | undefined {
+  #stillLacks(id: ObjectId): { job: RepairTask; urgency: Urgency } | undefined {
     const facts = this.#factsOf(id);
     if (facts === undefined) return undefined;
     const plan = this.#planOf(facts);
     const now = this.platform.clock.now();
     if (plan.job !== undefined && this.#mayActAt(facts, plan, now) <= now)
-      return { facts, job: plan.job };
+      return { job: plan.job, urgency: plan.urgency };
     this.#consider(id);
     return undefined;
   }
@@ -461,14 +474,20 @@ export class RepairScheduler {
     this.#context = undefined;
     const found = this.#stillLacks(id);
     if (found === undefined) return;
-    const { job } = found;
+    const { job, urgency } = found;
     this.#work = id;
     const onSent = (bytes: number) => {
       this.#doneBytes += bytes;
       this.changed();
     };
     try {
-      const rebuilt = await this.rebuilder.rebuild(id, job, () => !this.bus.scope.isClosed, onSent);
+      const rebuilt = await this.rebuilder.rebuild(
+        id,
+        job,
+        () => !this.bus.scope.isClosed,
+        onSent,
+        urgency,
+      );
       if (this.bus.scope.isClosed) return;
       if (rebuilt.madeRecoding) this.releases.markVerified(id, job.k);
       this.#onRepaired(id, job.k, rebuilt);
@@ -483,7 +502,9 @@ export class RepairScheduler {
   async #repairSmall(ids: readonly ObjectId[]): Promise<void> {
     const jobs = ids.flatMap((id) => {
       const found = this.#stillLacks(id);
-      return found === undefined ? [] : [{ id, placements: found.job.placements }];
+      return found === undefined
+        ? []
+        : [{ id, placements: found.job.placements, urgency: found.urgency }];
     });
     const onSent = (bytes: number) => void (this.#doneBytes += bytes);
     const rebuilt = await this.rebuilder.replicateSmall(
@@ -521,6 +542,7 @@ export class RepairScheduler {
     const facts: TrackedObject = {
       id,
       small: k === 1 && isSmall(manifest),
+      urgency: urgencyOf(manifest),
       isLazy: type === bundleType || isResultType(type),
       k,
       by,

@@ -9,6 +9,7 @@ import {
   blocksContract,
   manifestInlineBytesMax,
   sliceQueryHashesMax,
+  type Urgency,
 } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
@@ -20,6 +21,7 @@ import type { StoreMember } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { falseRecodingMessage, hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import type { SlotPlacement, RepairTask } from './repair-plan.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding } from '../holdings/slot-types.ts';
 import type { ByteThrottle } from '../../../runtime/byte-throttle.ts';
@@ -41,6 +43,7 @@ export interface RebuildResult {
 export interface SmallObjectRepair {
   readonly id: ObjectId;
   readonly placements: readonly SlotPlacement[];
+  readonly urgency: Urgency;
 }
 
 interface SmallSlice {
@@ -50,6 +53,7 @@ interface SmallSlice {
   readonly bytes: Uint8Array;
   readonly expires: number;
   readonly owner: IdentityId;
+  readonly urgency: Urgency;
   readonly manifest: Uint8Array;
 }
 
@@ -71,6 +75,7 @@ interface RebuildTask {
    */
   readonly hashes: (Uint8Array | undefined)[];
   readonly signedRecoding: SignedRecoding | undefined;
+  readonly urgency: Urgency;
   readonly isActive: () => boolean;
   readonly onSent: (bytes: number) => void;
 }
@@ -91,6 +96,7 @@ export class SliceRebuilder {
   /**
    * @param isActive returns false to abandon the work
    * @param onSent is called with the number of bytes sent
+   * @param urgency by default, that of the object's first copies
    * @throws FaultError if a segment cannot be read now
    */
   async rebuild(
@@ -98,6 +104,7 @@ export class SliceRebuilder {
     job: RepairTask,
     isActive: () => boolean,
     onSent: (bytes: number) => void,
+    urgency?: Urgency,
   ): Promise<RebuildResult> {
     const manifest = this.store.manifest(id);
     const manifestBytes = this.store.manifestBytes(id);
@@ -124,6 +131,7 @@ export class SliceRebuilder {
       receivers,
       hashes,
       signedRecoding,
+      urgency: urgency ?? urgencyOf(manifest),
       isActive,
       onSent,
     };
@@ -163,7 +171,7 @@ export class SliceRebuilder {
       { stored: SlotPlacement[]; refused: SlotPlacement[]; madeRecoding: false }
     >();
     const parcels = new Map<PeerId, { to: StoreMember; slices: SmallSlice[] }>();
-    for (const { id, placements } of jobs) {
+    for (const { id, placements, urgency } of jobs) {
       const manifest = this.store.manifest(id);
       const manifestBytes = this.store.manifestBytes(id);
       const segment = manifest?.segments[0];
@@ -189,6 +197,7 @@ export class SliceRebuilder {
           bytes,
           expires: manifest.expires,
           owner: manifest.by,
+          urgency,
           manifest: manifestBytes,
         });
       }
@@ -214,17 +223,18 @@ export class SliceRebuilder {
   /** @returns the indexes of the slices that were stored durably */
   async #sendBatch(to: StoreMember, batch: readonly SmallSlice[]): Promise<ReadonlySet<number>> {
     if (to.peer === this.bus.self.peer) {
-      const stored = batch.map(({ id, hash, bytes, expires, manifest }) =>
-        this.store.storeSlice(hash, bytes, { expires }, [id, manifest]),
+      const stored = batch.map(({ id, hash, bytes, expires, urgency, manifest }) =>
+        this.store.storeSlice(hash, bytes, { expires, urgency }, [id, manifest]),
       );
       return new Set((await Promise.all(stored)).flatMap(({ ok }, i) => (ok ? [i] : [])));
     }
-    const slices = batch.map(({ hash, bytes, expires, owner, manifest }, data) => ({
+    const slices = batch.map(({ hash, bytes, expires, owner, urgency, manifest }, data) => ({
       hash,
       expires,
       size: bytes.length,
       data,
       owner,
+      urgency,
       manifest,
     }));
     const buffers = batch.map(({ bytes }) => bytes);
@@ -321,13 +331,14 @@ export class SliceRebuilder {
     to: StoreMember,
     slice: { hash: string; bytes: Uint8Array },
   ): Promise<Outcome<unknown>> {
-    const { expires, by } = task.manifest;
+    const { expires, by, job } = task.manifest;
+    const terms = { expires, job, urgency: task.urgency };
     if (to.peer === this.bus.self.peer)
-      return this.store.storeSlice(slice.hash, slice.bytes, { expires, orphan: true });
+      return this.store.storeSlice(slice.hash, slice.bytes, { ...terms, by, orphan: true });
     return this.placer.sendSlice(
       to,
       slice,
-      { expires, owner: by },
+      { ...terms, owner: by, upload: task.id },
       isInline(task) ? task.manifestBytes : undefined,
     );
   }
@@ -354,15 +365,20 @@ export class SliceRebuilder {
     }
     await Promise.all(
       left.map(async (receiver) => {
-        const { to } = receiver;
+        const { to, index } = receiver;
+        const slot = { k, index };
         let taken: Outcome<unknown> = success(undefined);
         if (to.peer === this.bus.self.peer)
           taken = await this.store.storeManifest(id, manifestBytes, manifest);
         else {
           if (!isInline(task) || receiver.has.size > 0)
-            taken = await this.placer.sendManifest(to, manifestBytes);
+            taken = await this.placer.sendManifest(
+              to,
+              manifestBytes,
+              signedRecoding === undefined ? slot : undefined,
+            );
           if (taken.ok && signedRecoding !== undefined)
-            taken = await this.placer.sendRecoding(to, signedRecoding);
+            taken = await this.placer.sendRecoding(to, signedRecoding, slot);
         }
         if (!taken.ok) receiver.failed = true;
       }),

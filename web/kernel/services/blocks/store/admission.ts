@@ -9,11 +9,14 @@ import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { jobKey } from '../../../protocol/objects/release.ts';
 import type { Call, Self } from '../../../service.ts';
 import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { idOfManifest, parseManifest, type EncodedManifest } from '../coding/manifest-codec.ts';
 import type { LocalStore } from '../write/slice-placer.ts';
+import { urgencyOf } from './headroom.ts';
+import { IncomingUploads } from './incoming-uploads.ts';
 import { IdentityShares } from './identity-shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from '../holdings/slot-types.ts';
@@ -57,9 +60,14 @@ export function createAdmission(
   onOverShare: () => void,
 ) {
   const blocklist = new Blocklist(clock, self, store);
-  const sliceShares = new IdentityShares<string>((hash) => store.has(hash), 2 * 1024);
+  const incoming = new IncomingUploads(clock, store);
+  const sliceShares = new IdentityShares<string>(
+    (hash) => store.has(hash) && !store.isEvictable(hash),
+    2 * 1024,
+  );
   const manifestShares = new IdentityShares<ObjectId>(
-    (id) => store.manifestBytes(id) !== undefined,
+    (id) =>
+      store.manifestBytes(id) !== undefined && !store.emptied.has(id) && !store.isEvictable(id),
     manifestsBytesMax / manifestsMax,
   );
 
@@ -116,13 +124,13 @@ export function createAdmission(
     await withManifest(call, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),
     );
+    return id;
   };
 
-  /** Stores a slice that a member has sent. Unless transient, it is durable when this resolves. */
-  const admitSlice = async (
-    { hash, expires, size, data, owner, object, manifest }: SliceInsert,
+  const storeSlice = async (
+    { hash, expires, size, data, owner, object, manifest, job, urgency = 'new' }: SliceInsert,
     call: Call,
-    isRepair = false,
+    isRepair: boolean,
   ): Promise<void> => {
     const parsed = manifest === undefined ? undefined : parseManifest(manifest);
     const consented = call.identity === self.identity || own.storesData();
@@ -150,6 +158,9 @@ export function createAdmission(
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
       expires,
+      job,
+      urgency,
+      by: owner ?? call.identity,
       transient: parsed?.transient,
       orphan: named === undefined && !hasManifest,
       ...(hasManifest ? { object } : {}),
@@ -180,6 +191,15 @@ export function createAdmission(
       );
   };
 
+  /** Stores a slice that a member has sent. Unless transient, it is durable when this resolves. */
+  const admitSlice = (slice: SliceInsert, call: Call, isRepair = false): Promise<void> => {
+    const { upload, job, hash } = slice;
+    const write = () => storeSlice(slice, call, isRepair);
+    return upload === undefined
+      ? write()
+      : incoming.receive(`${call.identity} ${upload}`, job, hash, write);
+  };
+
   const admitRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
     withinManifestShare(call.identity, [parsed.object, signed.bytes], async () =>
       unwrap(await store.storeRecoding(signed, parsed)),
@@ -192,7 +212,7 @@ export function createAdmission(
     payer: IdentityId,
     read: (segment: number) => Promise<Uint8Array>,
   ) => {
-    const { by, expires, segments } = manifest;
+    const { by, job, expires, segments } = manifest;
     blocklist.checkDenied(by, id);
     checkExpiry(expires);
     const share = store.usage().allowedBytes * shareOfOne;
@@ -201,6 +221,17 @@ export function createAdmission(
         'storage',
         'The object is larger than the share of this store that one user may fill.',
       );
+    const missingBytes = segments.reduce(
+      (sum, { hash, size }) => sum + (store.isRetained(hash) ? 0 : size),
+      0,
+    );
+    const isEvictable = job !== undefined && store.releases.isEvictable(jobKey(job));
+    const headroom = store.checkHeadroom(
+      missingBytes,
+      manifest,
+      isEvictable ? 'spare' : urgencyOf(manifest),
+    );
+    if (!headroom.ok && missingBytes > 0) throw overShare('storage', headroom.fault.message);
     await withinManifestShare(payer, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),
     );
@@ -231,6 +262,7 @@ export function createAdmission(
     deny: blocklist.deny.bind(blocklist),
     ban: blocklist.ban.bind(blocklist),
     dropBundled: blocklist.dropBundled.bind(blocklist),
+    dropReleased: () => incoming.dropReleased(),
     checkExpiry,
     checkDenied: blocklist.checkDenied.bind(blocklist),
     admitManifest,

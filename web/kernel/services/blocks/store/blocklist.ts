@@ -43,13 +43,12 @@ export class Blocklist {
     await this.store.dropObjects(gone);
   }
 
-  /** `isInUse`: whether a running put needs the slice. */
-  async ban(ids: readonly ObjectId[], isInUse?: (hash: string) => boolean): Promise<void> {
+  async ban(ids: readonly ObjectId[]): Promise<void> {
     for (const id of ids) {
       this.#banned.add(id);
       evictOldest(this.#banned, bannedMax);
     }
-    await this.store.dropObjects(ids, isInUse);
+    await this.store.dropObjects(ids);
   }
 
   async dropBundled(results: readonly { id: ObjectId; by: IdentityId }[]): Promise<void> {

@@ -8,7 +8,7 @@ import type { Slot } from '../holdings/slot-types.ts';
 
 export const manifestsBytesMax = 64 * 1024 * 1024;
 /** Manifests are evicted in batches of at least this size, so that the next ones fit too. */
-const manifestsPerBatch = 256;
+export const manifestsPerBatch = 256;
 
 /** Tells the store what is safe to evict, given what other stores hold. */
 export interface EvictionPolicy {
@@ -29,12 +29,13 @@ export interface StoreContents {
 
 /**
  * Evictable slices in order: expired ones, cached copies, surplus slots, then local states. A slice
- * may come twice. Slices that are needed are never included.
+ * may come twice. Slices that are needed are never included, nor cached ones of `isSpared` objects.
  */
 export function* evictableSlices(
   { slices, referrers, catalog, identity }: StoreContents,
   policy: EvictionPolicy,
   wall: number,
+  isSpared: (id: ObjectId) => boolean = () => false,
 ): Iterable<string> {
   for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
   function* cached(isEvictable: (id: ObjectId) => boolean): Iterable<string> {
@@ -43,7 +44,7 @@ export function* evictableSlices(
         meta.expires > wall &&
         meta.pinned &&
         meta.orphanUntil === null &&
-        [...(referrers.get(hash) ?? [])].every(isEvictable)
+        [...(referrers.get(hash) ?? [])].every((id) => !isSpared(id) && isEvictable(id))
       )
         yield hash;
     }
@@ -66,8 +67,8 @@ export function* evictableSlices(
   yield* cached((id) => isLocalState(catalog.facts(id)) || isCopy(id));
 }
 
-export const manifestsFit = (catalog: ObjectCatalog, bytes: number) =>
-  catalog.size < manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
+export const manifestsFit = (catalog: ObjectCatalog, bytes: number, count = 1) =>
+  catalog.size + count <= manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
 
 /**
  * The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a

@@ -4,6 +4,7 @@ import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { codingsPerObjectMax } from '../../../limits.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { jobKey, type JobTag } from '../../../protocol/objects/release.ts';
 import { indexesOf, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';
@@ -19,6 +20,7 @@ export interface ManifestSummary {
   readonly size: number;
   readonly expires: number;
   readonly by: IdentityId;
+  readonly job?: JobTag | undefined;
   readonly k: number;
   readonly n: number;
   readonly segments: number;
@@ -34,6 +36,8 @@ interface CatalogEntry {
 export class ObjectCatalog {
   readonly #objects = new Map<ObjectId, CatalogEntry>();
   readonly #parsed = new Map<ObjectId, ObjectManifest>();
+  /** By the job's key. */
+  readonly #ofJob = new Map<string, Set<ObjectId>>();
   #parsedBytes = 0;
   #bytes = 0;
   /** Sorted ids; undefined after an insertion or deletion. */
@@ -59,6 +63,14 @@ export class ObjectCatalog {
       yield sorted[at]!;
   }
 
+  jobs(): Iterable<string> {
+    return this.#ofJob.keys();
+  }
+
+  objectsOf(job: string): ObjectId[] {
+    return [...(this.#ofJob.get(job) ?? [])];
+  }
+
   has(id: ObjectId): boolean {
     return this.#objects.has(id);
   }
@@ -81,9 +93,11 @@ export class ObjectCatalog {
 
   add(id: ObjectId, bytes: Uint8Array, manifest: ObjectManifest): void {
     if (this.#objects.has(id)) return;
-    const { name, type, size, expires, by, k, n, segments } = manifest;
-    const facts = { name, type, size, expires, by, k, n, segments: segments.length };
+    const { name, type, size, expires, by, job, k, n, segments } = manifest;
+    const facts = { name, type, size, expires, by, job, k, n, segments: segments.length };
     this.#objects.set(id, { bytes, facts, recodings: new Map(), slots: [] });
+    if (job !== undefined)
+      this.#ofJob.set(jobKey(job), (this.#ofJob.get(jobKey(job)) ?? new Set<ObjectId>()).add(id));
     this.#sorted = undefined;
     this.#bytes += bytes.length;
     this.#cacheParsed(id, manifest, bytes.length);
@@ -97,6 +111,9 @@ export class ObjectCatalog {
     for (const { bytes } of entry.recodings.values()) this.#bytes -= bytes.length;
     this.#evictParsed(id);
     this.#objects.delete(id);
+    const job = entry.facts.job && jobKey(entry.facts.job);
+    if (job !== undefined) this.#ofJob.get(job)!.delete(id);
+    if (job !== undefined && this.#ofJob.get(job)!.size === 0) this.#ofJob.delete(job);
     this.#sorted = undefined;
     return entry.slots;
   }

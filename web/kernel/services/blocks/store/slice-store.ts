@@ -1,24 +1,31 @@
 // The local store of slices and manifests. Slices are verified on every read, limited by the quota,
-// and deleted when they expire.
+// and deleted when they expire or are released.
 import { assert } from '../../../lib/assert.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
 import { expiryGraceMs } from '../../../limits.ts';
 import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
+import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
+import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
+import { jobKey } from '../../../protocol/objects/release.ts';
 import { ByteCache } from './byte-cache.ts';
 import { indexesOf, layoutOf } from '../coding/layout.ts';
 import {
   evictableManifests,
   evictableSlices,
   manifestsFit,
+  manifestsPerBatch,
   type StoreContents,
   type EvictionPolicy,
 } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import { ObjectCatalog } from './object-catalog.ts';
+import { hasHeadroom, type Amount } from './headroom.ts';
+import { Occupancy, ownerOf, type Payer } from './occupancy.ts';
+import { nothingReleased, type ObjectOrigin } from './release-policy.ts';
 import { StorageQuota, type QuotaUsage } from './storage-quota.ts';
 import {
   inWriteBatches,
@@ -40,6 +47,9 @@ export const slicesMax = 200_000;
 export const cacheBytesMax = 64 * 1024 * 1024;
 /** How long slices are stored without a manifest, after the last of their upload has arrived. */
 export const orphanMs = 3_600_000;
+/** Jobs are evicted until this share of the store is free, so that the next writes fit too. */
+const evictionSlack = 1 / 64;
+const released = failure('refused', 'The data has been released by its owner.');
 
 type SlotsListener = (added: readonly Slot[], removed: readonly Slot[]) => void;
 /** A manifest and the id that is its hash. */
@@ -57,7 +67,13 @@ export class SliceStore {
   readonly #cache: ByteCache;
   readonly #listeners: SlotsListener[] = [];
   readonly #quota: StorageQuota;
+  readonly #occupancy = new Occupancy((key) => this.releases.isEvictable(key));
+  /** Objects whose slices have been dropped for good. */
+  readonly emptied = new Set<ObjectId>();
   #gone = false;
+  releases = nothingReleased;
+  /** Whether a running put needs the slice, although no manifest lists it yet. */
+  isInUse: (hash: string) => boolean = () => false;
   evictionPolicy: EvictionPolicy = { readable: () => false, isSurplus: () => false };
 
   constructor(
@@ -93,10 +109,64 @@ export class SliceStore {
   limit = (bytes: number): void => this.#quota.limit(bytes);
 
   reserve = (used: number, requested: number): Promise<number> =>
-    this.#quota.reserve(used, requested, (bytes) => this.#evictFor(bytes));
+    this.#quota.reserve(used, requested, async (bytes) => {
+      if (await this.#evictFor(bytes)) return;
+      await this.#evictJobsFor(bytes, { by: this.platform.signer.identity });
+      await this.#evictFor(bytes);
+    });
 
   usage(): QuotaUsage & { readonly objects: number } {
     return { ...this.#quota.usage(), objects: this.#catalog.size };
+  }
+
+  /** Cached copies, and the data of evictable jobs. */
+  evictableBytes(): number {
+    const committed = this.#occupancy.committed().bytes + this.#quota.reservedBytes;
+    return Math.max(0, this.usage().usedBytes - committed);
+  }
+
+  /** Whether this slice or object would make room for new data, like all of its job. */
+  isEvictable = (entry: string): boolean => this.#occupancy.belongsToEvictableJob(entry);
+
+  /** The user's own data may fill the store. Fault: 'storage'. */
+  checkHeadroom(bytes: number, payer: Payer, urgency: Urgency): Outcome<void> {
+    const { usedBytes, allowedBytes, objects } = this.usage();
+    const plus = (held: Amount, more = 0) => ({
+      bytes: held.bytes + bytes + more,
+      objects: held.objects + 1,
+    });
+    const owner = ownerOf(payer);
+    // One evictable job is no reason to evict another.
+    const mayEvict =
+      urgency !== 'spare' ||
+      payer.job === undefined ||
+      !this.releases.isEvictable(jobKey(payer.job));
+    const fits =
+      hasHeadroom(urgency, allowedBytes, plus({ bytes: usedBytes, objects })) ||
+      (mayEvict &&
+        (owner === this.platform.signer.identity ||
+          hasHeadroom(
+            urgency,
+            allowedBytes,
+            plus(this.#occupancy.committed(), this.#quota.reservedBytes),
+            plus(this.#occupancy.committed(owner)),
+          )));
+    if (fits) return success(undefined);
+    return urgency === 'new'
+      ? this.#quota.reportFull(Math.max(bytes, allowedBytes - usedBytes + 1))
+      : failure('storage', 'This store keeps its remaining room for new work.');
+  }
+
+  jobs = (): Iterable<string> => this.#catalog.jobs();
+  objectsOf = (job: string): ObjectId[] => this.#catalog.objectsOf(job);
+
+  *retainedSlices(): Iterable<{ size: number; referrers: ReadonlySet<ObjectId> }> {
+    for (const [hash, referrers] of this.#referrers)
+      if (this.isRetained(hash)) yield { size: this.#slices.get(hash)!.size, referrers };
+  }
+
+  hasSlot({ object, k, index }: Slot): boolean {
+    return this.#catalog.slots(object).some((slot) => slot.k === k && slot.index === index);
   }
 
   has = (hash: string): boolean => this.#slices.has(hash);
@@ -150,13 +220,14 @@ export class SliceStore {
   /** Whether every segment is stored in full, so that any slice can be computed locally. */
   hasAllSegments(id: ObjectId): boolean {
     return (
+      !this.emptied.has(id) &&
       this.#catalog.manifest(id)?.segments.every(({ hash }) => this.#slices.has(hash)) === true
     );
   }
 
   /** How many bytes of this object's segments and slices are here, each counted once. */
   storedBytesOf(id: ObjectId): number {
-    if ((this.#catalog.facts(id)?.segments ?? 0) === 0) return 0;
+    if ((this.#catalog.facts(id)?.segments ?? 0) === 0 || this.emptied.has(id)) return 0;
     let bytes = 0;
     for (const hash of this.#catalog.hashes(id)) bytes += this.#slices.get(hash)?.size ?? 0;
     return bytes;
@@ -216,7 +287,7 @@ export class SliceStore {
   /**
    * Stores `bytes`, and `manifest` in the same write. The caller has verified their leaf hash.
    * Durable when it resolves, unless transient. Faults: 'storage' if the store is full or the
-   * browser refuses; 'overloaded' if there are too many manifests.
+   * browser refuses; 'overloaded' if there are too many manifests; 'refused' if it is released.
    */
   async storeSlice(
     hash: string,
@@ -261,16 +332,33 @@ export class SliceStore {
       named === undefined || this.#catalog.has(named[0]) ? undefined : parseManifest(named[1]);
     const added =
       (held === undefined ? bytes.length : 0) + (parsed === undefined ? 0 : named![1].length);
+    const id = named?.[0] ?? options.object;
+    const origin = parsed ?? (id && this.#catalog.facts(id));
+    const payer = origin ?? { job: options.job, by: options.by ?? this.platform.signer.identity };
+    if (this.#isReleased(payer, id, origin)) return released;
+    if (options.urgency !== undefined && (held?.pinned !== false || parsed !== undefined)) {
+      const headroom = this.checkHeadroom(
+        held?.pinned === false ? 0 : bytes.length,
+        payer,
+        options.urgency,
+      );
+      if (!headroom.ok) return headroom;
+    }
+    if (held === undefined && this.#slices.size >= slicesMax)
+      await this.#evictJobs(payer, () => this.#slices.size + manifestsPerBatch <= slicesMax);
     if (held === undefined && this.#slices.size >= slicesMax)
       return this.#quota.reportFull(Infinity);
     if (parsed !== undefined) {
-      if (!(await this.#evictManifestsFor(named![1].length)))
+      if (!(await this.#evictManifestsFor(named![1].length, payer)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
       last.push({ table: 'objects', key: named![0], value: ownBytes(named![1]) });
     }
     const writes = held === undefined ? sliceWrites(hash, bytes, last) : [last];
-    const written = await this.#writeNew(added, writes, options);
+    // Charged first, so that concurrent writes cannot take the headroom together.
+    if (!meta.pinned) this.#occupancy.charge(hash, payer, bytes.length);
+    const written = await this.#writeNew(added, writes, payer, options);
     if (!written.ok) {
+      this.#recharge(hash);
       if (held === undefined && writes.length > 1)
         await this.platform.storage.write(sliceDeletes(hash, bytes.length));
       return written;
@@ -302,13 +390,15 @@ export class SliceStore {
     bytes: Uint8Array,
     manifest: ObjectManifest,
   ): Promise<Outcome<void>> {
+    if (this.#isReleased(manifest, id, manifest)) return released;
     if (!this.#catalog.has(id)) {
-      if (!(await this.#evictManifestsFor(bytes.length)))
+      if (!(await this.#evictManifestsFor(bytes.length, manifest)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
       const written = await this.#writeNew(
         bytes.length,
         [[{ table: 'objects', key: id, value: ownBytes(bytes) }]],
         manifest,
+        { transient: manifest.transient },
       );
       if (!written.ok) return written;
       this.#addToCatalog(bytes.length, () => this.#catalog.add(id, ownBytes(bytes), manifest));
@@ -331,9 +421,11 @@ export class SliceStore {
     if (!this.#catalog.mayRecode(object, k))
       return failure('refused', 'The object already has the maximum number of codings.');
     const value = { bytes: ownBytes(signed.bytes), signature: ownBytes(signed.signature) };
-    const written = await this.#writeNew(signed.bytes.length, [
-      [{ table: 'objects', key: recodingKey(object, k), value }],
-    ]);
+    const written = await this.#writeNew(
+      signed.bytes.length,
+      [[{ table: 'objects', key: recodingKey(object, k), value }]],
+      facts,
+    );
     if (!written.ok) return written;
     this.#addToCatalog(signed.bytes.length, () => this.#catalog.addRecoding(object, k, value));
     return this.#adoptDurably(object);
@@ -390,18 +482,27 @@ export class SliceStore {
     return this.#catalog.has(id) && hashes.every((hash) => this.isRetained(hash));
   }
 
-  /** Drops those of `hashes` that no local object references. */
-  dropUnreferenced(hashes: readonly string[]): Promise<void> {
-    return this.#drop(hashes.filter((hash) => !this.#referrers.has(hash)));
+  /** Drops those of `hashes` that no local object or running put needs. */
+  async dropUnreferenced(hashes: readonly string[]): Promise<void> {
+    for (const batch of inWriteBatches(hashes))
+      await this.#drop(
+        batch.filter((hash) => this.has(hash) && !this.#referrers.has(hash) && !this.isInUse(hash)),
+      );
   }
 
-  /** Drops objects completely, with the slices that no other object references. */
-  async dropObjects(ids: readonly ObjectId[], isInUse?: (hash: string) => boolean): Promise<void> {
-    const existing = ids.filter((id) => this.#catalog.facts(id) !== undefined);
-    const hashes = new Set(existing.flatMap((id) => [...this.#catalog.hashes(id)]));
+  /** Drops the slices that only these objects reference, and keeps their manifests. */
+  async emptyObjects(ids: readonly ObjectId[]): Promise<void> {
+    const existing = ids.filter((id) => this.#catalog.has(id));
+    for (const id of existing) this.emptied.add(id);
+    this.#recomputeSlots(existing);
+    await this.dropUnreferenced(this.#unlink(existing));
+  }
+
+  /** Drops objects completely. The slices go first, so that a crash leaves none without a manifest. */
+  async dropObjects(ids: readonly ObjectId[]): Promise<void> {
+    const existing = ids.filter((id) => this.#catalog.has(id));
+    await this.emptyObjects(existing);
     await this.#dropManifests(existing);
-    const unreferenced = [...hashes].filter((hash) => (this.#referrers.get(hash)?.size ?? 0) === 0);
-    await this.#drop(unreferenced.filter((hash) => isInUse?.(hash) !== true));
   }
 
   /** Drops what has expired, and refreshes the quota. */
@@ -424,7 +525,7 @@ export class SliceStore {
         )
         .map(([hash]) => hash),
     );
-    await this.#dropManifests(
+    await this.dropObjects(
       this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)),
     );
     this.changed();
@@ -436,7 +537,10 @@ export class SliceStore {
    */
   #adopt(id: ObjectId): Map<string, SliceMeta> {
     const adopted = new Map<string, SliceMeta>();
-    const expires = this.#catalog.facts(id)?.expires ?? 0;
+    const facts = this.#catalog.facts(id);
+    if (facts === undefined || this.emptied.has(id)) return adopted;
+    const { expires } = facts;
+    this.#occupancy.charge(id, facts, this.#catalog.manifestBytes(id)!.length, 1);
     for (const hash of this.#catalog.hashes(id)) {
       const meta = this.#slices.get(hash);
       if (meta === undefined) continue;
@@ -452,6 +556,45 @@ export class SliceStore {
 
   #use(hash: string, id: ObjectId): void {
     this.#referrers.set(hash, (this.#referrers.get(hash) ?? new Set<ObjectId>()).add(id));
+    this.#charge(hash, id);
+  }
+
+  /** Returns the slices that the objects referenced. */
+  #unlink(ids: readonly ObjectId[]): string[] {
+    const hashes = new Set<string>();
+    for (const id of ids) {
+      this.#occupancy.refund(id);
+      for (const hash of this.#catalog.hashes(id)) {
+        const referrers = this.#referrers.get(hash);
+        referrers?.delete(id);
+        if (referrers?.size === 0) this.#referrers.delete(hash);
+        if (this.has(hash)) hashes.add(hash);
+      }
+    }
+    for (const hash of hashes) this.#recharge(hash);
+    return [...hashes];
+  }
+
+  #charge(hash: string, id: ObjectId): void {
+    const [meta, facts] = [this.#slices.get(hash), this.#catalog.facts(id)];
+    if (meta?.pinned === false && facts !== undefined)
+      this.#occupancy.charge(hash, facts, meta.size);
+  }
+
+  /** Charges the slice to its newest referrer. */
+  #recharge(hash: string): void {
+    this.#occupancy.refund(hash);
+    const id = [...(this.#referrers.get(hash) ?? [])].at(-1);
+    if (id !== undefined) this.#charge(hash, id);
+  }
+
+  #isReleased({ job }: Payer, id: ObjectId | undefined, origin: ObjectOrigin | undefined): boolean {
+    if (job !== undefined && this.releases.isReleased(job)) return true;
+    return (
+      id !== undefined &&
+      origin !== undefined &&
+      (this.emptied.has(id) || this.releases.isDeleted(id, origin))
+    );
   }
 
   async #adoptDurably(id: ObjectId): Promise<Outcome<void>> {
@@ -466,7 +609,10 @@ export class SliceStore {
     const added: Slot[] = [];
     const removed: Slot[] = [];
     for (const id of ids) {
-      const change = this.#catalog.recomputeSlots(id, (hash) => this.isRetained(hash));
+      const change = this.#catalog.recomputeSlots(
+        id,
+        (hash) => this.isRetained(hash) && !this.emptied.has(id),
+      );
       added.push(...change.added);
       removed.push(...change.removed);
     }
@@ -490,6 +636,7 @@ export class SliceStore {
     const written = await this.#write(metas.map(([hash, meta]) => metaWrite(hash, meta)));
     if (!written.ok) return;
     for (const [hash, meta] of metas) if (this.#slices.has(hash)) this.#setMeta(hash, meta);
+    for (const hash of hashes) this.#recharge(hash);
     this.#recomputeSlots(new Set(hashes.flatMap((hash) => [...(this.#referrers.get(hash) ?? [])])));
   }
 
@@ -508,11 +655,22 @@ export class SliceStore {
   async #writeNew(
     bytes: number,
     writes: readonly (readonly WriteOp[])[],
+    payer: Payer,
     options?: WriteOptions,
   ): Promise<Outcome<void>> {
     if (this.#gone)
       return failure('storage', 'The browser has cleared the data that Lull stored here.');
-    const evicted = this.#chooseEvictions(bytes);
+    // Local states, and the caches of the job that is writing, are worth more than evictable jobs.
+    let evicted = this.#chooseEvictions(bytes, false, (id) => {
+      const facts = this.#catalog.facts(id);
+      return (
+        isLocalState(facts) || (payer.job !== undefined && facts?.job?.nonce === payer.job.nonce)
+      );
+    });
+    // Concurrent writes may take the room that was made for this one.
+    while (evicted === undefined && (await this.#evictJobsFor(bytes, payer)))
+      if (this.#quota.shortfall(bytes) <= 0) evicted = [];
+    evicted ??= this.#chooseEvictions(bytes);
     if (evicted === undefined) return this.#quota.reportFull(bytes);
     // Counted before the first await, so that concurrent writes cannot exceed the limit together.
     this.#quota.addUsed(bytes);
@@ -555,7 +713,11 @@ export class SliceStore {
    * The slices to evict so that `bytes` more fit, or undefined if too little can be freed. With
    * `bestEffort`, any amount will do.
    */
-  #chooseEvictions(bytes: number, bestEffort = false): string[] | undefined {
+  #chooseEvictions(
+    bytes: number,
+    bestEffort = false,
+    isSpared?: (id: ObjectId) => boolean,
+  ): string[] | undefined {
     const lacking = this.#quota.shortfall(bytes);
     if (lacking <= 0) return [];
     const chosen = new Set<string>();
@@ -564,6 +726,7 @@ export class SliceStore {
       this.#contents(),
       this.evictionPolicy,
       this.platform.clock.wall(),
+      isSpared,
     )) {
       if (freed >= lacking) break;
       // Equal segments of one object share a slice.
@@ -579,11 +742,21 @@ export class SliceStore {
     return evicted !== undefined;
   }
 
-  async #evictManifestsFor(bytes: number): Promise<boolean> {
+  #evictJobs(payer: Payer, isEnough: () => boolean): Promise<boolean> {
+    return this.releases.makeRoom(ownerOf(payer), payer.job, isEnough);
+  }
+
+  #evictJobsFor(bytes: number, payer: Payer): Promise<boolean> {
+    const wanted = bytes + evictionSlack * this.usage().allowedBytes;
+    return this.#evictJobs(payer, () => this.#quota.shortfall(wanted) <= 0);
+  }
+
+  async #evictManifestsFor(bytes: number, payer: Payer): Promise<boolean> {
     if (manifestsFit(this.#catalog, bytes)) return true;
     await this.#dropManifests(
       evictableManifests(this.#contents(), bytes, this.platform.clock.wall()),
     );
+    await this.#evictJobs(payer, () => manifestsFit(this.#catalog, bytes, manifestsPerBatch));
     return manifestsFit(this.#catalog, bytes);
   }
 
@@ -610,12 +783,14 @@ export class SliceStore {
       if (!written.ok) return;
       const removed: Slot[] = [];
       const before = this.#catalog.bytes;
+      this.#unlink(batch);
       for (const id of batch) {
-        for (const hash of this.#catalog.hashes(id)) this.#referrers.get(hash)?.delete(id);
+        this.emptied.delete(id);
         removed.push(...this.#catalog.delete(id));
       }
       this.#quota.addUsed(this.#catalog.bytes - before);
       this.#notify([], removed);
+      this.changed();
     }
   }
 
@@ -629,6 +804,7 @@ export class SliceStore {
         this.#quota.addUsed(-meta.size);
         this.#slices.delete(hash);
         this.#cache.delete(hash);
+        this.#occupancy.refund(hash);
         for (const id of this.#referrers.get(hash) ?? []) touched.add(id);
         this.#referrers.delete(hash);
         ops.push(...sliceDeletes(hash, meta.size));
@@ -658,6 +834,7 @@ export class SliceStore {
     const removed = [...this.slots()];
     this.#slices.clear();
     this.#referrers.clear();
+    this.emptied.clear();
     for (const id of this.#catalog.ids()) this.#catalog.delete(id);
     this.#quota.onCleared(because);
     this.platform.report(

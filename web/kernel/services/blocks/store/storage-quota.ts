@@ -50,6 +50,10 @@ export class StorageQuota {
     this.changed();
   }
 
+  get reservedBytes(): number {
+    return this.#reservedBytes;
+  }
+
   addUsed(bytes: number): void {
     this.#usedBytes += bytes;
   }

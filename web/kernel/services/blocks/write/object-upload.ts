@@ -22,6 +22,7 @@ import {
 } from './slice-placer.ts';
 import type { SliceRefCounts } from './slice-ref-counts.ts';
 import { SlotSender } from './slot-sender.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 
 type Segment = ObjectManifest['segments'][number];
@@ -192,6 +193,8 @@ export class ObjectUpload {
     }
     return this.store.storeSlice(hash, bytes, {
       expires: this.settings.expires,
+      job: this.settings.job,
+      urgency: this.settings.staged === true ? undefined : urgencyOf(this.settings),
       orphan: true,
       pinned,
     });
@@ -202,7 +205,11 @@ export class ObjectUpload {
     this.#plan = plan;
     const host = {
       send: (to: AcknowledgedSlot['to'], slice: HashedSlice) =>
-        this.placer.sendSlice(to, slice, this.settings),
+        this.placer.sendSlice(to, slice, {
+          ...this.settings,
+          urgency: urgencyOf(this.settings),
+          upload: key,
+        }),
       next: () => plan.order.shift(),
       recomputeSlice: (segment: number, index: number) => this.#recomputeSlice(segment, index),
     };

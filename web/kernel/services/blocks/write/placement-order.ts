@@ -27,7 +27,12 @@ export function placementOrder(
         (storesForOthers(member) || member.identity === owner),
     );
   const freeMiB = ({ offer }: StoreMember) =>
-    offer === null ? 1 : Math.max(1, offer.storage.allowedMiB - offer.storage.usedMiB);
+    offer === null
+      ? 1
+      : Math.max(
+          1,
+          offer.storage.allowedMiB - offer.storage.usedMiB + (offer.storage.evictableMiB ?? 0),
+        );
   const ordered = orderByRendezvous(key, eligible, ({ store }) => store, freeMiB);
   const seen = new Set<IdentityId>();
   return [...ordered.filter(({ identity }) => identity === owner), ...ordered].filter(

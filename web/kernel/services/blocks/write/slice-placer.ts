@@ -3,7 +3,7 @@
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksContract, type Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Coder, Platform } from '../../../platform.ts';
@@ -14,8 +14,9 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import { hasStore, placementOrder, type StoreMember } from './placement-order.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import type { SignedRecoding } from '../holdings/slot-types.ts';
+import type { SignedRecoding, Slot } from '../holdings/slot-types.ts';
 import { StragglerTimeout } from './straggler-timeout.ts';
 
 /**
@@ -28,10 +29,17 @@ export interface PutSettings {
   readonly type: string;
   readonly metadata?: ObjectManifest['metadata'];
   readonly transient?: ObjectManifest['transient'];
+  readonly job?: ObjectManifest['job'];
   readonly expires: number;
   readonly owner?: IdentityId | undefined;
   /** The object is only written to this store. The seeder uploads it afterwards. */
   readonly staged?: boolean | undefined;
+}
+
+/** What a store is told about a slice. */
+export interface SliceTerms extends Pick<PutSettings, 'expires' | 'owner' | 'job'> {
+  readonly urgency: Urgency;
+  readonly upload?: string | undefined;
 }
 
 export interface HashedSlice {
@@ -117,17 +125,19 @@ export class SlicePlacer {
   sendSlice(
     to: StoreMember,
     slice: HashedSlice,
-    settings: Pick<PutSettings, 'expires' | 'owner'>,
+    { expires, owner, job, urgency, upload }: SliceTerms,
     manifest?: Uint8Array,
   ): Promise<Outcome<unknown>> {
-    const { expires, owner } = settings;
     const body = {
       hash: slice.hash,
       expires,
       size: slice.bytes.length,
       data: 0,
       ...(owner === undefined ? {} : { owner }),
-      ...(manifest === undefined ? {} : { manifest }),
+      ...(urgency !== 'new' && { urgency }),
+      ...(manifest === undefined
+        ? { ...(job && { job }), ...(upload !== undefined && { upload }) }
+        : { manifest }),
     };
     const timeoutMs = transferMs(slice.bytes.length);
     return this.memberView.whileAlive(to.peer, () =>
@@ -139,20 +149,37 @@ export class SlicePlacer {
     );
   }
 
-  sendManifest(to: Pick<StoreMember, 'peer'>, manifest: Uint8Array): Promise<Outcome<unknown>> {
+  sendManifest(
+    to: Pick<StoreMember, 'peer'>,
+    manifest: Uint8Array,
+    slot?: Omit<Slot, 'object'>,
+  ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [manifest], timeoutMs: transferMs(manifest.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(blocksContract, 'manifests', 'insert', { manifest: 0 }, options),
+      this.bus.ask(
+        blocksContract,
+        'manifests',
+        'insert',
+        { manifest: 0, ...(slot && { slot }) },
+        options,
+      ),
     );
   }
 
   sendRecoding(
     to: Pick<StoreMember, 'peer'>,
     { bytes, signature }: SignedRecoding,
+    slot: Omit<Slot, 'object'>,
   ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [bytes], timeoutMs: transferMs(bytes.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(blocksContract, 'recodings', 'insert', { recoding: 0, signature }, options),
+      this.bus.ask(
+        blocksContract,
+        'recodings',
+        'insert',
+        { recoding: 0, signature, slot },
+        options,
+      ),
     );
   }
 
@@ -168,6 +195,7 @@ export class SlicePlacer {
     coder?: Coder,
   ): Promise<Outcome<PlacedObject>> {
     const { expires, transient } = settings;
+    const urgency = urgencyOf(settings);
     const hash = await this.hash(segment);
     const { coding, slots, storesLocally, order } = this.plan(hash, coder === undefined, settings);
     const { k, n } = coding;
@@ -189,7 +217,7 @@ export class SlicePlacer {
     const written = this.store.storeSlice(
       hash,
       segment,
-      { expires, transient, pinned: k > 1 || !storesLocally },
+      { expires, transient, urgency, pinned: k > 1 || !storesLocally },
       [id, bytes],
     );
     const ownSlot = written.then((whole) => {
@@ -207,7 +235,7 @@ export class SlicePlacer {
       const sending = this.sendSlice(
         to,
         slices[index] ?? { hash, bytes: segment },
-        settings,
+        { ...settings, urgency },
         bytes,
       );
       const reply = await (first ? stragglers.race(sending) : sending);
@@ -267,7 +295,7 @@ export class SlicePlacer {
     const id = await idOfManifest(this.platform.digest, bytes);
     const [written, ...replies] = await Promise.all([
       this.store.storeManifest(id, bytes, manifest),
-      ...acknowledged.map(({ to }) => this.sendManifest(to, bytes)),
+      ...acknowledged.map(({ to, index }) => this.sendManifest(to, bytes, { k: coding.k, index })),
     ]);
     // Segments that were cached for an earlier object may have been evicted for later ones.
     if (settings.staged === true)
@@ -300,7 +328,7 @@ export class SlicePlacer {
   }
 
   private manifestOf(
-    { name, type, metadata, transient, expires }: PutSettings,
+    { name, type, metadata, transient, job, expires }: PutSettings,
     { k, n }: Coding,
     segments: ObjectManifest['segments'],
     holders: readonly StoreId[],
@@ -313,6 +341,7 @@ export class SlicePlacer {
       type,
       ...(metadata && { metadata }),
       ...(transient && { transient }),
+      ...(job && { job }),
       expires,
       by: this.bus.self.identity,
       k,

@@ -1,6 +1,5 @@
 // Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an
 // object has been placed.
-import type { ObjectId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import type { Platform } from '../../../platform.ts';
 import type { TrackerAnnouncer } from '../holdings/tracker-announcer.ts';
@@ -26,6 +25,7 @@ export function createUploads(
   const { clock } = platform;
   const puts = new Map<number, ObjectUpload>();
   const refCounts = new SliceRefCounts((hashes) => store.dropUnreferenced(hashes));
+  store.isInUse = refCounts.has;
   let nextHandle = 1;
 
   /** A put that completes within one request, and so needs no handle. */
@@ -56,9 +56,6 @@ export function createUploads(
     void put?.abort();
   };
 
-  /** Another put of the same data may be running, and keeps its segments. */
-  const discard = (id: ObjectId) => store.dropObjects([id], refCounts.has);
-
   const abortIdle = () => {
     for (const [handle, put] of puts) if (clock.now() - put.touchedAt > putIdleMs) abort(handle);
   };
@@ -81,8 +78,6 @@ export function createUploads(
     close,
     abort,
     abortIdle,
-    discard,
-    isInUse: refCounts.has,
     onPlaced,
     clear: () => puts.clear(),
   };

@@ -3,6 +3,7 @@ import type { ObjectId } from '../../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
 import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import type { JobTag } from '../../../protocol/objects/release.ts';
 import type { Bus } from '../../../service.ts';
 
 /** For one segment, so that a large state gets through a slow line too. */
@@ -11,6 +12,7 @@ const timeoutMs = 120_000;
 interface ObjectSettings extends Pick<JobManifest, 'name' | 'expires'> {
   readonly type: string;
   readonly owner?: JobManifest['submitter'];
+  readonly job?: JobTag;
   readonly staged?: true;
 }
 

@@ -13,6 +13,7 @@ import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import type { SavedState } from '../../../protocol/contracts/executor.ts';
 import { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { jobTagOf } from '../../../protocol/objects/release.ts';
 import type { Bus } from '../../../service.ts';
 import { putChunk } from './put-chunk.ts';
 import type { CheckpointUploadBudget } from './upload-budget.ts';
@@ -106,7 +107,13 @@ export class StateUpload {
   /** `mark` makes the object new even if an equal one was dropped before. */
   async #store(mark: string, chunk: Uint8Array): Promise<ObjectId | undefined> {
     const { expires, submitter: owner } = this.manifest;
-    const settings = { name: '', type: `${checkpointType};${mark}`, expires, owner };
+    const settings = {
+      name: '',
+      type: `${checkpointType};${mark}`,
+      expires,
+      owner,
+      job: jobTagOf(this.manifest),
+    };
     const stored = await putChunk(this.bus, settings, chunk, (bytes) => (this.#sentBytes += bytes));
     this.#sentBytes = 0;
     if (stored !== undefined) this.budget.recordUpload(chunk.length, stored.copies);

@@ -21,6 +21,7 @@ import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { noStorageReason } from '../../../protocol/donors/job-exclusions.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
+import { jobTagOf } from '../../../protocol/objects/release.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
@@ -207,6 +208,7 @@ export class Committer {
       expires: manifest.expires + expiryGraceMs,
       transient: manifest.transient,
       owner: manifest.submitter,
+      job: jobTagOf(manifest, run.range),
       segments: buffers.map((_, i) => i),
     };
     const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;

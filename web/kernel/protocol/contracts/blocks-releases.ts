@@ -1,0 +1,115 @@
+// The part of the blocks contract that frees data before it expires, and tells what it occupies.
+import * as v from 'valibot';
+import { manifestsMax } from '../../limits.ts';
+import { operation } from '../contract.ts';
+import {
+  jobTagSchema,
+  releaseSchema,
+  signedReleaseSchema,
+  subjectSchema,
+} from '../objects/release.ts';
+import {
+  amount,
+  bytes,
+  empty,
+  groupIdSchema,
+  hashSchema,
+  identityIdSchema,
+  listOf,
+  natural,
+  objectIdSchema,
+  rangeSchema,
+  text,
+} from '../schemas.ts';
+
+export const releasesPerMessageMax = 512;
+export const releaseBuckets = 256;
+export const releaseDigestBytes = 8;
+export const inventoryFilesMax = 5_000;
+
+const signedReleases = listOf(signedReleaseSchema, releasesPerMessageMax);
+export const releasesSchema = v.strictObject({ releases: v.array(releaseSchema) });
+/** The id of a job or of a file. */
+const byId = v.strictObject({ id: hashSchema });
+
+/** `bytes` are what the stores hold together, with all copies. */
+const inventorySchema = v.strictObject({
+  /** `key`: the job's nonce or, for objects from before format 11, its `expires` in decimal. */
+  jobs: listOf(v.strictObject({ key: text(32), bytes: natural }), manifestsMax),
+  files: listOf(
+    v.strictObject({
+      id: objectIdSchema,
+      name: text(200),
+      type: text(100),
+      size: natural,
+      expires: amount,
+      bytes: natural,
+    }),
+    inventoryFilesMax,
+  ),
+});
+export type Inventory = v.InferOutput<typeof inventorySchema>;
+
+export const releaseResources = {
+  releases: {
+    /**
+     * Changes this identity's release of a subject, and signs and spreads it. Absent fields keep
+     * their values, `received` is added, and null clears `evictableAt`. Replies once it is applied
+     * here and other stores have it; `acknowledged` counts them.
+     */
+    update: operation(
+      'local',
+      v.strictObject({
+        subject: subjectSchema,
+        job: releaseSchema.entries.job,
+        expires: amount,
+        state: v.optional(releaseSchema.entries.state),
+        received: v.optional(v.array(rangeSchema)),
+        evictableAt: v.optional(v.nullable(amount)),
+      }),
+      v.strictObject({ acknowledged: natural }),
+    ),
+    /** All that this tab knows. Only a tab that stores data knows those from before it joined. */
+    query: operation('local', empty, releasesSchema),
+    /** Also asks other stores. Anybody can sign a release with that id, so check its `owner`. */
+    lookup: operation('local', byId, releasesSchema),
+  },
+  /** Signed releases, between peers (services/blocks/releases/release-sync.ts). */
+  tombstones: {
+    insert: operation('member', v.strictObject({ releases: signedReleases }), empty),
+    get: operation('member', byId, v.strictObject({ releases: signedReleases })),
+    /** Announces the caller's digest. The receiver pulls what it lacks, and then replies. */
+    update: operation('member', v.strictObject({ digest: bytes(releaseDigestBytes) }), empty),
+    /** The buckets from `from` to before `next` whose digests differ from the caller's. */
+    query: operation(
+      'member',
+      v.strictObject({ digests: bytes(releaseBuckets * releaseDigestBytes), from: natural }),
+      v.strictObject({ releases: signedReleases, next: natural }),
+    ),
+  },
+  jobs: {
+    /**
+     * Drops this store's objects of a job, if its release makes it evictable. `untagged` are those
+     * that the ledger of a discarded or deleted job names, with their authors: before format 11,
+     * objects had no tag.
+     */
+    delete: operation(
+      'local',
+      v.strictObject({
+        job: jobTagSchema,
+        untagged: v.optional(v.array(v.strictObject({ id: objectIdSchema, by: identityIdSchema }))),
+      }),
+      empty,
+    ),
+  },
+  inventory: {
+    /** What this identity occupies in this group, its neighbours, `groups` and the store nodes. */
+    query: operation('local', v.strictObject({ groups: v.array(groupIdSchema) }), inventorySchema),
+    /** What `owner` occupies in this store, or in all of its group. */
+    get: operation(
+      'member',
+      v.strictObject({ owner: identityIdSchema, of: v.picklist(['store', 'group']) }),
+      v.strictObject({ ...inventorySchema.entries, group: groupIdSchema }),
+    ),
+  },
+};

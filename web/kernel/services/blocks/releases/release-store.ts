@@ -1,0 +1,149 @@
+// Signs, verifies and persists releases. They are kept for as long as a stale peer could return with
+// the data that they are about.
+import * as v from 'valibot';
+import { union, type RangeList } from '../../../lib/collections/range-list.ts';
+import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { expiryGraceMs, jobLifeMsMax, receivedRangesMax } from '../../../limits.ts';
+import type { Platform, WriteOp } from '../../../platform.ts';
+import type { RequestOf } from '../../../protocol/contract.ts';
+import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import {
+  releaseKey,
+  releaseSchema,
+  releaseStates,
+  signedReleaseSchema,
+  type Release,
+  type SignedRelease,
+} from '../../../protocol/objects/release.ts';
+import { Semaphore } from '../../../runtime/semaphore.ts';
+import { ownBytes } from '../store/slice-persistence.ts';
+import { keyOf, ReleaseTable, type ReleaseEntry } from './release-table.ts';
+
+export type ReleaseChange = RequestOf<typeof blocksContract, 'releases', 'update'>;
+/** `displaced` releases are forgotten before their time. */
+type Listener = (added: Release[], displaced: Release[]) => Promise<void>;
+
+const keyPrefix = 'release/';
+/** Results are stored for two days after their job expires, and clocks differ. */
+const keptAfterExpiryMs = 3 * expiryGraceMs;
+
+const messageOf = (bytes: Uint8Array) => encodeWire(['lull release 1', bytes]);
+const deletion = (release: Release): WriteOp => ({
+  table: 'meta',
+  key: keyPrefix + keyOf(release),
+  delete: true,
+});
+
+function decode({ bytes, signature }: SignedRelease): ReleaseEntry | undefined {
+  const release = decodeWire(bytes);
+  if (!v.is(releaseSchema, release)) return undefined;
+  return { release, signed: { bytes: ownBytes(bytes), signature: ownBytes(signature) } };
+}
+
+const longestOf = (ranges: RangeList): RangeList =>
+  union(ranges.toSorted((a, b) => b[1] - b[0] - (a[1] - a[0])).slice(0, receivedRangesMax));
+
+export class ReleaseStore {
+  readonly table = new ReleaseTable();
+  /** Each change builds on the one before. */
+  readonly #signing = new Semaphore(1);
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly listener: Listener,
+  ) {}
+
+  /** What cannot be read is fetched from other stores again. */
+  async load(): Promise<void> {
+    const stored = await this.platform.storage.entries('meta', keyPrefix);
+    for (const [, signed] of stored.ok ? stored.value : []) {
+      const entry = v.is(signedReleaseSchema, signed) ? decode(signed) : undefined;
+      if (entry !== undefined) this.table.add(entry);
+    }
+  }
+
+  /** Resolves once the release is in the table. `applied` resolves when its data is gone. */
+  issue(change: ReleaseChange): Promise<{ signed: SignedRelease; applied: Promise<void> }> {
+    return this.#signing.run(async () => {
+      const release = this.#changed(change);
+      const bytes = ownBytes(encodeWire(release));
+      const signed = { bytes, signature: await this.platform.signer.sign(messageOf(bytes)) };
+      return { signed, applied: this.#add([{ release, signed }]) };
+    });
+  }
+
+  /** Adopts those that are valid and new, and returns whether there were any. */
+  async accept(all: readonly SignedRelease[]): Promise<boolean> {
+    const { clock, signer } = this.platform;
+    const latest = clock.wall() + jobLifeMsMax + 2 * keptAfterExpiryMs;
+    const news = all
+      .flatMap((signed) => decode(signed) ?? [])
+      .filter(({ release }) => !this.#isOver(release) && release.expires <= latest)
+      .filter((entry) => this.table.isNews(entry));
+    const isSigned = await Promise.all(
+      news.map(({ release, signed }) =>
+        signer.verify(release.owner, messageOf(signed.bytes), signed.signature),
+      ),
+    );
+    await this.#add(news.filter((_, at) => isSigned[at]));
+    return isSigned.includes(true);
+  }
+
+  sweep(): void {
+    const over = this.table
+      .entries()
+      .flatMap(({ release }) => (this.#isOver(release) ? [release] : []));
+    for (const release of over) this.table.delete(keyOf(release));
+    if (over.length > 0) void this.platform.storage.write(over.map(deletion));
+  }
+
+  #isOver({ expires }: Release): boolean {
+    return expires + keptAfterExpiryMs <= this.platform.clock.wall();
+  }
+
+  #changed(change: ReleaseChange): Release {
+    const { clock, signer } = this.platform;
+    const before = this.table.get(releaseKey(signer.identity, change.subject));
+    const {
+      subject,
+      expires,
+      job = before?.job,
+      evictableAt = before?.evictableAt ?? null,
+    } = change;
+    const state =
+      releaseStates.findLast((each) => each === change.state || each === before?.state) ?? 'kept';
+    const at = Math.max(clock.wall(), (before?.at ?? 0) + 1);
+    const release = { owner: signer.identity, subject, ...(job && { job }), expires, at, state };
+    if (state !== 'kept') return release;
+    const received = longestOf(union([...(before?.received ?? []), ...(change.received ?? [])]));
+    return {
+      ...release,
+      ...(received.length > 0 && { received }),
+      ...(evictableAt !== null && { evictableAt }),
+    };
+  }
+
+  async #add(entries: readonly ReleaseEntry[]): Promise<void> {
+    const added: Release[] = [];
+    const displaced: Release[] = [];
+    const writes: WriteOp[] = [];
+    for (const entry of entries) {
+      if (!this.table.isNews(entry)) continue;
+      const loser = this.table.add(entry);
+      if (loser === entry) continue;
+      added.push(entry.release);
+      writes.push({ table: 'meta', key: keyPrefix + keyOf(entry.release), value: entry.signed });
+      if (loser === undefined) continue;
+      displaced.push(loser.release);
+      writes.push(deletion(loser.release));
+    }
+    if (added.length === 0) return;
+    // A store that loses one of these in a crash only keeps data for longer.
+    const transient = added.every(({ evictableAt }) => evictableAt !== undefined);
+    // If the disk is full, the release still applies, and other stores remember it.
+    await Promise.all([
+      this.platform.storage.write(writes, { transient }),
+      this.listener(added, displaced),
+    ]);
+  }
+}

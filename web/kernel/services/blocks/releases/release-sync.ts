@@ -1,0 +1,208 @@
+// Spreads releases. The owner pushes a new one to its group. Tabs that hold data, and bridges,
+// replicate all of them: each announces its digest when that changes or it meets a peer, and the
+// peer pulls the buckets that differ. So an idle network sends nothing, and a visitor gets no history.
+import { findStoreNodes } from '../../../find-store-nodes.ts';
+import { Disseminator } from '../../../gossip/disseminator.ts';
+import { GroupCaller } from '../../../group-caller.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { equalBytes, hexOf } from '../../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
+import { activeBridgeOf } from '../../../lib/distributed/active-bridge.ts';
+import type { GroupId, PeerId } from '../../../lib/ids.ts';
+import { ignoreFault, unwrap, type Outcome } from '../../../lib/outcome.ts';
+import { ackWaitMs, linksMax } from '../../../limits.ts';
+import type { Random } from '../../../platform.ts';
+import {
+  releaseBuckets,
+  releaseDigestBytes,
+  releasesPerMessageMax,
+} from '../../../protocol/contracts/blocks-releases.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { groupsContract } from '../../../protocol/contracts/groups.ts';
+import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
+import type { KeyVersion } from '../../../protocol/gossip.ts';
+import type { SignedRelease } from '../../../protocol/objects/release.ts';
+import { Semaphore } from '../../../runtime/semaphore.ts';
+import { Timer } from '../../../runtime/timer.ts';
+import type { ScopedBus } from '../../../service.ts';
+import type { MemberView } from '../member-view.ts';
+import type { ReleaseStore } from './release-store.ts';
+import { bucketOf } from './release-table.ts';
+
+const announceAfterMs = 500;
+const announceEveryMs = 3_000;
+const earlierDigestsMax = 256;
+const storesAskedMax = 2;
+/** Two at a time, so that one slow peer holds nobody up. */
+const pullsAtOnce = 2;
+const pageTimeoutMs = 15_000;
+
+/** A full store accepts nothing, but needs releases most of all. */
+const holdsData = (member: Member): boolean =>
+  storesForOthers(member) || (member.store !== null && (member.offer?.storage.usedMiB ?? 0) > 0);
+
+export class ReleaseSync {
+  readonly #disseminator: Disseminator<KeyVersion>;
+  readonly #announceTimer: Timer;
+  readonly #groups: GroupCaller;
+  readonly #pulls = new Semaphore(pullsAtOnce, linksMax);
+  /** A peer that announces one of these has nothing new. */
+  readonly #earlierDigests = new Set<string>();
+  /** Announcements from before this tab replicated. */
+  readonly #deferred = new Map<PeerId, Uint8Array>();
+  #neighbours: readonly GroupId[] = [];
+  #isReplica = false;
+  #announcements = 0;
+  #announcedAt = -Infinity;
+
+  constructor(
+    private readonly bus: ScopedBus,
+    private readonly random: Random,
+    private readonly releases: ReleaseStore,
+    private readonly members: MemberView,
+  ) {
+    this.#groups = new GroupCaller(bus);
+    this.#disseminator = new Disseminator(
+      bus,
+      () => (this.#announcements === 0 ? [] : [{ key: '', version: [this.#announcements] }]),
+      (peer) =>
+        bus.ask(
+          blocksContract,
+          'tombstones',
+          'update',
+          { digest: releases.table.digest.slice() },
+          { peer },
+        ),
+    );
+    this.#announceTimer = new Timer(bus.scope, () => {
+      this.#announcements++;
+      this.#announcedAt = bus.scope.now();
+      this.#disseminator.schedule();
+    });
+  }
+
+  start(): void {
+    this.#disseminator.start();
+    this.bus.watch(groupsContract, 'view', ({ neighbours }) => {
+      this.#neighbours = neighbours.filter(({ up }) => up).map(({ group }) => group);
+      if (neighbours.some(({ bridges }) => activeBridgeOf(bridges)?.here === this.bus.self.peer))
+        this.replicate();
+    });
+  }
+
+  /** From now on, this tab has all releases and passes them on. */
+  replicate(): void {
+    if (this.#isReplica) return;
+    this.#isReplica = true;
+    this.onChanged();
+    for (const [peer, digest] of this.#deferred)
+      void this.onAnnounced(peer, digest).catch(ignoreFault);
+    this.#deferred.clear();
+  }
+
+  onChanged(): void {
+    const { table } = this.releases;
+    if (!this.#isReplica || table.size === 0) return;
+    evictOldest(this.#earlierDigests.add(hexOf(table.digest)), earlierDigestsMax);
+    const dueInMs = this.#announcedAt + announceEveryMs - this.bus.scope.now();
+    this.#announceTimer.start(Math.max(announceAfterMs, dueInMs));
+  }
+
+  /** Sends a new release of this identity, and returns how many stores have acknowledged it. */
+  async push(signed: SignedRelease): Promise<number> {
+    const { bus } = this;
+    const request = { releases: [signed] };
+    for (const member of this.members.alive())
+      if (!holdsData(member))
+        void bus.ask(blocksContract, 'tombstones', 'insert', request, { peer: member.peer });
+    const replies = await this.#askStores(Infinity, (peer) =>
+      bus.ask(blocksContract, 'tombstones', 'insert', request, { peer }),
+    );
+    if (replies.length === 0) this.replicate();
+    return replies.length;
+  }
+
+  async onPushed(from: PeerId, signed: readonly SignedRelease[]): Promise<void> {
+    const isNews = await this.releases.accept(signed);
+    // A peer of another group has told only this member.
+    if (isNews && !this.members.members().some(({ peer }) => peer === from)) this.replicate();
+  }
+
+  /** Fetches the releases of one job or file. */
+  async fetch(id: string): Promise<void> {
+    const replies = await this.#askStores(storesAskedMax, (peer) =>
+      this.bus.ask(blocksContract, 'tombstones', 'get', { id }, { peer }),
+    );
+    for (const { body } of replies) await this.releases.accept(body.releases);
+  }
+
+  /** @throws FaultError if the pull fails, so that the peer announces again */
+  async onAnnounced(peer: PeerId, digest: Uint8Array): Promise<void> {
+    if (!this.#isReplica) return evictOldest(this.#deferred.set(peer, digest), linksMax);
+    const { table } = this.releases;
+    const isKnown = () =>
+      equalBytes(digest, table.digest) || this.#earlierDigests.has(hexOf(digest));
+    await this.#pulls.run(async () => {
+      for (let from = 0; from < releaseBuckets && !isKnown();) {
+        const request = { digests: table.digests.slice(), from };
+        const options = { peer, timeoutMs: pageTimeoutMs };
+        const { body } = unwrap(
+          await this.bus.ask(blocksContract, 'tombstones', 'query', request, options),
+        );
+        await this.releases.accept(body.releases);
+        from = Math.max(from + 1, body.next);
+      }
+    });
+  }
+
+  /** The buckets from `from` on that differ from a peer's, as many as fit one message. */
+  page(theirs: Uint8Array, from: number): { releases: SignedRelease[]; next: number } {
+    const { table } = this.releases;
+    const buckets = Array.from({ length: releaseBuckets }, (): SignedRelease[] => []);
+    for (const entry of table.entries()) buckets[bucketOf(entry)]!.push(entry.signed);
+    const releases: SignedRelease[] = [];
+    for (let next = from; next < releaseBuckets; next++) {
+      const digestIn = (all: Uint8Array) =>
+        all.subarray(next * releaseDigestBytes, (next + 1) * releaseDigestBytes);
+      if (equalBytes(digestIn(theirs), digestIn(table.digests))) continue;
+      const bucket = buckets[next]!;
+      if (releases.length > 0 && releases.length + bucket.length > releasesPerMessageMax)
+        return { releases, next };
+      // Only an attacker overfills a bucket. Each reply then has another part of it.
+      const first =
+        bucket.length > releasesPerMessageMax
+          ? Math.floor(this.random.fraction() * bucket.length)
+          : 0;
+      releases.push(
+        ...[...bucket.slice(first), ...bucket.slice(0, first)].slice(0, releasesPerMessageMax),
+      );
+    }
+    return { releases, next: releaseBuckets };
+  }
+
+  /** Asks members that hold data, or if there are none, the store nodes and the neighbours. */
+  async #askStores<T>(max: number, ask: (peer: PeerId) => Promise<Outcome<T>>): Promise<T[]> {
+    const { members } = this;
+    const replies: T[] = [];
+    const askAll = async () => {
+      const near = members
+        .alive()
+        .filter(holdsData)
+        .toSorted((a, b) => members.onlineMs(b.peer) - members.onlineMs(a.peer));
+      const requests =
+        near.length > 0
+          ? near.slice(0, max).map(({ peer }) => ask(peer))
+          : [
+              ...this.#neighbours
+                .slice(0, storesAskedMax)
+                .map((group) => this.#groups.call(group, ask)),
+              ...(await findStoreNodes(this.bus)).map(({ peer }) => ask(peer)),
+            ];
+      await Promise.all(
+        requests.map((request) => request.then((reply) => reply.ok && replies.push(reply.value))),
+      );
+    };
+    await waitAtMost(this.bus.scope, ackWaitMs / 2, askAll());
+    return [...replies];
+  }
+}

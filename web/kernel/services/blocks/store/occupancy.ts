@@ -1,0 +1,73 @@
+// Attributes a store's retained slices and manifests to jobs and owners. Pure. A slice that several
+// jobs share is charged to one of them, so the totals guide admission and never decide a deletion.
+import type { IdentityId } from '../../../lib/ids.ts';
+import { jobKey, type JobTag } from '../../../protocol/objects/release.ts';
+import type { Amount } from './headroom.ts';
+
+/** A job, or else the author of a file. */
+export interface Payer {
+  readonly job?: JobTag | undefined;
+  readonly by: IdentityId;
+}
+
+interface Account extends Amount {
+  readonly key: string;
+  readonly owner: IdentityId;
+  charges: number;
+}
+
+export const ownerOf = ({ job, by }: Payer): IdentityId => job?.owner ?? by;
+
+export class Occupancy {
+  readonly #accounts = new Map<string, Account>();
+  /** By a slice's hash or an object's id. */
+  readonly #charges = new Map<string, Amount & { readonly account: Account }>();
+
+  constructor(private readonly isEvictable: (key: string) => boolean) {}
+
+  /** Moves an earlier charge, unless the new payer is evictable. */
+  charge(entry: string, payer: Payer, bytes: number, objects = 0): void {
+    const key = payer.job === undefined ? payer.by : jobKey(payer.job);
+    if (this.#charges.has(entry) && this.isEvictable(key)) return;
+    this.refund(entry);
+    const account = this.#accounts.get(key) ?? {
+      key,
+      owner: ownerOf(payer),
+      bytes: 0,
+      objects: 0,
+      charges: 0,
+    };
+    this.#accounts.set(key, account);
+    account.bytes += bytes;
+    account.objects += objects;
+    account.charges++;
+    this.#charges.set(entry, { account, bytes, objects });
+  }
+
+  refund(entry: string): void {
+    const charge = this.#charges.get(entry);
+    if (charge === undefined) return;
+    this.#charges.delete(entry);
+    const { account, bytes, objects } = charge;
+    account.bytes -= bytes;
+    account.objects -= objects;
+    if (--account.charges === 0) this.#accounts.delete(account.key);
+  }
+
+  belongsToEvictableJob(entry: string): boolean {
+    const key = this.#charges.get(entry)?.account.key;
+    return key !== undefined && this.isEvictable(key);
+  }
+
+  /** What cannot be evicted: in total, or of one owner. */
+  committed(owner?: IdentityId): Amount {
+    const total = { bytes: 0, objects: 0 };
+    for (const account of this.#accounts.values()) {
+      if ((owner !== undefined && account.owner !== owner) || this.isEvictable(account.key))
+        continue;
+      total.bytes += account.bytes;
+      total.objects += account.objects;
+    }
+    return total;
+  }
+}
