@@ -25,6 +25,7 @@ import {
 } from '../storage/put-get-objects.ts';
 import { checkPrograms } from '../runtimes/program-check.ts';
 import { looseObjects } from '../inputs/pack-shared-files.ts';
+import { adoptObject } from '../storage/adopt-object.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import {
@@ -161,13 +162,12 @@ export async function storeAppVersion(
   const expiresAt = new Date(app.expires);
   const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
   const name = `${app.name.slice(0, 190)}.${extension}`;
-  const object = objectIdOf(
-    isObjectRef(source)
-      ? source
-      : (await putObject(bus, source, host.clock.wall(), { name, type, expiresAt })).object,
-  );
+  const storage = { bus, expires: app.expires, signal };
+  const { object } = await (isObjectRef(source)
+    ? adoptObject(storage, source)
+    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }));
   const { segments } = await fetchObjectManifest(bus, object);
-  const files = await storeSharedFiles({ bus, expires: app.expires, signal }, sharedObjects);
+  const files = await storeSharedFiles(storage, sharedObjects);
   return { code: object, codeHash: segments[0]!.hash, shared: [...retained, ...files] };
 }
 

@@ -8,32 +8,16 @@ import {
   type JobManifest,
   type SharedFile,
 } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
-import {
-  objectIdOf,
-  fetchObjectManifest,
-  putSegments,
-  type PutSource,
-} from '../storage/put-get-objects.ts';
+import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
+import { putSegments } from '../storage/put-get-objects.ts';
 import type { SharedObjectInput } from './pack-shared-files.ts';
-import { findReusable, isWorthReusing, reusableForMs } from './reuse-shared-objects.ts';
-
-export interface SharedStorage {
-  readonly bus: Bus;
-  readonly expires: number;
-  /** The user did not choose `expires`, so objects may be kept longer, for later jobs. */
-  readonly mayOutlive?: boolean;
-  readonly earlierJobs?: readonly JobManifest[];
-  readonly signal: AbortSignal;
-  readonly put?: PutSource;
-}
 
 const concurrentUploadsMax = 8;
 
 /** @throws LullError that names the file */
 export async function storeSharedFiles(
-  storage: SharedStorage,
+  storage: Adopter,
   files: readonly SharedObjectInput[],
 ): Promise<SharedFile[]> {
   const stored: SharedFile[] = [];
@@ -51,21 +35,20 @@ export async function storeSharedFiles(
 }
 
 async function storeObject(
-  { bus, expires, mayOutlive = false, earlierJobs = [], signal, put }: SharedStorage,
+  storage: Adopter,
   file: SharedObjectInput,
 ): Promise<Pick<SharedFile, 'object' | 'bytes'>> {
   if ('stored' in file) {
-    const object = objectIdOf(file.stored);
-    return { object, bytes: (await fetchObjectManifest(bus, object)).size };
+    const { object, size } = await adoptObject(storage, file.stored);
+    return { object, bytes: size };
   }
   const { path, type, bytes, segments } = file;
-  const isReusable = isWorthReusing(file);
-  const reused = isReusable ? await findReusable(bus, file, earlierJobs, expires) : undefined;
-  if (reused !== undefined) return { object: reused, bytes };
+  const { bus, expires, signal, put } = storage;
   const settings = {
     name: path.split('/').at(-1)!.slice(0, 200),
     type: type.slice(0, 100),
-    expires: isReusable && mayOutlive ? expires + reusableForMs : expires,
+    expires,
+    mayBeKnown: true,
     signal,
   };
   const { object } = await (put?.(segments, settings) ?? putSegments(bus, segments(), settings));

@@ -23,9 +23,9 @@ import { LineReader, NotTextError } from '../../text/split-lines.ts';
 import type { TableOptions } from '../../text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkFileSizes, filesAsItems } from './files-input.ts';
+import { adoptObject } from '../storage/adopt-object.ts';
 import {
   getObject,
-  objectIdOf,
   fetchObjectManifest,
   fetchSegment,
   segmentsOf,
@@ -125,14 +125,13 @@ export async function uploadInputs(
   if ('files' in inputs) return uploadInputs(upload, { items: filesAsItems(inputs.files) });
   if ('table' in inputs) return uploadTable(upload, inputs);
   if ('lines' in inputs) {
-    return uploadLines(upload, objectIdOf(inputs.lines));
+    return uploadLines(upload, (await adoptObject(upload, inputs.lines)).object);
   }
   if (!('chunks' in inputs)) throw badInput(invalidInputsMessage);
   const { chunks, bytes } = inputs;
   if (!Number.isSafeInteger(bytes) || bytes < 1 || bytes > segmentBytesMax)
     throw badInput(`The chunk size must be from 1 to ${segmentBytesMax} bytes.`);
-  const object = objectIdOf(chunks);
-  const { size } = await fetchObjectManifest(upload.bus, object);
+  const { object, size } = await adoptObject(upload, chunks);
   return {
     input: { kind: 'chunks', object, items: checkedCount(Math.ceil(size / bytes)), bytes },
     copies: 0,

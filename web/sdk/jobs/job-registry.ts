@@ -37,11 +37,11 @@ export class JobRegistry {
       now: () => host.clock.now(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, { expires, memoryMiB, transient }) =>
+      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host);
           const put: PutSource = (source, settings) =>
-            uploads.put(source, { ...settings, transient });
+            uploads.put(source, { ...settings, transient, job: { owner: submitter, nonce } });
           const context = { bus: bus(), put, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);

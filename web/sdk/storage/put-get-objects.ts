@@ -12,6 +12,7 @@ import {
 } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../kernel/protocol/objects/release.ts';
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { abortedError, badInput, LullError, throwIfAborted, valueOf } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
@@ -42,8 +43,13 @@ export interface PutSettings {
   readonly expires: number;
   readonly signal?: AbortSignal | undefined;
   readonly onSegment?: ((bytes: number) => void) | undefined;
-  /** Stages the object. This nonce sets it apart from another upload of the same data. */
-  readonly staged?: Uint8Array;
+  /** Sets the object apart from another upload of the same data, which may be deleted by itself. */
+  readonly nonce?: Uint8Array;
+  readonly staged?: true;
+  /** Stores may have the same data from an earlier job, so they are asked before it is sent. */
+  readonly mayBeKnown?: boolean;
+  /** The job with which the object is released. */
+  readonly job?: JobTag | undefined;
   /** A small object may be acknowledged before it is on disk. */
   readonly transient?: true | undefined;
 }
@@ -61,13 +67,14 @@ export async function putSegments(
   segments: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   settings: PutSettings,
 ): Promise<StoredObject> {
-  const { name, type, expires, signal, staged, transient } = settings;
+  const { name, type, expires, signal, staged, transient, job, nonce } = settings;
+  const described = { name, type, expires, transient, job, metadata: nonce };
   const rest = chained(segments);
   const { segments: head, isAll } = await readHead(rest, smallBytesMax);
   throwIfAborted(signal);
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
-    const request = { name, type, expires, transient, segments: [0], coded: true };
+    const request = { ...described, segments: [0], coded: true };
     const placing = bus.ask(blocksContract, 'objects', 'insert', request, {
       buffers: head,
       timeoutMs: slowTransferMsMax,
@@ -81,12 +88,7 @@ export async function putSegments(
     return { object: id, size, name, type, copies };
   }
   const created = valueOf(
-    await bus.ask(blocksContract, 'puts', 'create', {
-      name,
-      type,
-      expires,
-      ...(staged && { staged: true, metadata: staged }),
-    }),
+    await bus.ask(blocksContract, 'puts', 'create', { ...described, staged }),
     'The upload could not be started',
   );
   const { put } = created.body;

@@ -1,7 +1,7 @@
 // The uploads of one submission. A large object is staged: `put` returns its id as soon as it is in
 // this tab's store, so that a job can start on it while it is still being sent.
 import type { PeerId } from '../../kernel/lib/ids.ts';
-import { segmentBytes, slowTransferMsMax } from '../../kernel/limits.ts';
+import { segmentBytes, slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
 import type { Random } from '../../kernel/platform.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -43,9 +43,14 @@ export class StagedUploads {
     const bus = this.host.bus();
     const sender = bus.self.peer;
     const rest = chained(source());
-    const head = await readHead(rest, segmentBytes);
+    const head = await readHead(rest, settings.mayBeKnown === true ? smallBytesMax : segmentBytes);
     if (head.isAll) return putSegments(bus, head.segments, settings);
-    const staging = { ...settings, onSegment: undefined, staged: this.host.random.bytes(16) };
+    const staging: PutSettings = {
+      ...settings,
+      onSegment: undefined,
+      staged: true,
+      nonce: this.host.random.bytes(16),
+    };
     try {
       const stored = await putSegments(bus, chained(head.segments, rest), staging);
       const stageAgain = () => putSegments(this.host.bus(), source(), staging);

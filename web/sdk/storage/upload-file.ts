@@ -11,7 +11,13 @@ export function uploadFile(
 ): Promise<StoredObject> {
   const uploads = new StagedUploads(host);
   return uploads.abandonOnError(async () => {
-    const stored = await putObject(host.bus(), data, host.clock.wall(), options, uploads.put);
+    const stored = await putObject(
+      host.bus(),
+      data,
+      host.clock.wall(),
+      options,
+      (source, settings) => uploads.put(source, { ...settings, nonce: host.random.bytes(16) }),
+    );
     let reported = 0;
     const copies = await uploads.finish(options.signal, ({ sentBytes, totalBytes }) => {
       if (sentBytes > reported) options.onProgress?.((reported = sentBytes), totalBytes);

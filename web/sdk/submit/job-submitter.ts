@@ -17,6 +17,7 @@ import { StagedUploads, type UploadProgress } from '../storage/staged-uploads.ts
 import { uploadStatusOf } from '../storage/transfer-status.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { JobQuota } from './job-quota.ts';
+import { JobUploads } from './job-uploads.ts';
 import { checkSpec } from './validate-spec.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import type { JobSpec } from '../types.ts';
@@ -25,6 +26,8 @@ import type { Preflight } from '../functions/preflight.ts';
 
 const announceTimeoutMs = 30_000;
 const closableMsMax = 15_000;
+/** Its caller stays anyway, and stores that are half full leave its input there. */
+const transientClosableMsMax = 2_000;
 /**
  * Polling is cheap: other peers are queried only once this tab believes that they have the data.
  */
@@ -46,7 +49,6 @@ export class JobSubmitter {
     this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
     this.#uploadDeps = {
       host,
-      ownJobs: () => jobs.ownSummaries().map(({ manifest }) => manifest),
       readObject: (ref) =>
         kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
     };
@@ -68,29 +70,37 @@ export class JobSubmitter {
       spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
     }
     await this.host.started;
-    const uploads = new StagedUploads(this.host, () => this.#trackUpload(handle));
-    await uploads.abandonOnError(async () => {
+    const staged = new StagedUploads(this.host, () => this.#trackUpload(handle));
+    const uploads = new JobUploads(this.host, spec, staged);
+    try {
       const announce = () => this.#announce(handle, spec, uploads);
       await this.#quota.take(() => this.#submissions.run(announce));
-      await this.#finishUploads(handle, uploads, spec.signal);
-    });
-    await this.#waitUntilClosable(handle);
-    if (spec.signal?.aborted === true) await this.#cancel(handle.id as JobId);
-    throwIfAborted(spec.signal);
+      await this.#finishUploads(handle, staged, spec.signal);
+      await this.#waitUntilClosable(
+        handle,
+        spec.transient === true ? transientClosableMsMax : closableMsMax,
+      );
+      throwIfAborted(spec.signal);
+    } catch (error) {
+      // A job that is already announced must not run after the caller has received an error.
+      if (handle.id !== '') await this.#cancel(handle.id);
+      await uploads.release(handle.id);
+      throw error;
+    }
     spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), {
       once: true,
     });
   }
 
   /** Stores, signs, announces and queues the job. */
-  async #announce(handle: JobHandle, spec: JobSpec, uploads: StagedUploads): Promise<void> {
+  async #announce(handle: JobHandle, spec: JobSpec, uploads: JobUploads): Promise<void> {
     const { host, kernel, jobs } = this;
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
     const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
     const { manifest, notes } = await kernel.retryOnRestart(() =>
-      uploads.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads.put)),
+      uploads.staged.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads)),
     );
     handle.addNotes(notes);
     throwIfAborted(spec.signal);
@@ -107,11 +117,7 @@ export class JobSubmitter {
       const queued = await host
         .bus()
         .ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: announceTimeoutMs });
-      if (!queued.ok) {
-        // The job is already announced, and must not run after the caller has received an error.
-        await this.#cancel(job);
-        valueOf(queued, 'The job could not be queued');
-      }
+      valueOf(queued, 'The job could not be queued');
       // Wait for the ledger to publish the job, because callers read its state as soon as `ready`
       // resolves.
       for (let tries = 0; tries < 3 && jobs.summaryOf(job) === undefined; tries++)
@@ -123,7 +129,7 @@ export class JobSubmitter {
     }
   }
 
-  /** A job whose data cannot be sent is cancelled, and a cancelled job's data is not sent. */
+  /** A cancelled job's data is not sent. */
   async #finishUploads(
     handle: JobHandle,
     uploads: StagedUploads,
@@ -138,9 +144,6 @@ export class JobSubmitter {
     };
     try {
       await kernel.retryOnRestart(() => uploads.finish(signal, onProgress));
-    } catch (error) {
-      await this.#cancel(id);
-      throw error;
     } finally {
       handle.setUploadStatus('');
     }
@@ -172,9 +175,9 @@ export class JobSubmitter {
   }
 
   /** Waits, for a limited time, until copies reach other stores, unless there are none. */
-  async #waitUntilClosable(handle: JobHandle): Promise<void> {
+  async #waitUntilClosable(handle: JobHandle, waitMs: number): Promise<void> {
     const { host, kernel, jobs } = this;
-    const deadline = host.clock.now() + closableMsMax;
+    const deadline = host.clock.now() + waitMs;
     const isOver = () => hasEnded(jobs.summaryOf(handle.id as JobId) ?? handle);
     for (;;) {
       const isPending = (await handle.checkClosable(true)) || kernel.group === undefined;

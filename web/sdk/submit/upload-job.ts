@@ -1,5 +1,4 @@
 // Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
-import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import { modulePathsOf } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import { argsBytesMax, codeBytesMax } from '../../kernel/limits.ts';
@@ -11,23 +10,18 @@ import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-fil
 import type { KernelHost } from '../host/kernel-host.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import type { ResolvedSpec } from './resolve-layers.ts';
-import {
-  objectIdOf,
-  fetchObjectManifest,
-  putObject,
-  type PutSource,
-  type StoredObject,
-} from '../storage/put-get-objects.ts';
+import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
+import { fetchObjectManifest, putObject, type StoredObject } from '../storage/put-get-objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { packedObjects } from '../inputs/pack-shared-files.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
+import type { JobUploads } from './job-uploads.ts';
 import { toManifest } from './to-manifest.ts';
 import type { ObjectRef } from '../types.ts';
 
 export interface JobUploadDeps {
   readonly host: KernelHost;
   readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
-  readonly ownJobs: () => readonly JobManifest[];
 }
 
 interface UploadedJob {
@@ -37,10 +31,10 @@ interface UploadedJob {
 
 /** `preparedFiles` replace the files that the job's options list. @throws LullError */
 export async function uploadJob(
-  { host, readObject, ownJobs }: JobUploadDeps,
+  { host, readObject }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
-  put: PutSource,
+  { put, nonce }: JobUploads,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
   const spec = ((await preparationOf(resolved).complete?.(resolved, {
@@ -60,20 +54,14 @@ export async function uploadJob(
     preparedFiles ?? listSharedFiles(spec),
     modulePathsOf(spec.layers),
   );
-  const mayOutlive = spec.expiresAt === undefined;
+  const storage = { bus: bus(), expires, signal, put };
   const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
-    uploadCode(host, spec.code, `${name}.mjs`, expires, signal),
+    uploadCode(host, spec.code, `${name}.mjs`, storage),
     spec.reduce === undefined || spec.reduce.trim() === ''
       ? null
-      : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, expires, signal),
-    uploadInputs(
-      { bus: bus(), put, codec: host.codec, expires, memoryMiB, signal, mayBeEmpty: open },
-      spec.inputs,
-    ),
-    storeSharedFiles(
-      { bus: bus(), expires, mayOutlive, earlierJobs: ownJobs(), signal, put },
-      sharedObjects,
-    ),
+      : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, storage),
+    uploadInputs({ ...storage, codec: host.codec, memoryMiB, mayBeEmpty: open }, spec.inputs),
+    storeSharedFiles(storage, sharedObjects),
   ]).catch((error: unknown) => {
     storing.abort();
     throw error;
@@ -84,7 +72,7 @@ export async function uploadJob(
     network: bus().self.network,
     submitter: bus().self.identity,
     home: bus().self.group(),
-    nonce: hexOf(host.random.bytes(16)),
+    nonce,
     createdAt: now,
     expires,
     code: code.object,
@@ -103,21 +91,17 @@ async function uploadCode(
   host: KernelHost,
   code: string | ObjectRef,
   name: string,
-  expires: number,
-  signal: AbortSignal,
+  storage: Adopter & { readonly signal: AbortSignal },
 ): Promise<Pick<StoredObject, 'object'>> {
-  if (typeof code !== 'string') return { object: objectIdOf(code) };
+  if (typeof code !== 'string') return adoptObject(storage, code);
   if (code.trim() === '')
     throw badInput('There is no code. Pass an ES module with a default export.');
   const bytes = new TextEncoder().encode(code);
   if (bytes.length > codeBytesMax)
     throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
-  return putObject(host.bus(), bytes, host.clock.wall(), {
-    name,
-    type: 'text/javascript',
-    expiresAt: new Date(expires),
-    signal,
-  });
+  const { expires, signal, put } = storage;
+  const options = { name, type: 'text/javascript', expiresAt: new Date(expires), signal };
+  return putObject(host.bus(), bytes, host.clock.wall(), options, put);
 }
 
 async function encodedArgs(args: unknown): Promise<Uint8Array> {
