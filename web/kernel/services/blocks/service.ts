@@ -35,8 +35,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   const publishTimer = new Timer(scope, () => {
     const repairStatus = repair.status();
     const usage = store.usage();
-    if (isLoaded && (own.storesData() || (own.store() !== null && usage.objects > 0)))
-      releaseSync.replicate();
+    followHistory();
     context.tell(
       resourcesContract,
       'activity',
@@ -80,6 +79,13 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     reclaimer,
   } = components;
 
+  /** A visitor who only looks needs neither the group's holdings nor its past releases. */
+  const followHistory = () => {
+    if (!isLoaded || !(own.storesData() || store.usage().objects > 0)) return;
+    void holdings.follow();
+    if (own.store() !== null) releaseSync.replicate();
+  };
+
   const sweep = () => {
     void store.sweep();
     releases.sweep();
@@ -109,6 +115,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         state.donating = donating;
         // The limit is on what a user lends. A temporary store holds only its owner's data.
         store.limit(platform.storage.durable ? limits.storageMiB * MiB : Number.MAX_SAFE_INTEGER);
+        followHistory();
       });
       context.watch(
         abuseContract,
@@ -130,6 +137,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
         repair.start();
         announcer.start();
         releaseSync.start();
+        followHistory();
         publishSoon();
       };
       const begun = state.loaded.then(begin);

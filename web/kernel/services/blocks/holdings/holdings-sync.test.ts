@@ -115,6 +115,7 @@ class Group {
       },
     };
     this.tabs.push(tab);
+    void holdings.follow();
     if (loads) holdings.start();
     this.view();
     return tab;

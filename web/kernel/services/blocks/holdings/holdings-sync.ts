@@ -1,8 +1,9 @@
 // Synchronises which slots each member's store has: a full exchange when a member is first seen,
 // then incremental updates. Every update carries a digest, so a lost one is detected and fetched.
 // Readers therefore know the holders without a lookup, and a returning store is credited with the
-// slices that it still has.
+// slices that it still has. A tab that holds and reads nothing skips the full exchange.
 import { backoffMs } from '../../../lib/async/backoff.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { ObjectId, PeerId, StoreId } from '../../../lib/ids.ts';
 import {
   holdingsAllMax,
@@ -46,6 +47,7 @@ export const missingMs = 600_000;
 const denialsMax = 4_096;
 const slotsPerPage = holdingsPerMessageMax / 4;
 const requestTimeoutMs = 5_000;
+const firstExchangeMsMax = 2_000;
 
 /** The slots of this tab's store, and their changes. */
 export interface OwnSlots {
@@ -89,6 +91,8 @@ export class HoldingsSync implements HoldingsView {
   readonly #announceTimer: Timer;
   readonly #tickTimer: Timer;
   #isLoaded = false;
+  /** Undefined until this tab needs the members' holdings. */
+  #firstExchange: Promise<void> | undefined;
 
   constructor(
     private readonly platform: Platform,
@@ -107,6 +111,16 @@ export class HoldingsSync implements HoldingsView {
     this.#isLoaded = true;
     for (const slot of this.store.slots()) this.#own.add(slot);
     this.onView();
+  }
+
+  /** Keeps the index complete from now on. Resolves when the present members have responded. */
+  follow(): Promise<void> {
+    if (this.#firstExchange !== undefined) return this.#firstExchange;
+    const queries = [...this.#exchanges]
+      .filter(([peer]) => this.#status.get(peer) === 'alive')
+      .map(([peer, exchange]) => this.#query(peer, exchange));
+    const responded = Promise.all(queries).then(() => undefined);
+    return (this.#firstExchange = waitAtMost(this.bus.scope, firstExchangeMsMax, responded));
   }
 
   /**
@@ -397,7 +411,7 @@ export class HoldingsSync implements HoldingsView {
     for (const [peer, exchange] of this.#exchanges) {
       // A suspected member is queried once it is back.
       if (this.#status.get(peer) !== 'alive') continue;
-      if (exchange.queryAt <= now && !exchange.querying) void this.#query(peer, exchange);
+      if (this.#nextQueryAt(exchange) <= now) void this.#query(peer, exchange);
       if (exchange.announceAt <= now) {
         exchange.announceAt = Infinity;
         void this.#announceTo(peer, new Uint8Array(), new Uint8Array());
@@ -407,13 +421,17 @@ export class HoldingsSync implements HoldingsView {
     this.#schedule();
   }
 
+  #nextQueryAt({ queryAt, querying }: SyncState): number {
+    return querying || this.#firstExchange === undefined ? Infinity : queryAt;
+  }
+
   #schedule(): void {
     if (!this.#isLoaded) return;
     const { clock } = this.platform;
     let at = Infinity;
-    for (const [peer, { queryAt, announceAt, querying }] of this.#exchanges) {
+    for (const [peer, exchange] of this.#exchanges) {
       if (this.#status.get(peer) !== 'alive') continue;
-      at = Math.min(at, announceAt, querying ? Infinity : queryAt);
+      at = Math.min(at, exchange.announceAt, this.#nextQueryAt(exchange));
     }
     for (const assumed of this.#assumed.values()) {
       at = Math.min(at, Math.max(...assumed.map(({ until }) => until)));

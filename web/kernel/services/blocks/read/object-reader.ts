@@ -59,6 +59,8 @@ interface SliceSource {
 export interface CorrectableHoldings extends HoldingsView {
   /** A member did not have an object that it had announced. */
   reportMissing(peer: PeerId, object: ObjectId): void;
+  /** Resolves once the index is complete. */
+  follow(): Promise<void>;
 }
 
 export class ObjectReader {
@@ -232,6 +234,7 @@ export class ObjectReader {
   ): Promise<BufferList> {
     if (manifest.job !== undefined && this.store.releases.isReleased(manifest.job))
       throw new FaultError('not-found', 'The data has been released by its owner.');
+    await this.holdings.follow();
     const tried = new Set<number>();
     const attempt = async (
       k: number,
@@ -476,6 +479,7 @@ export class ObjectReader {
   }
 
   async #fetchManifest(id: ObjectId, remote: boolean): Promise<EncodedManifest> {
+    await this.holdings.follow();
     const inGroup = () => this.#manifestFromMembers(id);
     const inOtherGroups = async () => {
       const bytes = remote ? await this.remoteReader.manifest(id) : undefined;
