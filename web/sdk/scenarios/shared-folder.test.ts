@@ -35,24 +35,28 @@ test.each([
   ['pack', folderOf(1_000)],
   ['single file', folderOf(1, 100_000)],
 ])(
-  'a later job reuses a %s, unless it changed, expires too soon or is lost',
+  'a later job does not send the same %s again, and has it when the first is gone',
   async (seed, shared) => {
     const net = await TestNetwork.open(seed, { groups: 1 });
-    const objectOf = async (options: Partial<JobSpec> = {}) =>
-      (await sharedBy(net, { shared, ...options })).at(-1)!.object;
-    const first = await objectOf();
-    expect(await objectOf()).toBe(first);
+    const traffic = net.countTraffic();
+    const isSent = async (files: typeof shared) => {
+      traffic.bytes = 0;
+      const { object, bytes } = (await sharedBy(net, { shared: files })).at(-1)!;
+      return [traffic.bytes > bytes, object] as const;
+    };
+    expect((await isSent(shared))[0]).toBe(true);
+    const [first] = net.tabs[0]!.lull.jobs();
+    const [isSentAgain, object] = await isSent(shared);
+    expect(isSentAgain).toBe(false);
 
     const [path, text] = Object.entries(shared).at(-1)!;
-    expect(await objectOf({ shared: { ...shared, [path]: `${text.slice(0, -1)}!` } })).not.toBe(
-      first,
-    );
-    const later = await objectOf({ expiresAt: new Date(net.clock.wall() + 25 * 86_400_000) });
-    expect(later).not.toBe(first);
+    expect((await isSent({ ...shared, [path]: `${text.slice(0, -1)}!` }))[0]).toBe(true);
 
-    await net.kill(net.tabs.slice(1));
-    await net.clock.advance(30_000);
-    expect([first, later]).not.toContain(await objectOf());
+    await net.settle(first!.cancel());
+    await net.kill(net.tabs.slice(0, 1));
+    expect(await (await net.settle(net.tabs[0]!.lull.get(object))).text()).toBe(
+      Object.values(shared).join(''),
+    );
   },
 );
 

@@ -58,7 +58,13 @@ export class TestNetwork extends TestGroup {
       return this.script(index, name);
     };
     const peer = await this.start(name, { script, ...options });
-    const tab = { ...peer, started, lull: lullOf(this, peer) };
+    // A reloaded page must not repeat the nonces of its earlier jobs.
+    const loads = this.#everyTab.filter((tab) => tab.name === name).length;
+    const tab = {
+      ...peer,
+      started,
+      lull: lullOf(this, { ...peer, name: name + '+'.repeat(loads) }),
+    };
     if (donates) await this.donate(peer);
     this.tabs.push(tab);
     this.#everyTab.push(tab);
@@ -79,6 +85,16 @@ export class TestNetwork extends TestGroup {
         ),
       ),
     );
+  }
+
+  /** Counts the bytes of all messages from now on. */
+  countTraffic(): { bytes: number } {
+    const traffic = { bytes: 0 };
+    this.network.intercept = (message) => {
+      traffic.bytes += message.length;
+      return message;
+    };
+    return traffic;
   }
 
   inGroups(...groups: GroupId[]): Tab[] {

@@ -1,0 +1,57 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { IdentityId } from '../../../lib/ids.ts';
+import { releaseStates, type Release } from '../../../protocol/objects/release.ts';
+import { seededRandom } from '../../../testing/seeded-random.ts';
+import { ReleaseTable, type ReleaseEntry, type TableLimits } from './release-table.ts';
+
+const entryOf = (
+  owner: string,
+  subject: string,
+  at: number,
+  state: Release['state'],
+): ReleaseEntry => ({
+  release: { owner: owner as IdentityId, subject, at, state, expires: 0 },
+  signed: {
+    bytes: new Uint8Array(),
+    signature: seededRandom(`${owner}${subject}${at}${state}`).bytes(64),
+  },
+});
+
+function tableOf(entries: readonly ReleaseEntry[], limits?: TableLimits) {
+  const table = new ReleaseTable(limits);
+  for (const entry of entries) if (table.isNews(entry)) table.add(entry);
+  return table;
+}
+
+test('the order of arrival does not matter, and a deletion is final', () => {
+  const letter = fc.constantFrom('a', 'b');
+  const entry = fc
+    .tuple(letter, letter, fc.nat(3), fc.constantFrom(...releaseStates))
+    .map((all) => entryOf(...all));
+  fc.assert(
+    fc.property(fc.array(entry), (entries) => {
+      const table = tableOf(entries);
+      expect(tableOf(entries.toReversed()).digests).toEqual(table.digests);
+      for (const { release } of entries.filter((each) => each.release.state === 'deleted'))
+        expect(table.get(`${release.owner} ${release.subject}`)?.state).toBe('deleted');
+    }),
+  );
+});
+
+test("a flood displaces neither its owner's deletions nor other owners' releases", () => {
+  const flood = (owner: string) =>
+    Array.from({ length: 20 }, (_, n) => entryOf(owner, `${n}`, 1 + n, 'kept'));
+  const old = [entryOf('a', 'old', 0, 'deleted'), entryOf('c', 'old', 0, 'kept')];
+  const table = tableOf([...old, ...flood('a'), ...flood('b')], {
+    keptMax: 3,
+    finalMax: 3,
+    allMax: 6,
+  });
+  expect(
+    table
+      .entries()
+      .map(({ release }) => release.owner + release.subject)
+      .toSorted(),
+  ).toEqual(['a18', 'a19', 'aold', 'b18', 'b19', 'cold']);
+});
