@@ -494,7 +494,7 @@ const recorded = {
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: 'b53d896ef9db452a',
+    ledger: '0472470aa3a649ae',
     shards: 'fdad735982e5a5c6',
     membership: '74a058c959525e6b',
     names: '8d30799f801779e3',

@@ -48,6 +48,7 @@ import {
   partVotesSchema,
 } from '../jobs/votes.ts';
 import { deliverySchema } from '../jobs/shard.ts';
+import { releaseSchema } from '../objects/release.ts';
 import { groupAliasesMax } from './groups.ts';
 import { shardResources } from './ledger-shards.ts';
 import {
@@ -119,6 +120,8 @@ const jobSummarySchema = v.strictObject({
   /** When the last item was decided, by its donor's clock; null before that. */
   endedAt: v.nullable(amount),
   events: natural,
+  /** What its submitter allows stores to drop (rule 12). */
+  release: v.optional(releaseSchema),
   /**
    * Donors caught returning results that disagree with all others or, in an unchecked job, cannot
    * be decoded. They get no more of its parts.

@@ -158,5 +158,6 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     ...(isAdvancing && { isAdvancing }),
     endedAt: log.endedAt,
     events: log.size,
+    ...(log.release && { release: log.release }),
   };
 }

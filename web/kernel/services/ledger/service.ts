@@ -39,6 +39,7 @@ import { ReplicationManager } from './replication/replication-manager.ts';
 import { JobRoles } from './replication/job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './events/event-writer.ts';
+import { ReleaseFollower } from './release-follower.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self, scope } = context;
@@ -65,6 +66,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
     publisher.changed(root, [], false),
   );
+  const releases = new ReleaseFollower(context, store);
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
@@ -227,6 +229,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         if (!loaded.ok)
           platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
         await shards.load();
+        void releases.start();
       });
       const begun = loading.then(begin);
       begun.catch((error: unknown) =>

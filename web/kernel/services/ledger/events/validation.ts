@@ -30,6 +30,7 @@ const otherChecks = 'This job does not use this kind of check.';
 const notShardable = 'A job of this manifest version has no shards.';
 
 export const jobExpiredReason = 'The job has expired.';
+export const jobDeletedReason = 'The job was deleted by its submitter.';
 
 /**
  * Why the manifest is rejected; undefined if it is valid. `wallMs` is the local time in ms since
@@ -68,7 +69,7 @@ function validateInput(input: JobInput): string | undefined {
 }
 
 /** True once all of the job's data may be deleted (rule 12). */
-export function isPastRetention(manifest: JobManifest, wallMs: number): boolean {
+export function isPastRetention(manifest: Pick<JobManifest, 'expires'>, wallMs: number): boolean {
   return wallMs > manifest.expires + expiryGraceMs;
 }
 

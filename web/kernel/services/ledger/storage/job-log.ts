@@ -31,6 +31,7 @@ import type { ComputedEvent, ComputedBody } from '../events/packed-events.ts';
 import { ItemRateMeter } from '../rate-meter.ts';
 import type { VerifiedEvent, VerifiedJob } from '../events/signatures.ts';
 import { partsPerReplyMax, type ComputedPart } from '../../../protocol/contracts/ledger.ts';
+import type { Release } from '../../../protocol/objects/release.ts';
 
 export interface ExchangeEntry {
   job: JobId;
@@ -69,6 +70,7 @@ export class JobLog {
    * counts as paused.
    */
   suspension: string | undefined;
+  release: Release | undefined;
   /** Counts changes. */
   version = 0;
   readonly #table = new EventTable();

@@ -27,6 +27,7 @@ import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list
 import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import {
+  jobDeletedReason,
   jobExpiredReason,
   isPastRetention,
   validateEvent,
@@ -45,6 +46,8 @@ import {
   type VerifiedJob,
 } from '../events/signatures.ts';
 import { decodeEvent } from '../../../formats/signed-event.ts';
+import type { Release } from '../../../protocol/objects/release.ts';
+import { ReleaseIndex } from './release-index.ts';
 
 export interface LedgerStoreListener {
   /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
@@ -94,6 +97,7 @@ export class LedgerStore {
    * accepted again, and peers are notified.
    */
   readonly #expired = new Map<JobId, number>();
+  readonly #releases = new ReleaseIndex();
   #sorted: JobId[] | undefined;
   #bytes = 0;
   #changes = 0;
@@ -253,6 +257,7 @@ export class LedgerStore {
     if (existing !== undefined) return success(existing);
     const refusal =
       validateJob(job.manifest, this.network, this.platform.clock.wall()) ??
+      (this.#releases.of(job.manifest)?.state === 'deleted' ? jobDeletedReason : undefined) ??
       (this.#expired.has(job.id) ? jobExpiredReason : undefined) ??
       this.#denied.jobDenial(factsOf(job));
     if (refusal === jobExpiredReason) this.#markExpired(job.id);
@@ -446,6 +451,7 @@ export class LedgerStore {
   /** Drops jobs whose retention period after expiry has passed. */
   #dropExpired(): Promise<void> {
     const wallMs = this.platform.clock.wall();
+    this.#releases.dropExpired(wallMs);
     for (const [id, atMs] of this.#expired)
       if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#expired.delete(id);
     return this.#dropAll(
@@ -472,6 +478,20 @@ export class LedgerStore {
     }
     await this.#dropAll(gone);
     return gone;
+  }
+
+  /** Applies releases, and returns the jobs that they have changed. Deleted ones are dropped. */
+  async release(releases: readonly Release[]): Promise<JobLog[]> {
+    for (const release of releases) this.#releases.add(release);
+    const changed = [...this.logs()].filter(
+      (log) => log.release !== this.#releases.of(log.manifest),
+    );
+    for (const log of changed) {
+      log.release = this.#releases.of(log.manifest);
+      this.listener.changed(log, [], log.release?.state === 'deleted');
+    }
+    await this.#dropAll(changed.filter(({ release }) => release?.state === 'deleted'));
+    return changed;
   }
 
   get restrictions(): Restrictions {
@@ -531,6 +551,7 @@ export class LedgerStore {
 
   #createLog(job: VerifiedJob): JobLog {
     const log = new JobLog(job, this.platform.clock.wall());
+    log.release = this.#releases.of(job.manifest);
     log.suspension = this.#restrictions.suspensionReason(
       'submit',
       job.manifest.submitter,
