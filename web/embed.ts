@@ -32,6 +32,7 @@ import { networkIdOf, publicNetwork } from './kernel/lib/identity/network-key-de
 import { unwrap } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
+import { leaseMs } from './kernel/protocol/contracts/dormancy.ts';
 import { createLull } from './sdk/lull.ts';
 import { PageKernel } from './sdk/host/page-kernel.ts';
 import { isWebKit } from './adapters/browser/is-webkit.ts';
@@ -108,6 +109,7 @@ async function serve({
     coder: codec.coder,
     signer: identity.value.signer,
     machine: stubMachine,
+    mayGoDormant: true,
     sandbox: () => noSandbox,
     site: site.value,
     joined: { network, ...(networkKey !== undefined && { networkKey }) },
@@ -139,6 +141,10 @@ async function serve({
       onWaiting: startAsFollower,
     });
   }
+  // The frame sees no input, and a visible page may be showing the peers or jobs that it mirrors.
+  const stayOnlineIfVisible = () => document.hidden || kernel.stayOnline();
+  setInterval(stayOnlineIfVisible, leaseMs.attention / 3);
+  document.addEventListener('visibilitychange', stayOnlineIfVisible);
   addEventListener('pagehide', () => void kernel.stop());
   // Restored from the back/forward cache together with its parent: the port still works, and
   // pending requests continue.

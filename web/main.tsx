@@ -60,8 +60,15 @@ async function run(): Promise<void> {
     signerOf: signerOfSeed,
   });
   const lull = createLull(host, lazyAnalyzer);
+  // Calls such as `peers()` make no request, but a script that polls them needs a live tab too.
+  const api = new Proxy(lull, {
+    get(target, name): unknown {
+      host.stayOnline();
+      return Reflect.get(target, name);
+    },
+  });
   // Defined immediately; `lull.ready` resolves when it can be used.
-  Object.defineProperty(globalThis, 'lull', { value: lull, configurable: true });
+  Object.defineProperty(globalThis, 'lull', { value: api, configurable: true });
   let connected: { disconnect(): void } | undefined;
   host.onKernel((bus) => {
     connected?.disconnect();
@@ -115,6 +122,7 @@ async function run(): Promise<void> {
       coder: codec.coder,
       signer: identity.value.signer,
       machine: browserMachine(),
+      mayGoDormant: true,
       sandbox: () => workerSandbox({ clock }),
       site: site.value,
       joined: profile.joined,

@@ -16,6 +16,8 @@ export interface Peer {
 export interface PeerOptions extends ProfileOptions {
   /** Lets the service worker cache the site, which adds half to the cost of a tab. */
   readonly cachesSite?: boolean;
+  /** By default tabs stay online, or a test's outcome would depend on how long it takes. */
+  readonly mayGoDormant?: boolean;
 }
 
 export interface Group {
@@ -36,13 +38,22 @@ export interface Cluster {
 /** The server's settings. */
 type ServerEnv = Readonly<Record<string, string>>;
 
-export async function openProfile({ cachesSite, ...options }: PeerOptions = {}): Promise<Profile> {
+export async function openProfile({
+  cachesSite,
+  mayGoDormant,
+  ...options
+}: PeerOptions = {}): Promise<Profile> {
   const needsOwn = options.extraArgs !== undefined || options.forbidsSiteData !== undefined;
   const profile = await Profile.open({
     browser: needsOwn ? 'own' : 'shared',
     sharedExecutable: process.env['SHARED_CHROMIUM'],
     ...options,
   });
+  if (mayGoDormant !== true)
+    await profile.context.addInitScript(() => {
+      // Any use of the API counts.
+      if (window === top) setInterval(() => void globalThis.lull?.ready, 30_000);
+    });
   if (cachesSite !== true)
     await profile.context.addInitScript(() => {
       // Insecure pages have no service workers.

@@ -3,6 +3,7 @@ import type { GroupId, IdentityId, PeerId } from '../../web/kernel/lib/ids.ts';
 import { censusGroupsMax } from '../../web/kernel/protocol/signaling/census.ts';
 import { directoryFrameCharsMax } from '../../web/kernel/protocol/signaling/directory.ts';
 import {
+  dormantNetworkOf,
   keysPerFrameMax,
   keysPerPeerMax,
   type TrackerFrame,
@@ -151,6 +152,25 @@ describe('over sockets', () => {
     expect(await server.metric('lull_tracker_keys')).toBe(keysPerFrameMax);
     ann.client.close();
     await finds(ben.client, 1, []);
+  });
+
+  test('a dormant tab is woken by its key, from its own network on any server', async () => {
+    const broker = new MemoryBroker();
+    const [one, two] = [await start(broker), await start(broker)];
+    const enter = (url: string, network: string) =>
+      join(url, testPeer(), { tracker: true, network });
+    const wake = async ({ client }: { client: TestSocket }, n: number) => {
+      client.send({ type: 'query', id: 1, query: { kind: 'wake', keys: [key(n)] } });
+      const frame = await client.nextWhere(({ type }) => type === 'result', 'the result');
+      return (frame as { result: TrackerResult }).result.woken!;
+    };
+    const dormant = await enter(one.wsUrl, dormantNetworkOf('public'));
+    dormant.client.send({ type: 'announce', change: { add: [key(1)] } });
+    const caller = await enter(two.wsUrl, 'public');
+    await until(async () => (await wake(caller, 1)).includes(dormant.peer.peer), 'the key');
+    await dormant.client.nextWhere(({ type }) => type === 'wake', 'the wake');
+    expect(await wake(caller, 2)).toEqual([]);
+    expect(await wake(await enter(two.wsUrl, 'other'), 1)).toEqual([]);
   });
 
   test("servers share announcements, catch up after a broker outage, and drop a stopped server's", async () => {

@@ -15,7 +15,9 @@ import {
   type GroupContacts,
 } from '../../web/kernel/protocol/contracts/tracker.ts';
 import {
+  dormantNetworkOf,
   keysPerPeerMax,
+  wokenMax,
   type Announcement,
   type TrackerQuery,
   type TrackerRequest,
@@ -155,13 +157,14 @@ export class Tracker {
     }
   }
 
-  apply(peer: PeerId, { remove = [], add = [], demand, stats }: Announcement): void {
+  apply(peer: PeerId, { remove = [], add = [], demand, stats, woken = [] }: Announcement): void {
     const client = this.#clients.get(peer);
     if (client === undefined) return;
     for (const key of remove) this.#removeKey(client, key);
     for (const key of add) this.#addKey(client, key);
     if (demand !== undefined) client.network.feed.setDemand(client, demand);
     if (stats !== undefined) client.report = { stats, at: this.host.clock.now() };
+    for (const dormant of woken) this.host.send(dormant, { type: 'wake' });
   }
 
   /** The full state of this server's own clients. */
@@ -254,6 +257,16 @@ export class Tracker {
             ? successor
             : this.#groupsWith(network, query.successorKey)[0];
         return { groups: live === undefined ? [] : [this.#contacts(network, live)] };
+      }
+      case 'wake': {
+        const holders = this.#networks.get(dormantNetworkOf(network.name))?.holders;
+        const matches = new Set(
+          query.keys.flatMap((key) => holders?.get(key)?.slice(0, holdersExaminedMax) ?? []),
+        );
+        const woken = sample(matches, wokenMax, this.host.random).map(({ peer }) => peer);
+        this.apply(client.peer, { woken });
+        if (woken.length > 0) this.host.replicate?.(client.peer, { woken });
+        return { woken };
       }
       case 'census':
         client.censusBucket ??= new TokenBucket(censusRate, () => this.host.clock.now());

@@ -55,6 +55,12 @@ export const donorLimits: OptionsOf<Limits> = {
   onMetered: limit('onMetered', 'a boolean', 'Also use a metered connection.', {
     usage: '--on-metered',
   }),
+  keepAwake: limit(
+    'keepAwake',
+    'always or working',
+    'working disconnects from other peers while there is no work. Default: always.',
+    { usage: '--keep-awake <when>' },
+  ),
   whenBusy: limit(
     'whenBusy',
     'yield or ignore',

@@ -5,6 +5,7 @@ import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/ab
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { dormancyContract } from '../kernel/protocol/contracts/dormancy.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
@@ -33,6 +34,8 @@ export type JoinPhase =
   /** No server and no other peer: everything works, but only locally. */
   | { readonly kind: 'alone'; readonly message: string }
   | { readonly kind: 'joined' }
+  /** The tab has closed its links, so that the machine can sleep. */
+  | { readonly kind: 'dormant' }
   /** The directory refused this tab. */
   | { readonly kind: 'refused'; readonly message: string }
   /** The kernel could not start. */
@@ -46,6 +49,8 @@ export interface Timestamped<T> {
 
 export interface DashboardSnapshot {
   readonly phase: JoinPhase;
+  /** False if the tab is dormant, or will be once it stops making requests. */
+  readonly isNeeded: boolean;
   /** The site version of this page; '' until it is known. */
   readonly siteVersion: string;
   /** The site version that the server last reported; '' until it has. */
@@ -109,6 +114,7 @@ const rateJobsMax = 64;
 export function createSnapshotStore(): SnapshotStore {
   return createStore<DashboardSnapshot>(() => ({
     phase: { kind: 'starting' },
+    isNeeded: true,
     siteVersion: '',
     siteOffered: '',
     clockAheadMs: 0,
@@ -154,6 +160,7 @@ export function connectSnapshots(
   const busy = new BusyCores(performance.now());
   const cancels = [
     bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
+    bus.watch(dormancyContract, 'state', soon),
     bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
     // The user's own actions must show immediately.
     bus.watch(resourcesContract, 'state', (state) => immediately({ resources: timed(state) })),
@@ -235,12 +242,12 @@ export function throttleUpdates(set: (part: Partial<DashboardSnapshot>) => void)
   };
 }
 
-/** The group's members, this tab first; undefined while it is still joining. */
+/** The group's members, this tab first; undefined while it is joining or dormant. */
 export const joinedMembers = ({
   phase,
   group,
 }: Pick<DashboardSnapshot, 'phase' | 'group'>): GroupView['members'] | undefined =>
-  phase.kind === 'starting' ? undefined : group?.members;
+  phase.kind === 'starting' || phase.kind === 'dormant' ? undefined : group?.members;
 
 /**
  * Whether another tab of this browser leads the store. A tab that has no store because the browser
@@ -253,6 +260,7 @@ export const isSecondTab = ({
   group !== null && group.members[0]?.store === null && storageError === '';
 
 export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
+  if (signaling === 'dormant') return { kind: 'dormant' };
   if (members.length > 1 || signaling === 'up') return { kind: 'joined' };
   if (signalingReason === lookingForOthers) return { kind: 'starting' };
   if (signaling === 'refused') return { kind: 'refused', message: signalingReason };

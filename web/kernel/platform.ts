@@ -119,7 +119,7 @@ export interface Link {
   onClose(run: () => void): void;
 }
 
-/** Opens links. `start` and `stop` may be called twice. */
+/** Opens links. `start` and `stop` may be called twice, and `start` again after `stop`. */
 export interface Transport {
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>>;
   /** An open link, or a fault within `connectTimeoutMs`. */
@@ -388,6 +388,8 @@ export interface Platform {
    * without donating.
    */
   readonly profileRole?: 'speaker' | 'second' | 'store';
+  /** Whether the peer closes its links while nothing needs it, so that its machine can sleep. */
+  readonly mayGoDormant?: boolean;
   /** Logs a bug or an unexpected external event. Never throws. */
   report(level: 'info' | 'warning' | 'bug', message: string, detail?: unknown): void;
 }

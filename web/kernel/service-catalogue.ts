@@ -3,6 +3,7 @@ import type { ServiceFactory } from './service.ts';
 import { abuseService } from './services/abuse/service.ts';
 import { appsService } from './services/apps/service.ts';
 import { blocksService } from './services/blocks/service.ts';
+import { dormancyService } from './services/dormancy/service.ts';
 import { durabilityService } from './services/durability/service.ts';
 import { executorService } from './services/executor/service.ts';
 import { groupsService } from './services/groups/service.ts';
@@ -36,6 +37,7 @@ export const unlistedServices: readonly string[] = [
   'usage',
   'tracker',
   'shards',
+  'dormancy',
 ];
 /** An older boot document may still name these, which is ignored. */
 export const retiredServices: readonly string[] = ['lending'];
@@ -60,6 +62,7 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   executor: ['blocks', 'ledger', 'resources'],
   apps: ['abuse', 'blocks', 'executor', 'groups', 'membership', 'resources', 'tracker'],
   usage: ['apps', 'blocks', 'ledger', 'membership', 'tracker'],
+  dormancy: ['apps', 'durability', 'ledger', 'membership', 'resources', 'tracker'],
   scheduler: [
     'blocks',
     'durability',
@@ -98,4 +101,5 @@ export const serviceCatalogue: ServiceCatalogue = new Map<string, AnyServiceFact
   ['names', namesService],
   ['apps', appsService],
   ['usage', usageService],
+  ['dormancy', dormancyService],
 ]);

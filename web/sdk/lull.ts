@@ -15,6 +15,7 @@ import { findJob } from './jobs/find-job.ts';
 import { groupInfos } from './host/group-info.ts';
 import type { KernelHost } from './host/kernel-host.ts';
 import { KernelMonitor } from './host/kernel-monitor.ts';
+import { wakeTabs } from './host/waking-bus.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
 import { getObject } from './storage/put-get-objects.ts';
@@ -135,6 +136,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     async findJobs() {
       await waitForMembers();
       const request = { submitter: bus().self.identity };
+      await wakeTabs(bus(), [`jobs ${request.submitter}`]);
       await Promise.all([
         catchUpAllJobs(bus()),
         bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs }),

@@ -22,7 +22,7 @@ import {
 
 export interface StarterOptions extends Pick<
   Platform,
-  'clock' | 'random' | 'coder' | 'signer' | 'machine'
+  'clock' | 'random' | 'coder' | 'signer' | 'machine' | 'mayGoDormant'
 > {
   readonly site: Site;
   readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;

@@ -200,6 +200,7 @@ class Connection {
         return;
       case 'elected':
       case 'rejected':
+      case 'wake':
       case 'demand':
       case 'result':
         return this.tracker()?.frame(frame);

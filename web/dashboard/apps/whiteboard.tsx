@@ -1,6 +1,7 @@
 // The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
 import type { App } from '../../sdk/app-types.ts';
+import { useStayOnline } from '../shell/use-stay-online.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
@@ -32,6 +33,7 @@ export function Whiteboard({ app }: { app: App }) {
     },
     [app],
   );
+  useStayOnline();
   const polled = usePolled(call, pollEveryMs);
 
   const begin = (event: PointerEvent<SVGSVGElement>) => {

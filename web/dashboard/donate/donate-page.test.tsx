@@ -179,6 +179,8 @@ test('each limit reaches the kernel, and shows the value that the kernel has', a
   await card.toggle('Also on battery');
   expect(limits()).toMatchObject({ whenBusy: 'yield', onBattery: true, onMetered: false });
   await card.toggle('Also on a metered connection');
+  await card.toggle('Stay awake only while there is work');
+  expect(limits()?.keepAwake).toBe('working');
   const sliders = [
     ['Maximum cores', 2, { cores: 2 }, '2 of 2'],
     ['Cores while in use', 1, { coresInUse: 1 }, '1 of 2'],

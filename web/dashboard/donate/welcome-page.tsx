@@ -7,6 +7,7 @@ import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
 import { pausedRunMsMax } from '../../kernel/limits.ts';
 import { bytes, duration, plural, rate } from '../../text/format.ts';
+import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from './idle-detection.ts';
@@ -43,6 +44,7 @@ export function WelcomePage() {
             instantly.
           </p>
           <p className="sm mute">{otherPrograms}</p>
+          <KeepAwakeField />
           <div className="actions start">
             <button
               className="btn"
@@ -129,6 +131,7 @@ const dotsMin = 4;
 function LiveActivity() {
   const met = useSnapshot(joinedMembers);
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
+  const isDormant = useSnapshot(({ phase }) => phase.kind === 'dormant');
   const members = met ?? [];
   const { tabs, donors, cores, busy, perSecond, underWay } = groupActivityOf(members, jobs ?? []);
   return (
@@ -159,7 +162,9 @@ function LiveActivity() {
       )}
       <p className="sm">
         {met === undefined ? (
-          <span className="mute">Looking for others …</span>
+          <span className="mute">
+            {isDormant ? 'Touch the page to see who is here.' : 'Looking for others …'}
+          </span>
         ) : tabs === 1 ? (
           'You are the only one here right now. Lull still works: your own tab can compute your jobs.'
         ) : (

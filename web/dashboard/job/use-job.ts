@@ -1,6 +1,7 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
 import type { Job, Overview } from '../../sdk/types.ts';
 import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
+import { useStayOnline } from '../shell/use-stay-online.ts';
 
 export type JobLookup =
   | { readonly kind: 'looking' }
@@ -31,6 +32,7 @@ export function useJob(id: string): JobLookup {
   }, [lull, id, isInLedger]);
   const job = found.kind === 'found' ? found.job : null;
   useEffect(() => job?.subscribe(redraw), [job]);
+  useStayOnline(job?.state === 'queued' || job?.state === 'running');
   return found;
 }
 

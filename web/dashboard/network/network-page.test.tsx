@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
 import { showsRows } from '../testing/page-content.ts';
@@ -30,6 +30,22 @@ test('a peer of the neighbouring group is asked what it runs', async () => {
   const card = page.part('region', 'Selected peer');
   await card.shows(name);
   await card.shows('nothing now');
+});
+
+test('the Network page keeps an untouched tab online, unlike other pages that poll', async () => {
+  const start = () => ({ mayGoDormant: true });
+  const net = await TestNetwork.open('live', { groups: 1, size: 2, start });
+  const textAfterTwoMinutes = async (path: string) => {
+    const page = openPage(net, net.tabs[0]!, path);
+    await page.eventually(() => expect(document.querySelector('h1')).not.toBeNull());
+    for (let seconds = 0; seconds < 120; seconds++) {
+      await net.clock.advance(1_000);
+      await vi.advanceTimersByTimeAsync(1_000);
+    }
+    return page.text;
+  };
+  expect(await textAfterTwoMinutes('/network')).toMatch('2 tabs work together');
+  expect(await textAfterTwoMinutes('/usage')).toMatch('so that your machine can sleep');
 });
 
 test('a partition and its healing are shown', async () => {

@@ -7,6 +7,7 @@ import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { usePolled } from '../shell/use-polled.ts';
+import { useStayOnline } from '../shell/use-stay-online.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { bytes, plural, rate } from '../../text/format.ts';
@@ -25,6 +26,7 @@ import { describeNeighbourLoad, describeNeighbour, reachabilityOf } from './neig
 const none: readonly Neighbour[] = [];
 
 export function NetworkPage() {
+  useStayOnline();
   const group = useSnapshot((snapshot) => snapshot.group);
   const neighbours = useSnapshot((snapshot) => snapshot.groups?.value.neighbours) ?? none;
   const [selected, select] = useState<string | null>(null);

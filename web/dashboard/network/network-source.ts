@@ -4,6 +4,7 @@ import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.t
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Census } from '../../kernel/protocol/signaling/census.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { dormancyContract } from '../../kernel/protocol/contracts/dormancy.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerContract, type ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
@@ -24,6 +25,8 @@ export interface PeerActivity {
 }
 
 export interface NetworkSource {
+  /** Postpones this tab's dormancy. */
+  stayOnline(): void;
   /** Subscribes to what a peer runs and stores. */
   watchPeer(peer: string, listen: (activity: PeerActivity) => void): () => void;
   /** Subscribes to how a member's ledgers compare with other groups'. */
@@ -55,6 +58,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
     return undefined;
   };
   return {
+    stayOnline: () => void bus().ask(dormancyContract, 'lease', 'update', { kind: 'attention' }),
     async census() {
       const { census } = unwrap(await bus().ask(trackerContract, 'census', 'get', {})).body;
       if (census === null) throw new Error('The server cannot be reached.');

@@ -69,7 +69,7 @@ export function reloadOnNewerSite(
       };
     else if (
       now >= found.dueMs &&
-      state.group?.signaling === 'up' &&
+      (state.group?.signaling === 'up' || state.group?.signaling === 'dormant') &&
       isSafeToReload(state, now) &&
       !isHeld() &&
       recordFirstAttempt(memory, version)

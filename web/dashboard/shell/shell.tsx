@@ -117,7 +117,7 @@ function ConnectionStatus() {
       ? group?.signaling === 'up'
         ? 'tide'
         : 'dusk'
-      : phase.kind === 'starting'
+      : phase.kind === 'starting' || phase.kind === 'dormant'
         ? 'mute'
         : phase.kind === 'alone'
           ? 'dusk'
@@ -128,6 +128,8 @@ function ConnectionStatus() {
         <i className={`dot ${tone}`} />
         {phase.kind === 'starting' ? (
           'finding a group'
+        ) : phase.kind === 'dormant' ? (
+          'dormant'
         ) : phase.kind === 'alone' && group !== null ? (
           <AloneLine name={group.groupName || groupNameOf(group.group)} />
         ) : phase.kind === 'joined' && group !== null ? (
@@ -242,6 +244,13 @@ function PhaseNotice() {
         Could not join a group: {phase.message || 'the server refused this tab.'} Jobs still run
         here, in this tab only.
       </Notice>
+    );
+  if (phase.kind === 'dormant')
+    return (
+      <div className="notice tide floating">
+        This tab has disconnected so that your machine can sleep. It rejoins when you touch the
+        page, or when it is needed.
+      </div>
     );
   if (phase.kind === 'alone')
     return (

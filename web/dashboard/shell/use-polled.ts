@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react';
-import { userMessageOf } from './deps.ts';
+import { userMessageOf, useSnapshot } from './deps.ts';
 
 export interface Polled<T> {
   /** null until the first result; retained when a later poll fails. */
@@ -10,11 +10,13 @@ export interface Polled<T> {
 
 /**
  * Calls `load` immediately, `everyMs` after each result, and whenever `load` changes (so memoise
- * it). A hidden page does not poll.
+ * it). A hidden page does not poll, and nor does one whose tab should go dormant.
  */
 export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>({ value: null, error: '' });
+  const isNeeded = useSnapshot((snapshot) => snapshot.isNeeded);
   useEffect(() => {
+    if (!isNeeded) return undefined;
     let active = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const poll = async () => {
@@ -38,6 +40,6 @@ export function usePolled<T>(load: () => Promise<T>, everyMs: number): Polled<T>
       clearTimeout(timer);
       document.removeEventListener('visibilitychange', onVisibilityChange);
     };
-  }, [load, everyMs]);
+  }, [load, everyMs, isNeeded]);
   return polled;
 }

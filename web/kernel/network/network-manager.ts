@@ -134,9 +134,9 @@ export class NetworkManager implements RemoteSender {
     };
   }
 
-  /** Starts the transport. Dials wait for this, so the caller need not. */
+  /** Starts the transport, also after `stop`. Dials wait for this, so the caller need not. */
   start(): Promise<Outcome<void>> {
-    if (this.#state !== 'new') return this.#started;
+    if (this.#state === 'running') return this.#started;
     this.#state = 'running';
     this.#started = this.options.platform.transport.start(
       this.options.self.peer,

@@ -33,6 +33,13 @@ export function networkService(
         },
         query: () => ({ links: manager.links() }),
       },
+      transport: {
+        replace: async ({ isOn }) => {
+          if (isOn) void manager.start();
+          else await manager.stop();
+          return {};
+        },
+      },
       routes: { query: () => manager.routes() },
       transfers: { query: ({ peers }) => manager.transfers(peers) },
       group: {

@@ -107,7 +107,10 @@ export class MemoryDirectory {
         this.#connect(session);
       },
       stop: () => {
-        if (session !== undefined && this.#isOpen(session)) this.crash(session.join.peer);
+        if (session === undefined || !this.#isOpen(session)) return;
+        this.crash(session.join.peer);
+        session = undefined;
+        tracker?.state(false);
       },
     };
   }

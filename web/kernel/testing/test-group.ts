@@ -43,6 +43,7 @@ export interface StartOptions {
   readonly digest?: Digest;
   readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
+  readonly mayGoDormant?: boolean;
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
   /** Services to omit. */
@@ -114,6 +115,7 @@ export class TestGroup extends World {
         ),
       ...(options.operator !== undefined && { operator: options.operator }),
       ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
+      mayGoDormant: options.mayGoDormant === true,
       report: (level, message, detail) =>
         void (level === 'bug' && bugs.push(`${name}: ${message} ${String(detail)}`)),
     });

@@ -8,6 +8,7 @@
 import type { Kernel } from '../../kernel/kernel.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Random } from '../../kernel/platform.ts';
+import { dormancyContract } from '../../kernel/protocol/contracts/dormancy.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { deferred } from '../lib/deferred.ts';
@@ -15,15 +16,18 @@ import { LullError } from '../errors.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
 import { followRemoteGroupJobs } from '../jobs/remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
+import { wakingBus } from './waking-bus.ts';
 import type { KernelHost } from './kernel-host.ts';
 
 /** How long to wait for a group before the page counts as alone. It still joins one later. */
 const joinMsMax = 4_000;
+/** Throttles `stayOnline`, which a script may cause in a tight loop. */
+const attendEveryMs = 1_000;
 
 export class PageKernel implements KernelHost {
   readonly #started = deferred<void>();
   readonly #listeners = new Set<(bus: Bus) => void>();
-  #kernel: Kernel | undefined;
+  #kernel: Pick<Kernel, 'bus' | 'stop'> | undefined;
   /** The running kernel, or the next one: during a restart, callers wait instead of failing. */
   #running = deferred<Outcome<Bus>>();
   readonly #bus = restartableBus({
@@ -31,6 +35,7 @@ export class PageKernel implements KernelHost {
     running: () => this.#running.promise,
     onKernel: (listener) => this.onKernel(listener),
   });
+  #attendedAt = -Infinity;
   /** Serialises starts and stops. */
   #queue: Promise<unknown> = Promise.resolve();
   readonly started = this.#started.promise;
@@ -77,19 +82,29 @@ export class PageKernel implements KernelHost {
         this.failed(outcome.fault);
         return false;
       }
-      this.#kernel = outcome.value;
-      const { bus } = this.#kernel;
+      const kernel = outcome.value;
+      const bus = wakingBus(kernel.bus, this.clock);
+      this.#kernel = { bus, stop: () => kernel.stop() };
       this.clock.after(joinMsMax, () => this.#started.resolve());
       bus.watch(membershipContract, 'view', (view) => {
         if (view.signaling !== 'down') this.#started.resolve();
       });
-      followRemoteGroupJobs(bus, this.clock);
+      // Background work must not keep the tab online.
+      followRemoteGroupJobs(kernel.bus, this.clock);
       for (const listener of this.#listeners) listener(bus);
       this.#running.resolve(success(bus));
       return true;
     });
     this.#queue = started;
     return started;
+  }
+
+  /** Counts as input: the tab rejoins if it is dormant, and stays online for a while. */
+  stayOnline(): void {
+    if (this.#kernel === undefined || this.clock.now() - this.#attendedAt < attendEveryMs) return;
+    this.#attendedAt = this.clock.now();
+    const { bus } = this.#kernel;
+    bus.tell(dormancyContract, 'lease', 'update', { kind: 'attention' }, bus.self.peer);
   }
 
   /** Reports that no kernel can be started, and rejects `lull.ready`. */

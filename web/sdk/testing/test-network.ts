@@ -4,6 +4,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import type { Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
+import { wakingBus } from '../host/waking-bus.ts';
 import { putSegments } from '../storage/put-get-objects.ts';
 import type { Job, JobSpec, Lull } from '../types.ts';
 import { lullOf } from './lull-of.ts';
@@ -60,10 +61,11 @@ export class TestNetwork extends TestGroup {
     const peer = await this.start(name, { script, ...options });
     // A reloaded page must not repeat the nonces of its earlier jobs.
     const loads = this.#everyTab.filter((tab) => tab.name === name).length;
+    const bus = options.mayGoDormant ? wakingBus(peer.kernel.bus, this.clock) : peer.kernel.bus;
     const tab = {
       ...peer,
       started,
-      lull: lullOf(this, { ...peer, name: name + '+'.repeat(loads) }),
+      lull: lullOf(this, { ...peer, name: name + '+'.repeat(loads) }, bus),
     };
     if (donates) await this.donate(peer);
     this.tabs.push(tab);

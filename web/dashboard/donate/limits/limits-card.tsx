@@ -6,6 +6,7 @@ import { bytes, plural, formatWholeSeconds } from '../../../text/format.ts';
 import { RelayOnlyField } from './relay-only-field.tsx';
 import { ScheduleField } from './schedule-field.tsx';
 import { IdleDetectionField } from './idle-detection-field.tsx';
+import { KeepAwakeField } from './keep-awake-field.tsx';
 import { Slider } from './slider.tsx';
 
 const mebibyte = 2 ** 20;
@@ -81,6 +82,7 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
           <IdleDetectionField />
         </p>
       )}
+      <KeepAwakeField />
       <RelayOnlyField />
       <details className="more-limits">
         <summary>More limits</summary>

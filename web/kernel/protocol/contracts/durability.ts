@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { contract, operation } from '../contract.ts';
 import {
+  empty,
   groupIdSchema,
   identityIdSchema,
   jobIdSchema,
@@ -63,6 +64,8 @@ export const durabilityContract = contract({
       /** A job's status in this group. Copies nothing. */
       get: operation('local', v.strictObject({ job: jobIdSchema }), statusSchema),
     },
+    /** Has others store the objects that depend on this tab, and counts those that nobody took. */
+    handover: { create: operation('local', empty, v.strictObject({ soleCopies: natural })) },
   },
   publishes: {
     /** The group to which this one copies its data because few stores are left here, if any. */

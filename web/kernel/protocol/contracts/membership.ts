@@ -38,7 +38,7 @@ const groupViewSchema = v.strictObject({
   group: groupIdSchema,
   /** A readable name, derived from the id. */
   groupName: text(60),
-  signaling: v.picklist(['up', 'down', 'refused', 'none']),
+  signaling: v.picklist(['up', 'down', 'refused', 'none', 'dormant']),
   signalingReason: text(200),
   /** All members that are not gone; this tab comes first. */
   members: listOf(memberSchema, groupPeersMax * 2),
@@ -126,6 +126,8 @@ export const membershipContract = contract({
      * or any member it knows.
      */
     unreached: { query: operation('local', empty, v.strictObject({ peers: natural })) },
+    /** A dormant tab leaves its group and closes its links. Only the tracker can reach it. */
+    presence: { replace: operation('local', v.strictObject({ isDormant: v.boolean() }), empty) },
     /** This tab's offer, as set by resources. */
     offer: { replace: operation('local', offerSchema, empty) },
     /** Whether this tab knows of unfinished work, for which failures must be detected quickly. */

@@ -63,6 +63,8 @@ export const networkContract = contract({
         v.strictObject({ links: listOf(linkSchema, groupPeersMax * 4) }),
       ),
     },
+    /** While it is off, there are no links, and none can be opened from either side. */
+    transport: { replace: operation('local', v.strictObject({ isOn: v.boolean() }), empty) },
     routes: {
       /**
        * Null for a link whose route is unknown. `obstacle` is that of the last dial that found no

@@ -57,6 +57,8 @@ export const limitsSchema = v.strictObject({
   downloadMiBPerDay: natural,
   onBattery: v.boolean(),
   onMetered: v.boolean(),
+  /** 'working': the tab is dormant while there is no work, so that the machine can sleep. */
+  keepAwake: v.picklist(['always', 'working']),
   /**
    * 'ignore': computes even while the machine is in use, and alongside other programs that need the
    * processor.

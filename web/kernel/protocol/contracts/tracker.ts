@@ -95,6 +95,20 @@ export const trackerContract = contract({
       /** Whether this tab receives the `demand` publication. One subscriber per group is enough. */
       update: operation('local', v.strictObject({ subscribed: v.boolean() }), empty),
     },
+    dormant: {
+      /** What this tab announces while it is dormant: `keys`, and with `servesData` all others. */
+      replace: operation(
+        'local',
+        v.strictObject({ keys: v.array(v.string()), servesData: v.boolean() }),
+        empty,
+      ),
+      /** Wakes a sample of the dormant tabs that announce one of `keys`. */
+      lookup: operation(
+        'local',
+        v.strictObject({ keys: v.array(v.string()) }),
+        v.strictObject({ woken: v.array(peerIdSchema) }),
+      ),
+    },
     /** Every group of the network; null while offline. */
     census: {
       get: operation('local', empty, v.strictObject({ census: v.nullable(censusSchema) })),
@@ -107,6 +121,8 @@ export const trackerContract = contract({
     status: { get: operation('member', empty, groupStatusSchema) },
   },
   publishes: {
+    /** Another tab needs this dormant one. */
+    wake: empty,
     /**
      * Other groups that want workers: all of them, or a rotating sample. Offline, the last list
      * stays.

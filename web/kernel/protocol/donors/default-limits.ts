@@ -15,6 +15,7 @@ export function defaultLimits(coresOfMachine: number, memoryMiB: number | null):
     downloadMiBPerDay: 10_240,
     onBattery: false,
     onMetered: false,
+    keepAwake: 'always',
     whenBusy: 'yield',
     schedule: [],
     jobs: 'all',

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import type { Rate } from '../../lib/async/token-bucket.ts';
 import { censusSchema, groupStatsSchema } from './census.ts';
 import { groupContactsSchema, groupDemandSchema, sampledGroupsMax } from '../contracts/tracker.ts';
-import { groupIdSchema, listOf, natural } from '../schemas.ts';
+import { groupIdSchema, listOf, natural, peerIdSchema } from '../schemas.ts';
 
 export const trackerQueryString = '?tracker=1';
 export const keysPerPeerMax = 2_048;
@@ -13,6 +13,15 @@ export const keysPerPeerMax = 2_048;
 export const keysPerFrameMax = 100;
 /** Clients pace themselves to this. The server allows more, because frames bunch up in transit. */
 export const trackerRequestRate: Rate = { burst: 100, perSecond: 30 };
+
+/** How many dormant tabs one query wakes. */
+export const wokenMax = 24;
+
+/**
+ * Dormant tabs wait in a network of their own. So no member is told to dial them, while their keys
+ * have the usual quotas and reach the site's other servers.
+ */
+export const dormantNetworkOf = (network: string): string => `${network}/dormant`;
 
 const keyHashSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
 const keyHashesSchema = listOf(keyHashSchema, keysPerPeerMax);
@@ -24,6 +33,8 @@ export const announcementSchema = v.object({
   /** A hash of the jobs that want workers; null if there are none. */
   demand: v.optional(v.nullable(keyHashSchema)),
   stats: v.optional(groupStatsSchema),
+  /** Between servers: the dormant tabs that this peer's query has chosen. */
+  woken: v.optional(listOf(peerIdSchema, wokenMax)),
 });
 export type Announcement = v.InferOutput<typeof announcementSchema>;
 
@@ -35,11 +46,13 @@ const querySchema = v.variant('kind', [
    */
   v.object({ kind: v.literal('contacts'), group: groupIdSchema, successorKey: keyHashSchema }),
   v.object({ kind: v.literal('census') }),
+  /** Wakes dormant tabs that announce one of the keys. */
+  v.object({ kind: v.literal('wake'), keys: listOf(keyHashSchema, keysPerFrameMax) }),
 ]);
 export type TrackerQuery = v.InferOutput<typeof querySchema>;
 
 export const trackerRequestSchema = v.variant('type', [
-  v.object({ type: v.literal('announce'), change: announcementSchema }),
+  v.object({ type: v.literal('announce'), change: v.omit(announcementSchema, ['woken']) }),
   v.object({ type: v.literal('subscribe'), subscribed: v.boolean() }),
   v.object({ type: v.literal('query'), id: natural, query: querySchema }),
 ]);
@@ -48,12 +61,15 @@ export type TrackerRequest = v.InferOutput<typeof trackerRequestSchema>;
 const resultSchema = v.object({
   groups: v.optional(listOf(groupContactsSchema, sampledGroupsMax)),
   census: v.optional(censusSchema),
+  woken: v.optional(listOf(peerIdSchema, wokenMax)),
 });
 export type TrackerResult = v.InferOutput<typeof resultSchema>;
 
 export const trackerFrameSchema = v.variant('type', [
   /** Until its socket closes, this client announces what all members of its group share. */
   v.object({ type: v.literal('elected') }),
+  /** Another tab needs this dormant one. */
+  v.object({ type: v.literal('wake') }),
   /** These keys exceeded a quota and were not stored. */
   v.object({ type: v.literal('rejected'), keys: keyHashesSchema }),
   v.object({ type: v.literal('demand'), groups: listOf(groupDemandSchema, sampledGroupsMax) }),

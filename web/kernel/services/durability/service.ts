@@ -11,6 +11,7 @@ import type { ServiceFactory } from '../../service.ts';
 import { GroupHandover } from './group-handover.ts';
 import { JobBackup } from './job-backup.ts';
 import { ResultPolicy } from './result-policy.ts';
+import { handOverSoleCopies } from './sole-copies.ts';
 import { Targets } from './targets.ts';
 import { UploadPolicy } from './upload-policy.ts';
 import { UploadQueue } from './upload-queue.ts';
@@ -23,9 +24,8 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
   const uploads = new UploadPolicy(context, targets, queue);
   const results = new ResultPolicy(context, targets);
   const backups = new Map<JobId, JobBackup>();
-  const handover = new GroupHandover(context, targets, () =>
-    [...backups.values()].map(({ job }) => job),
-  );
+  const knownJobs = () => [...backups.values()].map(({ job }) => job);
+  const handover = new GroupHandover(context, targets, knownJobs);
   let isLedgerLoaded = false;
 
   function onJobs(jobs: readonly JobSummary[]): void {
@@ -68,6 +68,11 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
           }
         },
         get: ({ job }) => uploads.statusOf(job),
+      },
+      handover: {
+        create: async () => ({
+          soleCopies: await handOverSoleCopies(context, targets, knownJobs()),
+        }),
       },
     },
     start: () => {

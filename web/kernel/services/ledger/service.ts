@@ -178,6 +178,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       void deny(new Denied(state.entries));
     });
     context.watch(membershipContract, 'view', (view) => {
+      replication.isDormant = view.signaling === 'dormant';
       for (const member of members.replace(view.members)) antiEntropy.onJoin(member.peer);
     });
     context.watch(groupsContract, 'view', (view) => {

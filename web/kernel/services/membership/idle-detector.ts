@@ -6,6 +6,8 @@ import type { Clock } from '../../platform.ts';
 const idleAfterMs = goneAfterMs;
 
 export class IdleDetector {
+  /** A dormant tab takes no part in the work that it knows of, and never learns of its end. */
+  isDormant = false;
   readonly #pending = new Set<string>();
   #activeAt: number;
   #isIdle = false;
@@ -30,7 +32,8 @@ export class IdleDetector {
   }
 
   check(): void {
-    const isIdle = this.#pending.size === 0 && this.clock.now() - this.#activeAt >= idleAfterMs;
+    const hasWork = this.#pending.size > 0 && !this.isDormant;
+    const isIdle = !hasWork && this.clock.now() - this.#activeAt >= idleAfterMs;
     if (isIdle === this.#isIdle) return;
     this.#isIdle = isIdle;
     this.changed(isIdle);

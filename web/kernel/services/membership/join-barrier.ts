@@ -7,7 +7,7 @@ export class JoinBarrier {
   readonly #pending = new Set<PeerId>();
   #isOpen = false;
   #resolve: () => void = () => undefined;
-  readonly opened = new Promise<void>((resolve) => (this.#resolve = resolve));
+  opened = new Promise<void>((resolve) => (this.#resolve = resolve));
 
   constructor(
     private readonly members: () => readonly Member[],
@@ -31,6 +31,14 @@ export class JoinBarrier {
     for (const { peer } of this.#pending.size === 0 ? [] : this.members())
       this.#pending.delete(peer);
     if (isPlaced && this.#pending.size === 0) this.open();
+  }
+
+  /** Call before the tab joins again. */
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    this.#pending.clear();
+    this.opened = new Promise((resolve) => (this.#resolve = resolve));
   }
 
   open(): void {

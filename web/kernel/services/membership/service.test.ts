@@ -80,6 +80,7 @@ class Group {
             },
             query: () => ({ links: [...mine].map(info) }),
           },
+          transport: { replace: () => ({}) },
           routes: { query: () => ({ routes: [], obstacle: null }) },
           transfers: {
             query: ({ peers }) => ({ links: peers.map(() => null), dataMsAgo: null, best: 0 }),

@@ -3,13 +3,14 @@
 import { groupId, isHex32, type GroupId, type PeerId } from '../../lib/ids.ts';
 import { groupNameOf } from '../../lib/identity/generated-names.ts';
 import { pacedEvery } from '../../pace.ts';
-import type { Neighbourhood, Platform } from '../../platform.ts';
+import type { DirectoryListener, Neighbourhood, Platform } from '../../platform.ts';
 import {
   lookingForOthers,
   membershipContract,
   type GroupView,
 } from '../../protocol/contracts/membership.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
+import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
 import { tickEveryMs } from './swim.ts';
 import type { PeerContact } from './swim-events.ts';
@@ -17,6 +18,17 @@ import { ViewPublisher } from './view-publisher.ts';
 import { SwimDriver } from './swim-driver.ts';
 
 type Signaling = GroupView['signaling'];
+
+const ignore = () => undefined;
+/** Dormant tabs have nothing to do with each other. */
+const deaf: DirectoryListener = {
+  welcome: ignore,
+  moved: ignore,
+  around: ignore,
+  joined: ignore,
+  left: ignore,
+  state: ignore,
+};
 
 export const membershipService: ServiceFactory<typeof membershipContract> = (context) => {
   const { platform, self, scope } = context;
@@ -28,6 +40,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
   let group: GroupId = self.group();
   let placed = false;
+  let lastGroup: GroupId | null = null;
   /**
    * Shown as 'up' only once the tab is in a group: until then it is alone, whatever the server
    * says.
@@ -125,9 +138,74 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     dialler.dialMore();
   };
 
+  const listener: DirectoryListener = {
+    welcome: (next, members, _siteVersion, neighbourhood) => {
+      if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
+    },
+    moved: (next, members, neighbourhood) => {
+      if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
+    },
+    around: (neighbourhood) => {
+      if (!scope.isClosed && placed) publishNeighbourhood(neighbourhood);
+    },
+    joined: ({ peer }) => {
+      if (scope.isClosed) return;
+      dialler.planner.onJoined(peer, clock.now());
+      idleness.wake();
+    },
+    left: (peer) => {
+      if (scope.isClosed) return;
+      dialler.planner.remove(peer);
+      barrier.giveUp(peer);
+      driver.feed({ type: 'left', peer });
+    },
+    state: (state, reason) => {
+      if (!scope.isClosed) setSignaling(state, reason);
+    },
+  };
+
+  const prove = (challenge: Uint8Array) => platform.signer.sign(challenge);
+
+  const joinGroup = () =>
+    platform.directory.start(
+      {
+        ...contact,
+        network: self.network,
+        // Read at every reconnection, so that a server that has lost its state can still
+        // reassemble the group.
+        get lastGroup() {
+          return placed ? group : lastGroup;
+        },
+        prove,
+      },
+      listener,
+    );
+
+  const goDormant = async () => {
+    setSignaling('dormant', '');
+    await leave();
+    await context.ask(networkContract, 'transport', 'replace', { isOn: false });
+    if (scope.isClosed) return;
+    [lastGroup, placed] = [group, false];
+    driver.feed({ type: 'moved', stay: new Set() });
+    dialler.reset();
+    publishNeighbourhood({ absorbed: [], neighbours: [] });
+    const network = dormantNetworkOf(self.network);
+    platform.directory.start({ ...contact, network, store: null, lastGroup: null, prove }, deaf);
+  };
+
+  const rejoin = async () => {
+    platform.directory.stop();
+    barrier.close();
+    [signaling, signalingReason] = ['down', lookingForOthers];
+    onViewChanged(true);
+    joinGroup();
+    await context.ask(networkContract, 'transport', 'replace', { isOn: true });
+  };
+
   return {
     contract: membershipContract,
-    handlers: handlersOf(driver, view),
+    handlers: handlersOf(driver, view, (isDormant) => (isDormant ? goDormant() : rejoin())),
 
     async start() {
       scope.defer(leave);
@@ -142,52 +220,14 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
       signaling = 'down';
       signalingReason = lookingForOthers;
       views.publishNow();
-      const storedGroup = await loadGroup(platform);
+      lastGroup = await loadGroup(platform);
       if (scope.isClosed) return;
       context.watch(networkContract, 'links', (body) => driver.onLinks(body.links));
       driver.onLinks(links.value.body.links);
       context.watch(networkContract, 'transfer', () => idleness.wake());
       pacedEvery(context, tickEveryMs, () => driver.tick());
       driver.tick();
-      platform.directory.start(
-        {
-          network: self.network,
-          peer: self.peer,
-          identity: self.identity,
-          store,
-          // Read at every reconnection, so that a server that has lost its state can still
-          // reassemble the group.
-          get lastGroup() {
-            return placed ? group : storedGroup;
-          },
-          prove: (challenge) => platform.signer.sign(challenge),
-        },
-        {
-          welcome: (next, members, _siteVersion, neighbourhood) => {
-            if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
-          },
-          moved: (next, members, neighbourhood) => {
-            if (!scope.isClosed) void enterGroup(next, members, neighbourhood);
-          },
-          around: (neighbourhood) => {
-            if (!scope.isClosed && placed) publishNeighbourhood(neighbourhood);
-          },
-          joined: ({ peer }) => {
-            if (scope.isClosed) return;
-            dialler.planner.onJoined(peer, clock.now());
-            idleness.wake();
-          },
-          left: (peer) => {
-            if (scope.isClosed) return;
-            dialler.planner.remove(peer);
-            barrier.giveUp(peer);
-            driver.feed({ type: 'left', peer });
-          },
-          state: (state, reason) => {
-            if (!scope.isClosed) setSignaling(state, reason);
-          },
-        },
-      );
+      joinGroup();
     },
   };
 };
@@ -195,6 +235,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 function handlersOf(
   driver: SwimDriver,
   view: () => GroupView,
+  setDormant: (isDormant: boolean) => Promise<void>,
 ): Service<typeof membershipContract>['handlers'] {
   const { swim, barrier, dialler, idleness, prober } = driver;
   return {
@@ -208,6 +249,13 @@ function handlersOf(
       delete: ({ moved }, call) => {
         if (call.local) return {};
         driver.removePeer({ type: 'goodbye', peer: call.from, moved: moved === true });
+        return {};
+      },
+    },
+    presence: {
+      replace: async ({ isDormant }) => {
+        idleness.isDormant = isDormant;
+        await setDormant(isDormant);
         return {};
       },
     },

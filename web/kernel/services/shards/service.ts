@@ -3,7 +3,7 @@
 import { GroupCaller } from '../../group-caller.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import type { AnnouncedRun } from '../../protocol/contracts/queue.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
@@ -30,6 +30,8 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
   };
   const home = new HomeGroup(host);
   const agent = new ShardAgent(host);
+  let shardable: readonly JobSummary[] = [];
+  let isDormant = false;
   let orphans: readonly AnnouncedRun[] = [];
 
   /**
@@ -67,18 +69,27 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
     () => (orphans.length > 0 ? 2 * tickMs : undefined),
   );
 
+  /** A dormant tab is alone, so it would elect itself and end the leases of working groups. */
+  function updateJobs(): void {
+    host.jobs = new Map(isDormant ? [] : shardable.map((job) => [job.id, job]));
+    home.demand.update();
+    if (hasJobs()) for (const wake of [wakeHome, wakeAgent]) void wake(busyTickMs);
+  }
+
   return {
     contract: shardsContract,
     handlers: home.handlers,
     start: () => {
       context.watch(ledgerContract, 'jobs', ({ jobs }) => {
-        host.jobs = new Map(
-          jobs.filter(({ manifest }) => isShardable(manifest)).map((job) => [job.id, job]),
-        );
-        home.demand.update();
-        if (hasJobs()) for (const wake of [wakeHome, wakeAgent]) void wake(busyTickMs);
+        shardable = jobs.filter(({ manifest }) => isShardable(manifest));
+        updateJobs();
       });
-      context.watch(membershipContract, 'view', ({ members }) => (host.members = members));
+      context.watch(membershipContract, 'view', ({ members, signaling }) => {
+        host.members = members;
+        if (isDormant === (signaling === 'dormant')) return;
+        isDormant = !isDormant;
+        updateJobs();
+      });
       context.watch(groupsContract, 'view', (next) => {
         host.view = next;
         void wakeAgent(0);

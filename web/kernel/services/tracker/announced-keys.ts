@@ -5,6 +5,12 @@ import {
   type Announcement,
 } from '../../protocol/signaling/tracker.ts';
 
+/** What a dormant tab announces: `keys`, and with `servesData` also those of its services. */
+export interface DormantKeys {
+  readonly keys: readonly string[];
+  readonly servesData: boolean;
+}
+
 export class AnnouncedKeys {
   readonly #byOwner = new Map<
     string,
@@ -41,8 +47,11 @@ export class AnnouncedKeys {
   }
 
   /** The frames that bring the tracker up to date, removals first. They count as sent. */
-  takeChanges(includeShared: boolean): Announcement[] {
-    const selected = this.#select(includeShared);
+  takeChanges(includeShared: boolean, dormant?: DormantKeys): Announcement[] {
+    const selected =
+      dormant?.servesData === false
+        ? new Set(dormant.keys)
+        : this.#select(includeShared || dormant !== undefined, dormant?.keys);
     const removed = [...this.#announced].filter(([key]) => !selected.has(key));
     const added = [...selected]
       .filter((key) => !this.#announced.has(key))
@@ -56,12 +65,12 @@ export class AnnouncedKeys {
   }
 
   /** Round-robin over the owners, so that one with many keys cannot crowd out the others. */
-  #select(includeShared: boolean): Set<string> {
+  #select(includeShared: boolean, first: readonly string[] = []): Set<string> {
     const lists = [...this.#byOwner.values()]
       .filter(({ shared }) => includeShared || !shared)
       .map(({ keys }) => keys);
     const longest = Math.max(0, ...lists.map((keys) => keys.length));
-    const selected = new Set<string>();
+    const selected = new Set(first);
     for (let rank = 0; rank < longest; rank++) {
       for (const keys of lists)
         if (rank < keys.length && selected.size < this.#quota) selected.add(keys[rank]!);

@@ -16,6 +16,8 @@ import { Timer } from '../../runtime/timer.ts';
 const queryTimeoutMs = 4_000;
 
 export class TrackerClient {
+  /** A dormant tab is outside its network, so the tracker's answers would mislead it. */
+  isDormant = false;
   /** Queries made while the page is still connecting wait for the outcome. */
   #state: 'connecting' | 'online' | 'offline';
   readonly #outbox = new Set<TrackerRequest>();
@@ -58,7 +60,7 @@ export class TrackerClient {
    * request.
    */
   query(query: TrackerQuery): Promise<TrackerResult> {
-    if (this.#state === 'offline') return Promise.resolve({});
+    if (this.#state === 'offline' || this.isDormant) return Promise.resolve({});
     const key = JSON.stringify(query);
     const result =
       this.#inFlight.get(key) ?? this.#request(query).finally(() => this.#inFlight.delete(key));

@@ -14,7 +14,7 @@ import {
 import type { TrackerFrame } from '../../protocol/signaling/tracker.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceFactory } from '../../service.ts';
-import { AnnouncedKeys } from './announced-keys.ts';
+import { AnnouncedKeys, type DormantKeys } from './announced-keys.ts';
 import { TrackerClient } from './client.ts';
 import { GroupFinder, successorKey } from './group-finder.ts';
 
@@ -43,6 +43,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   let members: readonly Member[] = [];
   let jobs: readonly RunningJob[] = [];
   let demand: string | null = null;
+  let dormantKeys: DormantKeys = { keys: [], servesData: false };
   let subscribed = false;
   let syncedAt = -Infinity;
   /** What the tracker knows of this tab on the current connection. */
@@ -55,7 +56,7 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
   };
 
   const sync = () => {
-    const changes = keys.takeChanges(session.elected);
+    const changes = keys.takeChanges(session.elected, client.isDormant ? dormantKeys : undefined);
     if (session.demand !== demand) changes.push({ demand });
     for (const change of changes) client.send({ type: 'announce', change });
     session.demand = demand;
@@ -98,6 +99,8 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
         return syncSoon();
       case 'demand':
         return subscribed ? context.publish('demand', { groups: frame.groups }) : undefined;
+      case 'wake':
+        return context.publish('wake', {});
       case 'result':
         return client.settle(frame.id, frame.result);
     }
@@ -141,6 +144,17 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
           return {};
         },
       },
+      dormant: {
+        replace: (request) => {
+          dormantKeys = request;
+          syncSoon();
+          return {};
+        },
+        lookup: async (request) => {
+          const { woken = [] } = await client.query({ kind: 'wake', keys: request.keys.map(hash) });
+          return { woken };
+        },
+      },
       census: {
         get: async () => ({ census: (await client.query({ kind: 'census' })).census ?? null }),
       },
@@ -161,7 +175,10 @@ export const trackerService: ServiceFactory<typeof trackerContract> = (context) 
 
     start() {
       context.watch(groupsContract, 'view', onView);
-      context.watch(membershipContract, 'view', (next) => (members = next.members));
+      context.watch(membershipContract, 'view', (next) => {
+        members = next.members;
+        client.isDormant = next.signaling === 'dormant';
+      });
       directory.tracker?.listen({ state: onState, frame: onFrame });
       scope.defer(() => {
         directory.tracker?.listen(undefined);

@@ -12,6 +12,8 @@ const tickMs = 500;
 const replicasAtFullPace = 20;
 
 export class ReplicationManager {
+  /** A dormant tab reaches no group, and must not conclude that a job's home is lost. */
+  isDormant = false;
   /** Jobs that are unfinished, or have changed since their last exchange. */
   readonly #active = new Map<JobLog, JobReplica | undefined>();
   readonly #timer: Timer;
@@ -74,7 +76,7 @@ export class ReplicationManager {
     for (const [log, previous] of this.#active) {
       const isStored = this.store.get(log.id) === log && log.denial === undefined;
       const replica =
-        isStored && this.#isResponsible(log)
+        isStored && !this.isDormant && this.#isResponsible(log)
           ? (previous ?? new JobReplica(this.host, log))
           : undefined;
       this.#active.set(log, replica);
