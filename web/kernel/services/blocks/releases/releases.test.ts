@@ -156,6 +156,14 @@ describe('a release', () => {
   });
 });
 
+test("a tab that does not donate takes no stranger's job that is sent in its name", async () => {
+  const { ada, bob, store, heldBy } = await open();
+  const owner = identityOf(ada);
+  const own = await store(bob, bytesOf(1), { owner, job: jobOf(ada, 1) });
+  const foreign = await store(bob, bytesOf(2), { owner, job: jobOf(bob, 1) });
+  expect(await heldBy(ada, own, foreign)).toEqual([true, false]);
+});
+
 describe('a full store', () => {
   test("evicts only evictable jobs, the writer's own first and the oldest first", async () => {
     const { clock, ada, bob, donor, store, release, heldBy } = await open();

@@ -136,7 +136,10 @@ export function createAdmission(
     const consented = call.identity === self.identity || own.storesData();
     if (own.store() === null)
       throw new FaultError('refused', 'This tab has no persistent storage.');
-    if (!consented && owner !== self.identity && parsed?.by !== self.identity)
+    // Evictable data counts against no share, so it must not be a stranger's job in this user's name.
+    const tag = (parsed ?? (object && store.facts(object)) ?? { job }).job;
+    const owners = tag === undefined ? [owner, parsed?.by] : [tag.owner];
+    if (!consented && !owners.includes(self.identity))
       throw new FaultError('refused', 'This tab does not store data for others.');
     checkExpiry(expires);
     const bytes = bufferOf(call, data, segmentBytesMax);
