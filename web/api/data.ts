@@ -19,8 +19,8 @@ export type Inputs =
   | { readonly range: readonly [first: number, end: number] }
   | { readonly items: readonly unknown[] }
   /** One item for each line of a text in UTF-8. */
-  | { readonly lines: ObjectRef }
-  | { readonly chunks: ObjectRef; readonly bytes: number }
+  | { readonly lines: Blob | ObjectRef }
+  | { readonly chunks: Blob | ObjectRef; readonly bytes: number }
   /**
    * One item for each row of a CSV or TSV, passed as a file or as text. An item is an object keyed
    * by column name, with numbers, strings, and null for an empty cell.

@@ -13,7 +13,22 @@ import type { Runtime } from './runtimes.ts';
 export interface JobMethods<Value = unknown> {
   pause(): Promise<void>;
   resume(): Promise<void>;
+  /** Ends the job for good, and frees its input and results. */
   cancel(): Promise<void>;
+  /** Removes the job and its data from all stores. An unfinished job is cancelled first. */
+  delete(): Promise<void>;
+  /**
+   * Confirms that you have all results of your finished job, so that it may be removed when room
+   * is needed. Only needed after `stream` or `peek`. No effect without `autoRelease`.
+   */
+  acknowledge(): Promise<void>;
+  /**
+   * For a job's only caller, such as a pool: frees the input and results of these items, which
+   * this handle's `asCompleted` then skips. After the first call, which may list nothing, the job
+   * may be removed once this handle has not read it for half an hour. Frees nothing without
+   * `autoRelease`.
+   */
+  release(ranges: readonly (readonly [first: number, end: number])[]): Promise<void>;
   setPriority(priority: number): Promise<void>;
   /** Replaces the job's layers, also for running items. Only for a job submitted with `layers`. */
   setLayers(layers: readonly LayerSpec[]): Promise<void>;
@@ -82,6 +97,15 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   pause: { http: { summary: 'Pauses the job' } },
   resume: { http: { summary: 'Resumes the job' } },
   cancel: { http: { summary: 'Cancels the job and drops its results' } },
+  delete: {},
+  acknowledge: {},
+  release: {
+    arity: 1,
+    http: {
+      summary: 'Frees the items in these ranges [first, end), whose results you have',
+      body: { type: 'array', items: { type: 'array', items: integer } },
+    },
+  },
   setPriority: {
     arity: 1,
     http: {

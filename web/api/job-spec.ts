@@ -74,6 +74,11 @@ export interface JobSpec {
   readonly signal?: AbortSignal;
   readonly expiresAt?: Date;
   /**
+   * Whether the job may be removed before it expires, once a program has received its results.
+   * Default: true, unless `expiresAt` is set.
+   */
+  readonly autoRelease?: boolean;
+  /**
    * How many donors must agree on each result, up to 5. 'adaptive': two at first, then one, with
    * spot checks, once that donor's results have matched others' often enough. 'intervals': sampled
    * intervals of a long compiled program are repeated. 'audited': donors compute each item once,
@@ -274,6 +279,10 @@ export const jobOptions = {
         flag: { usage: '--purpose-link <url>' },
       },
     },
+  },
+  autoRelease: {
+    ...boolean,
+    description: 'Received results may be removed early. Default: true, unless expiresAt is set.',
   },
   expiresAt: {
     ...date,

@@ -1,6 +1,7 @@
 // Tests the host with the SDK's client over an in-memory port, on real kernels.
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { failure, unwrap } from '../kernel/lib/outcome.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../kernel/testing/test-group.ts';
@@ -85,6 +86,25 @@ async function served(
 }
 
 describe('an embedding page', () => {
+  it('acknowledges what it has read even if it closes at once, but not what was prefetched', async () => {
+    const { group, net, givers } = await served('acknowledge', 1);
+    const start = () => net.map('export default (n) => n', { range: [0, 3] });
+    const [begun, read] = [start(), start()];
+    await group.clock.finish(begun.done.then(() => begun[Symbol.asyncIterator]().next()));
+    await group.clock.finish(read.values().then(() => net.close()));
+    await expect(net.findJobs()).rejects.toMatchObject({ code: 'aborted' });
+    await group.clock.advance(2_000);
+    const known = await givers[0]!.kernel.bus.ask(blocksContract, 'releases', 'query', {});
+    expect(unwrap(known).body.releases.map(({ job }) => job)).toEqual([read.id]);
+  });
+
+  it('no longer lists a job that it has deleted', async () => {
+    const { group, net } = await served('delete', 1);
+    const job = net.map('export default (n) => n', { range: [0, 3] }, { open: true });
+    await group.clock.finish(job.delete());
+    expect([net.jobs(), net.job(job.id), await job.done]).toEqual([[], undefined, 'cancelled']);
+  });
+
   it('is warned of arguments, appended items and calls that would arrive altered', async () => {
     const warn = vi.spyOn(console, 'warn').mockReturnValue();
     onTestFinished(() => warn.mockRestore());

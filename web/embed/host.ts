@@ -63,6 +63,8 @@ const costly = new Set<string>([
   'usage',
   'put',
   'get',
+  'deleteFile',
+  'storage',
   'host',
   'findApps',
   'findJobs',
@@ -276,6 +278,10 @@ export class EmbedHost {
         const [ref] = argsOf(method, args);
         return this.#lull.get(ref as ObjectRef | string, { signal, onProgress });
       }
+      case 'deleteFile':
+        return this.#lull.deleteFile(argsOf(method, args)[0] as ObjectRef | string);
+      case 'storage':
+        return this.#lull.storage();
       case 'usage': {
         const { identity } = this.#lull.self;
         const [{ taker = identity, ...options }] = argsOf(method, args);
@@ -376,12 +382,11 @@ export class EmbedHost {
     if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
       throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
     const job = this.#jobs.of(key);
-    const results =
-      order === 'input'
-        ? job
-        : order === 'completed'
-          ? job.asCompleted()
-          : job.encodedResults(order === 'encoded' ? 'input' : 'completed');
+    // The page reads ahead, so only it knows when its program has the results.
+    const results = job.stream({
+      order: order.endsWith('completed') ? 'completed' : 'input',
+      encoded: order.startsWith('encoded'),
+    });
     this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
   }
 

@@ -1,4 +1,5 @@
 // Restricts an embedding page to the jobs of its own identity. Other jobs appear not to exist.
+import { hasEnded } from '../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { JobKey } from '../sdk/remote/port-protocol.ts';
 import type { Job, Lull } from '../sdk/types.ts';
@@ -8,6 +9,8 @@ export class OwnJobs {
   /** Jobs started over this connection, by the page's key. */
   readonly #started = new Map<number, Job>();
   readonly #keys = new WeakMap<Job, number>();
+  /** Mirrored until they have ended, even before the ledger lists them or after it drops them. */
+  #unfinished = new Set<Job>();
 
   /** Jobs of other identities that were found by their id. */
   readonly #foreign = new Set<Job>();
@@ -24,9 +27,11 @@ export class OwnJobs {
   started(key: number, job: Job): void {
     this.#started.set(key, job);
     this.#keys.set(job, key);
+    this.#unfinished.add(job);
   }
 
   forget(key: number): void {
+    this.#unfinished.delete(this.#started.get(key)!);
     this.#started.delete(key);
   }
 
@@ -57,7 +62,8 @@ export class OwnJobs {
   }
 
   all(): MirroredJob[] {
-    const jobs = new Set([...this.lull.jobs(), ...this.#started.values(), ...this.#foreign]);
-    return [...jobs].map((job) => this.mirrored(job));
+    const jobs = [...new Set([...this.lull.jobs(), ...this.#unfinished, ...this.#foreign])];
+    this.#unfinished = new Set(jobs.filter((job) => !hasEnded(job)));
+    return jobs.map((job) => this.mirrored(job));
   }
 }

@@ -57,6 +57,8 @@ const objectRefSchema = v.strictObject({
   copies: v.optional(natural),
 });
 
+const fileSchema = v.union([v.instance(Blob), objectRefSchema]);
+
 /**
  * As in the public API, except that a list is sent beforehand in chunks and referenced by its
  * number.
@@ -65,8 +67,8 @@ const inputsSchema = v.union(
   [
     v.strictObject({ list: positive }),
     v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
-    v.strictObject({ lines: objectRefSchema }),
-    v.strictObject({ chunks: objectRefSchema, bytes: v.number() }),
+    v.strictObject({ lines: fileSchema }),
+    v.strictObject({ chunks: fileSchema, bytes: v.number() }),
     v.strictObject({
       table: v.union([v.instance(Blob), v.string(), objectRefSchema]),
       ...tableOptionsEntries,
@@ -82,6 +84,12 @@ const codeSchema = v.union(
 );
 
 const nothing = v.strictTuple([]);
+const oneObject = v.strictTuple([
+  v.union(
+    [text(100), objectRefSchema],
+    'Expected an object id, or the reference that put() returned.',
+  ),
+]);
 const putOptions = v.strictObject({
   name: v.optional(text(200)),
   type: v.optional(text(100)),
@@ -119,12 +127,8 @@ export const argsSchemas = {
     ),
     putOptions,
   ]),
-  get: v.strictTuple([
-    v.union(
-      [text(100), objectRefSchema],
-      'Expected an object id, or the reference that put() returned.',
-    ),
-  ]),
+  get: oneObject,
+  deleteFile: oneObject,
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   analyze: v.strictTuple([

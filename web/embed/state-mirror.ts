@@ -50,7 +50,9 @@ export class StateMirror {
   #apps: readonly AppInfo[] = [];
   #appsChanged = false;
 
-  constructor(private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app'>) {}
+  constructor(
+    private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app' | 'job'>,
+  ) {}
 
   /** Apps that have ended are retained, so that the page sees their final state. */
   setApps(alive: readonly AppInfo[]): void {
@@ -78,7 +80,9 @@ export class StateMirror {
       return before === undefined ? { ...snapshot, args: mirrored.job.args } : snapshot;
     });
     const ids = jobs.flatMap(({ job }) =>
-      job.id === '' || job.submitter !== self.identity ? [] : [job.id as string],
+      job.submitter !== self.identity || this.lull.job(job.id) === undefined
+        ? []
+        : [job.id as string],
     );
     const [selfText, peersText, groupsText, metricsText, idsText] = [
       self,

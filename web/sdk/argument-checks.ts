@@ -50,3 +50,15 @@ export function checkIndices(indices: readonly number[] | undefined): void {
     return;
   throw badInput('Item indices must be a list of non-negative integers, such as [0, 7].');
 }
+
+/** @throws LullError 'bad-input' unless `ranges` is a list of ranges of a job's items */
+export function checkRanges(ranges: unknown, items: number): void {
+  const isRange = (range: unknown) => {
+    if (!Array.isArray(range) || range.length !== 2 || !range.every(Number.isSafeInteger))
+      return false;
+    const [first, end] = range as [number, number];
+    return first >= 0 && first < end && end <= items;
+  };
+  if (!Array.isArray(ranges) || !ranges.every(isRange))
+    throw badInput(`Ranges must be a list of [first, end] within the job's ${items} items.`);
+}

@@ -18,7 +18,11 @@ import { KernelMonitor } from './host/kernel-monitor.ts';
 import { wakeTabs } from './host/waking-bus.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
-import { getObject } from './storage/put-get-objects.ts';
+import { appsContract, type AppView } from '../kernel/protocol/contracts/apps.ts';
+import { discardCancelledJobs } from './release/discard-cancelled.ts';
+import { deleteFile } from './storage/delete-file.ts';
+import { storageUseOf } from './storage/inventory.ts';
+import { getObject, objectIdOf } from './storage/put-get-objects.ts';
 import { uploadFile } from './storage/upload-file.ts';
 import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
@@ -53,8 +57,11 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
   const jobs = new JobRegistry(host, kernel);
   const preflight = new Preflight(analyze);
   const submitter = new JobSubmitter(host, kernel, jobs, preflight);
+  let apps: readonly AppView[] = [];
 
   host.onKernel((current) => {
+    current.watch(appsContract, 'apps', (view) => void (apps = view.apps));
+    discardCancelledJobs(current);
     jobs.watch(current);
     kernel.watch(current, () => jobs.membersChanged());
   });
@@ -118,13 +125,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     },
     ...jobStarters((spec, fn) => submitter.start(spec, fn)),
     wrap: ((fn, options) =>
-      wrap(
-        lull.map,
-        preflight,
-        () => host.clock.wall(),
-        fn as () => unknown,
-        options,
-      )) as Lull['wrap'],
+      wrap(lull.map, preflight, host.clock, fn as () => unknown, options)) as Lull['wrap'],
     async submit(options) {
       const spec = submitSpec(options);
       checkSpec(spec);
@@ -132,7 +133,11 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       await handle.ready;
       return handle;
     },
-    jobs: () => jobs.ownSummaries().map((summary) => jobs.handleOf(summary)),
+    jobs: () =>
+      jobs
+        .ownSummaries()
+        .map((summary) => jobs.handleOf(summary))
+        .filter(({ isRemoved }) => !isRemoved),
     async findJobs() {
       await waitForMembers();
       const request = { submitter: bus().self.identity };
@@ -150,7 +155,10 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       );
       return lull.jobs();
     },
-    job: (id) => (isHex64(id) ? jobs.get(jobId(id)) : undefined),
+    job(id) {
+      const job = isHex64(id) ? jobs.get(jobId(id)) : undefined;
+      return job?.isRemoved ? undefined : job;
+    },
     find: (id) => finds.run(() => find(id)),
     async put(data, options) {
       await host.started;
@@ -170,6 +178,16 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     async get(ref, options) {
       await waitForMembers();
       return gets.run(() => kernel.retryOnRestart(() => getObject(bus(), ref, options)));
+    },
+    async deleteFile(ref) {
+      const id = objectIdOf(ref);
+      const [running] = await Promise.all([lull.findApps(), lull.findJobs()]);
+      const isRunning = (app: AppView) => running.some((other) => other.id === app.id);
+      await deleteFile(bus(), id, apps.filter(isRunning));
+    },
+    async storage() {
+      await waitForMembers();
+      return storageUseOf(bus(), jobs.ownSummaries());
     },
     async usage(options = {}) {
       const isNew = isNewPage();

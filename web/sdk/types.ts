@@ -82,6 +82,8 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
    */
   values(): Promise<Value[]>;
   asCompleted(): AsyncIterable<Result<Value>>;
+  /** Like a loop over the job, but leaves it to you to `acknowledge` the results. */
+  stream(options?: StreamOptions): AsyncIterable<Result<Value>>;
   /**
    * For clients in Python: results with Python values left encoded as `{ 'lull:python': bytes }`.
    * Default order: 'input'.
@@ -241,7 +243,29 @@ export interface Metrics {
   readonly sentence: string;
 }
 
+export interface StreamOptions {
+  /** Default: 'input'. */
+  readonly order?: 'input' | 'completed';
+  /** Leaves Python values encoded, as `encodedResults` does. */
+  readonly encoded?: boolean;
+}
+
+/** What your data occupies in the stores within reach. All `bytes` include the copies. */
+export interface StorageUse {
+  readonly bytes: number;
+  /** The bytes of each of `jobs()`, by its id. */
+  readonly jobs: Readonly<Record<string, number>>;
+  readonly files: readonly {
+    readonly ref: ObjectRef;
+    /** In ms since 1970. */
+    readonly expiresAt: number;
+    readonly bytes: number;
+  }[];
+}
+
 export interface ReduceOptions {
+  /** False leaves it to you to `acknowledge` the job. */
+  readonly acknowledge?: boolean;
   /**
    * Called with the number of results read so far, and of all results. Once all are read, the step
    * itself runs.
@@ -325,6 +349,9 @@ export interface Lull extends Apps {
     options?: PutOptions,
   ): Promise<ObjectRef & { readonly copies?: number }>;
   get(ref: ObjectRef | string, options?: GetOptions): Promise<Blob>;
+  /** Deletes a file from `put`. Rejects with code 'conflict' while a job or app uses it. */
+  deleteFile(ref: ObjectRef | string): Promise<void>;
+  storage(): Promise<StorageUse>;
   peers(): PeerInfo[];
   /** This page's own group first, then its neighbours. */
   groups(): GroupInfo[];

@@ -133,6 +133,10 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
       return (await import('./handlers/usage.ts')).printUsage(command, context);
     case 'jobs':
       return (await import('./handlers/list-jobs.ts')).listJobs(command, context);
+    case 'storage':
+      return (await import('./handlers/storage.ts')).listStorage(command, context);
+    case 'delete':
+      return (await import('./handlers/storage.ts')).deleteData(command, context);
     case 'map':
     case 'run':
     case 'status':

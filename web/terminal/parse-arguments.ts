@@ -11,6 +11,7 @@ import { jobCommands } from './commands/jobs.ts';
 import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
 import { operator, start } from './commands/site.ts';
+import { storageCommands } from './commands/storage.ts';
 import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
@@ -18,7 +19,7 @@ import { version } from './version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
 
 const sections = {
-  Jobs: [map, run, ...jobCommands, usage, prepare],
+  Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],
   Apps: appCommands,
   Services: [start, store, donors, gateway, operator, checkPackages],
 };

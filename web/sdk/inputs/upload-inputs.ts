@@ -28,13 +28,14 @@ import {
   getObject,
   fetchObjectManifest,
   fetchSegment,
+  putObject,
   segmentsOf,
   type PutSource,
 } from '../storage/put-get-objects.ts';
 import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
-import type { Inputs } from '../types.ts';
+import type { Inputs, ObjectRef } from '../types.ts';
 
 export interface UploadedInput {
   readonly input: JobInput;
@@ -125,17 +126,29 @@ export async function uploadInputs(
   if ('files' in inputs) return uploadInputs(upload, { items: filesAsItems(inputs.files) });
   if ('table' in inputs) return uploadTable(upload, inputs);
   if ('lines' in inputs) {
-    return uploadLines(upload, (await adoptObject(upload, inputs.lines)).object);
+    return uploadLines(upload, (await storeFile(upload, inputs.lines)).object);
   }
   if (!('chunks' in inputs)) throw badInput(invalidInputsMessage);
   const { chunks, bytes } = inputs;
   if (!Number.isSafeInteger(bytes) || bytes < 1 || bytes > segmentBytesMax)
     throw badInput(`The chunk size must be from 1 to ${segmentBytesMax} bytes.`);
-  const { object, size } = await adoptObject(upload, chunks);
+  const { object, size } = await storeFile(upload, chunks);
   return {
     input: { kind: 'chunks', object, items: checkedCount(Math.ceil(size / bytes)), bytes },
     copies: 0,
   };
+}
+
+function storeFile(upload: InputUploadContext, file: Blob | ObjectRef) {
+  if (!(file instanceof Blob)) return adoptObject(upload, file);
+  const { bus, put, expires, signal } = upload;
+  return putObject(
+    bus,
+    file,
+    expires,
+    { expiresAt: new Date(expires), ...(signal && { signal }) },
+    put,
+  );
 }
 
 const noInput: UploadedInput = { input: { kind: 'range', items: 0, offset: 0 }, copies: null };

@@ -275,7 +275,7 @@ export class AppendQueue {
   }
 }
 
-const listOf = (inputs: Inputs): readonly unknown[] | undefined =>
+export const listOf = (inputs: Inputs): readonly unknown[] | undefined =>
   typeof inputs === 'object' && inputs !== null && 'items' in inputs && Array.isArray(inputs.items)
     ? inputs.items
     : undefined;

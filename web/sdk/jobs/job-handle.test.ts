@@ -82,6 +82,7 @@ class World extends FakeResults {
     const host = {
       bus: () => bus,
       now: () => 0,
+      wall: () => 0,
       runsCode,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
       identityOf: () => '' as const,

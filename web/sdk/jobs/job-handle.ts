@@ -22,17 +22,11 @@ import { failedRangesMax, type EventBody } from '../../kernel/protocol/jobs/ledg
 import { reduceSemanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { AppendQueue } from './append-queue.ts';
+import { AppendQueue, listOf } from './append-queue.ts';
 import { deferred } from '../lib/deferred.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
-import {
-  allResults,
-  allValues,
-  foldValues,
-  throwIfFailedEmpty,
-  throwIfStopped,
-} from '../results/collect.ts';
+import { allValues, throwIfFailedEmpty, throwIfStopped } from '../results/collect.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import {
   readItemInput,
@@ -49,7 +43,7 @@ import { leasedRanges, overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from '../results/result-streams.ts';
-import { checkIndices, checkItemRange } from '../argument-checks.ts';
+import { checkIndices, checkItemRange, checkRanges } from '../argument-checks.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
@@ -64,6 +58,7 @@ import type {
   Result,
   JobStatus,
   Standing,
+  StreamOptions,
 } from '../types.ts';
 import type { Finding } from '../usage-types.ts';
 import type { DownloadTracker } from '../results/result-blob-cache.ts';
@@ -71,7 +66,17 @@ import { downloadStatusOf } from '../storage/transfer-status.ts';
 import { unreadableReason } from '../results/unreadable-reason.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
-import { settleUsage } from '../status/usage.ts';
+import { AutoRelease } from '../release/auto-release.ts';
+import { dropJob } from '../release/discard-cancelled.ts';
+import { findRelease } from '../release/releases.ts';
+import {
+  deletedReason,
+  removalReason,
+  throwIfReleased,
+  throwIfRemoved,
+} from '../release/removal.ts';
+import { JobResults } from '../results/job-results.ts';
+import { StorageDeadline } from '../status/storage-deadline.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -86,16 +91,17 @@ const downloadShownAfterMs = 1_000;
 export interface JobHost {
   bus(): Bus;
   now(): number;
+  wall(): number;
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
   identityOf(peer: string): IdentityId | '';
   /** Uploads the input if it needs storing, to be retained as long as the job. @throws LullError */
-  upload(inputs: Inputs, manifest: JobSummary['manifest']): Promise<UploadedInput>;
+  upload(inputs: Inputs, manifest: JobSummary['manifest'], items?: Range): Promise<UploadedInput>;
   /** False if this page has no sandbox. */
   readonly runsCode: boolean;
 }
 
-export class JobHandle implements Job {
+export class JobHandle extends JobResults implements Job {
   notes: readonly string[] = [];
   uploadedShare: number | undefined;
   #summary: JobSummary | undefined;
@@ -120,11 +126,22 @@ export class JobHandle implements Job {
   /** Whether `progress` has been read since the queue was last polled. */
   #progressWasRead = false;
   #appendWasTooLate = false;
+  #removalReason = '';
+  readonly #storageDeadline = new StorageDeadline();
+  readonly #autoRelease = new AutoRelease(
+    { bus: () => this.host.bus(), wall: () => this.host.wall() },
+    () => ({ ...this.#summary!, items: this.#items }),
+  );
   readonly #appends = new AppendQueue(
     () => this.host.bus(),
     () => this.#id(),
     async (inputs) => {
-      const uploaded = await this.host.upload(inputs, (await this.#loadedSummary()).manifest);
+      const { manifest } = await this.#loadedSummary();
+      // Only a sole caller knows its indices in advance. If another tab takes them after all, that
+      // caller never releases them.
+      const count = this.#autoRelease.hasCaller ? listOf(inputs)?.length : undefined;
+      const items: Range | undefined = count ? [this.#items, this.#items + count] : undefined;
+      const uploaded = await this.host.upload(inputs, manifest, items);
       this.addNotes(uploaded.notes ?? []);
       return uploaded;
     },
@@ -142,7 +159,10 @@ export class JobHandle implements Job {
       return { items, decided: committed + failed, open: this.open, isStopped: wasStopped(this) };
     },
     reader: () => this.#reader(),
-    nextChange: (sooner) => this.host.nextChange(refetchAfterMs, sooner),
+    nextChange: (sooner) => {
+      this.#storageDeadline.check(this.#summary!, this.host.now());
+      return this.host.nextChange(refetchAfterMs, sooner);
+    },
     ended: () => this.#waitUntil(() => false),
   });
   readonly #ready = deferred<void>();
@@ -158,6 +178,7 @@ export class JobHandle implements Job {
     public name: string,
     private readonly handleCreatedAt: number,
   ) {
+    super();
     // Callers need not handle this rejection.
     this.ready.catch(() => undefined);
   }
@@ -174,6 +195,7 @@ export class JobHandle implements Job {
       return 'Input appended in this tab was too late: another tab closed the job first.';
     return (
       this.#submissionError ||
+      this.#removalReason ||
       (this.#hasStopped ? '' : this.#uploadStatus) ||
       (this.#hasStopped && this.state !== 'done' ? '' : this.#downloadStatus) ||
       this.#summary?.reason ||
@@ -194,14 +216,23 @@ export class JobHandle implements Job {
     return this.#closable;
   }
 
+  get isRemoved(): boolean {
+    return this.#removalReason !== '';
+  }
+
+  /** Summaries are throttled, but a caller must see its own append. */
+  get #items(): number {
+    const { items, open } = this.#summary!;
+    return Math.max(items, open ? this.#appends.end : 0);
+  }
+
   get progress(): Progress {
     this.#progressWasRead = true;
     const summary = this.#summary;
     if (summary === undefined)
       return { items: 0, committed: 0, running: 0, failed: 0, ratePerSecond: 0, etaSeconds: null };
     const { committed, failed, ratePerSecond } = summary;
-    // Summaries are throttled, but a caller must see its own append.
-    const items = Math.max(summary.items, summary.open ? this.#appends.end : 0);
+    const items = this.#items;
     const left = items - committed - failed;
     const etaSeconds =
       left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
@@ -258,6 +289,7 @@ export class JobHandle implements Job {
   }
 
   update(summary: JobSummary): void {
+    if (this.isRemoved) return;
     const before = this.#summary;
     this.#summary = summary;
     if (before?.tail !== summary.tail || before.open !== summary.open)
@@ -283,39 +315,32 @@ export class JobHandle implements Job {
     return () => this.#listeners.delete(listener);
   }
 
-  [Symbol.asyncIterator](): AsyncGenerator<Result, void> {
-    return throwIfFailedEmpty(this, this.#streams.inOrder());
-  }
-
-  asCompleted(): AsyncGenerator<Result, void> {
-    return throwIfFailedEmpty(this, this.#streams.inCompletionOrder());
-  }
-
-  encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
-    return throwIfFailedEmpty(
-      this,
+  async *stream({ order, encoded }: StreamOptions = {}): AsyncGenerator<Result, void> {
+    const decode = encoded ? decodeForPython : undefined;
+    const results =
       order === 'completed'
-        ? this.#streams.inCompletionOrder(decodeForPython)
-        : this.#streams.inOrder(decodeForPython),
-    );
-  }
-
-  results(): Promise<Result[]> {
-    return allResults(this);
-  }
-
-  values(): Promise<unknown[]> {
-    return allValues(this);
+        ? this.#streams.inCompletionOrder(this.#autoRelease.received, decode)
+        : this.#streams.inOrder(decode);
+    try {
+      yield* throwIfFailedEmpty(this, results);
+    } catch (error) {
+      await this.checkRemoved();
+      this.#throwIfRemoved();
+      throw error;
+    }
   }
 
   async peek(from: number, max: number): Promise<Result[]> {
     checkItemRange(from, max);
-    const { items } = await this.#loadedSummary();
-    const { results } = await this.#reader().read(from, Math.min(items, from + max));
+    const summary = await this.#loadedSummary();
+    const range: Range = [from, Math.min(summary.items, from + max)];
+    const { results, missing } = await this.#reader().read(...range);
+    if (missing !== null && results.length === 0)
+      await throwIfRemoved(this.host.bus(), summary, [range], this.host.wall());
     return results;
   }
 
-  async reduced(options: ReduceOptions = {}): Promise<unknown> {
+  protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
     const { id, manifest } = await this.#loadedSummary();
     if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     const bus = this.host.bus();
@@ -328,12 +353,8 @@ export class JobHandle implements Job {
       bus,
       program,
       manifest.args,
-      await allValues(this, options.onProgress, this.encodedResults()),
+      await allValues(this, options.onProgress, this.stream({ encoded: true })),
     );
-  }
-
-  reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
-    return foldValues(this, step, initial);
   }
 
   async source(): ReturnType<Job['source']> {
@@ -432,7 +453,23 @@ export class JobHandle implements Job {
   async cancel(): Promise<void> {
     await this.#writeSetting({ cancelled: true });
     await this.#waitUntil(({ state }) => state === 'cancelled');
-    await settleUsage(this.host.bus(), this.#id());
+    await dropJob(this.host.bus(), this.#summary!, 'discarded');
+  }
+  async delete(): Promise<void> {
+    // Other stores may still have a job that this one has evicted.
+    const isOwnRemoved = this.isRemoved && this.submitter === this.host.bus().self.identity;
+    const summary = isOwnRemoved ? this.#summary! : await this.#requireSubmitter();
+    if (!hasEnded(summary)) await this.cancel();
+    await dropJob(this.host.bus(), summary, 'deleted');
+    this.#markRemoved(deletedReason);
+  }
+  async acknowledge(): Promise<void> {
+    if (this.#summary !== undefined) await this.#autoRelease.acknowledge();
+  }
+  async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
+    await this.#requireSubmitter();
+    checkRanges(ranges, this.#items);
+    await this.#autoRelease.release(ranges);
   }
   async move(index: number): Promise<boolean> {
     checkIndices([index]);
@@ -469,6 +506,7 @@ export class JobHandle implements Job {
   async close(): Promise<void> {
     await this.#requireSubmitter();
     await this.#appends.close();
+    await this.#autoRelease.markClosed();
   }
 
   async retry(indices?: readonly number[]): Promise<void> {
@@ -495,6 +533,9 @@ export class JobHandle implements Job {
           ? 'No item has failed.'
           : 'None of the listed items has finished yet.',
       );
+    const summary = await this.#requireSubmitter();
+    throwIfReleased(await findRelease(this.host.bus(), summary), ranges);
+    await this.#autoRelease.retain();
     // The ledger chooses the real number of the round.
     const round = 1;
     for (let at = 0; at < ranges.length; at += failedRangesMax)
@@ -527,6 +568,29 @@ export class JobHandle implements Job {
     if (claimed === this.#claimed) return;
     this.#claimed = claimed;
     this.#notify();
+  }
+
+  /** Called periodically. */
+  renewLease(): void {
+    if (this.#streams.isActive) this.#autoRelease.renewLease();
+  }
+
+  /** Call when the ledger no longer lists the job. */
+  async checkRemoved(): Promise<void> {
+    if (this.#summary === undefined || this.isRemoved) return;
+    const reason = await removalReason(this.host.bus(), this.#summary, this.host.wall());
+    if (reason !== '') this.#markRemoved(reason);
+  }
+
+  #markRemoved(reason: string): void {
+    if (!hasEnded(this.#summary!)) this.#summary = { ...this.#summary!, state: 'cancelled' };
+    this.#removalReason = reason;
+    this.#done.resolve(this.#summary!.state);
+    this.#notify();
+  }
+
+  #throwIfRemoved(): void {
+    if (this.isRemoved) throw new LullError('not-found', this.#removalReason);
   }
 
   async confirmUnloadable(): Promise<void> {
@@ -578,6 +642,7 @@ export class JobHandle implements Job {
   async #loadedSummary(): Promise<JobSummary> {
     if (!this.#isSubmitted) await Promise.race([this.ready, this.#runsEarly.promise]);
     while (this.#summary === undefined) await this.host.nextChange(refetchAfterMs);
+    this.#throwIfRemoved();
     return this.#summary;
   }
 
@@ -623,7 +688,11 @@ export class JobHandle implements Job {
     };
   }
 
-  #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+  async #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+    const missing = unreadable.map(({ range }) => range);
+    // A lease may have lapsed while this machine slept, but its caller still wants the results.
+    const wallMs = this.#autoRelease.isLeased ? 0 : this.host.wall();
+    await throwIfRemoved(this.host.bus(), this.#summary!, missing, wallMs);
     const before = this.#awaitsHolders;
     this.#awaitsHolders = unreadable.length > 0;
     if (this.#awaitsHolders !== before) this.#notify();

@@ -1,6 +1,7 @@
 // Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { jobTagOf } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
@@ -35,13 +36,18 @@ export class JobRegistry {
     this.#jobHost = {
       bus,
       now: () => host.clock.now(),
+      wall: () => host.clock.wall(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }) =>
+      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, items) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host);
           const put: PutSource = (source, settings) =>
-            uploads.put(source, { ...settings, transient, job: { owner: submitter, nonce } });
+            uploads.put(source, {
+              ...settings,
+              transient,
+              job: jobTagOf({ submitter, nonce }, items),
+            });
           const context = { bus: bus(), put, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
@@ -76,6 +82,7 @@ export class JobRegistry {
       void handle.refreshClaimed();
       void handle.checkClosable();
       void handle.confirmUnloadable();
+      handle.renewLease();
     }
     const watched = [...this.#handles.keys()].flatMap((id) => this.#summaries.get(id) ?? []);
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
@@ -119,8 +126,16 @@ export class JobRegistry {
   }
 
   replaceSummaries(summaries: readonly JobSummary[]): void {
+    const before = this.#summaries;
     this.#summaries = new Map(summaries.map((summary) => [summary.id, summary]));
+    for (const id of before.keys()) if (!this.#summaries.has(id)) void this.#forgetIfRemoved(id);
     this.#updateHandles();
+  }
+
+  async #forgetIfRemoved(id: JobId): Promise<void> {
+    const handle = this.#handles.get(id);
+    await handle?.checkRemoved();
+    if (handle?.isRemoved) this.#handles.delete(id);
   }
 
   /** Creates the handle of a job that has no id yet. */

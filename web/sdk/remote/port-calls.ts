@@ -38,6 +38,8 @@ export interface PortListener {
 }
 
 export interface CallOptions {
+  /** `close` lets the call finish. */
+  readonly lingers?: boolean;
   readonly job?: JobKey;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((done: number, all: number) => void) | undefined;
@@ -55,7 +57,13 @@ interface Batch {
   readonly over: boolean;
 }
 
+const lingerMsMax = 2_000;
+
 export class PortCalls {
+  #lingering = 0;
+  #closing:
+    | { readonly error: LullError; readonly timer: ReturnType<typeof setTimeout> }
+    | undefined;
   readonly #pending = new Map<number, PendingCall>();
   readonly #calls = callSemaphore(concurrentCallsMax);
   readonly #streams = callSemaphore(concurrentStreamsMax);
@@ -98,6 +106,8 @@ export class PortCalls {
         'not-built',
         `The site runs an older version of Lull, which has no ${method}().`,
       );
+    if (this.#closing !== undefined) throw this.#closing.error;
+    if (options.lingers) this.#lingering++;
     const release = await this.#calls.acquire();
     const id = this.#next++;
     const abort = () => this.#send({ t: 'abort', id });
@@ -108,6 +118,7 @@ export class PortCalls {
     } finally {
       signal?.removeEventListener('abort', abort);
       release();
+      if (options.lingers) this.#endLingering();
     }
   }
 
@@ -141,11 +152,24 @@ export class PortCalls {
     if (this.#endError === undefined) this.#send({ t: 'watch', job, on });
   }
 
+  /** Like `end`, but the port stays open for a moment if calls linger. */
+  close(error: LullError): void {
+    if (this.#lingering === 0 || this.#endError !== undefined) return this.end(error);
+    this.#closing ??= { error, timer: setTimeout(() => this.end(error), lingerMsMax) };
+    for (const [id, { options }] of this.#pending)
+      if (!options.lingers) this.#take(id)?.reject(error);
+  }
+
+  #endLingering(): void {
+    if (--this.#lingering === 0 && this.#closing !== undefined) this.end(this.#closing.error);
+  }
+
   /** Ends the connection. Idempotent. */
   end(error: LullError): void {
     if (this.#endError !== undefined) return;
     this.#endError = error;
     clearInterval(this.#ping);
+    clearTimeout(this.#closing?.timer);
     this.port.close();
     for (const { reject } of this.#pending.values()) reject(error);
     this.#pending.clear();
@@ -155,6 +179,7 @@ export class PortCalls {
   #request(id: number, message: ToHost, options: CallOptions = {}): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (this.#endError !== undefined) return reject(this.#endError);
+      if (this.#closing !== undefined && !options.lingers) return reject(this.#closing.error);
       this.#pending.set(id, { resolve, reject, options });
       try {
         this.port.postMessage(message);

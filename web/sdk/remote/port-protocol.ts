@@ -59,6 +59,8 @@ export const netMethods = [
   'find',
   'put',
   'get',
+  'deleteFile',
+  'storage',
   'usage',
   'host',
   'app',
@@ -79,6 +81,11 @@ export const laterMethods: readonly string[] = [
   'findJobs',
   'encoded-completed',
   'transient',
+  'delete',
+  'acknowledge',
+  'release',
+  'deleteFile',
+  'storage',
 ];
 
 /**

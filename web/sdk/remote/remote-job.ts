@@ -4,10 +4,19 @@ import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-metho
 import { descriptorOf } from '../../api/runtimes.ts';
 import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError } from '../errors.ts';
-import { allResults, allValues, foldValues } from '../results/collect.ts';
+import { allValues } from '../results/collect.ts';
+import { JobResults } from '../results/job-results.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { Inputs, Job, JobState, Progress, ReduceOptions, Result } from '../types.ts';
+import type {
+  Inputs,
+  Job,
+  JobState,
+  Progress,
+  ReduceOptions,
+  Result,
+  StreamOptions,
+} from '../types.ts';
 import type { JobKey, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
@@ -36,10 +45,13 @@ export interface RemoteJobHost {
   withInputs<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
 }
 
-// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
-export interface RemoteJob extends Omit<JobMethods, 'append'> {}
+/** A program may exit without waiting for these, which must still free its job. */
+const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
-export class RemoteJob implements Job {
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
+export interface RemoteJob extends Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
+
+export class RemoteJob extends JobResults implements Job {
   static {
     for (const method of Object.keys(jobMethods) as JobMethod[]) {
       if (method in this.prototype) continue;
@@ -60,7 +72,8 @@ export class RemoteJob implements Job {
 
   #snapshot: JobSnapshot;
   readonly args: unknown;
-  defaultOrder: ResultOrder = 'input';
+  /** Whether results in input order leave Python values encoded by default. */
+  isEncoded = false;
   /** Sees appended items before they are sent. */
   checkItems: ((items: unknown) => void) | undefined;
   readonly #listeners = new Listeners();
@@ -74,6 +87,7 @@ export class RemoteJob implements Job {
     private readonly host: RemoteJobHost,
     snapshot: JobSnapshot,
   ) {
+    super();
     this.#snapshot = snapshot;
     this.args = snapshot.args;
     // Callers need not handle this rejection.
@@ -136,43 +150,34 @@ export class RemoteJob implements Job {
     this.update({ ...this.#snapshot, state: 'failed', reason: error.message });
   }
 
-  [Symbol.asyncIterator](): AsyncGenerator<Result, void> {
-    const results = this.#results(this.defaultOrder);
+  stream({ order, encoded }: StreamOptions = {}): AsyncGenerator<Result, void> {
+    if (encoded) {
+      // An older site has only input order.
+      const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');
+      return this.#results(asCompleted ? 'encoded-completed' : 'encoded');
+    }
+    if (order === 'completed') return this.#results(order);
+    const results = this.#results(this.isEncoded ? 'encoded' : 'input');
     return isLegacyTerminal() ? withoutGaps(results) : results;
   }
 
-  asCompleted(): AsyncGenerator<Result, void> {
-    return this.#results('completed');
-  }
-
-  /** An older site has only input order. */
-  encodedResults(order?: 'input' | 'completed'): AsyncGenerator<Result, void> {
-    return this.#results(
-      order === 'completed' && this.host.calls.supports('encoded-completed')
-        ? 'encoded-completed'
-        : 'encoded',
-    );
-  }
-
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
-    await this.#announced();
+    if (!this.#isAnnounced) await this.ready;
     yield* this.host.calls.results(this.key, order);
   }
 
-  results(): Promise<Result[]> {
-    return allResults(this);
+  /** An older site keeps everything, and an older command line reads ahead of its output. */
+  async acknowledge(): Promise<void> {
+    if (this.host.calls.supports('acknowledge') && !isLegacyTerminal())
+      await this.#call('acknowledge');
   }
 
-  values(): Promise<unknown[]> {
-    return allValues(this);
-  }
-
-  reduce<A>(step: (before: A, value: unknown, index: number) => A, initial: A): Promise<A> {
-    return foldValues(this, step, initial);
+  async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
+    if (this.host.calls.supports('release')) await this.#call('release', ranges);
   }
 
   /** The step runs on the caller's side, because the site's frame runs nothing. */
-  async reduced(options: ReduceOptions = {}): Promise<unknown> {
+  protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
     await this.ready;
     const { runtime, reduce, reduceSeed } = await this.source();
     if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
@@ -180,7 +185,8 @@ export class RemoteJob implements Job {
       throw badInput(
         'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
       );
-    return this.host.runReduce(this, reduce, await allValues(this, options.onProgress), reduceSeed);
+    const values = await allValues(this, options.onProgress, this.stream());
+    return this.host.runReduce(this, reduce, values, reduceSeed);
   }
 
   async append(inputs: Inputs | readonly unknown[]): Promise<number> {
@@ -189,7 +195,7 @@ export class RemoteJob implements Job {
       : (inputs as Inputs);
     this.checkItems?.((raw as { items?: unknown } | undefined)?.items);
     // Waiting lists would otherwise take every slot, and leave none for the job's own input.
-    await this.#announced();
+    if (!this.#isAnnounced) await this.ready;
     return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);
   }
 
@@ -216,13 +222,16 @@ export class RemoteJob implements Job {
     this.ready.then(report, () => undefined);
   }
 
-  /** A job that runs during its upload can be used before it is ready. @throws if submission failed */
-  async #announced(): Promise<void> {
-    if (this.id === '' || this.state === 'failed') await this.ready;
+  /** A job that runs during its upload can be used before it is ready. */
+  get #isAnnounced(): boolean {
+    return this.id !== '' && this.state !== 'failed';
   }
 
   async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {
-    await this.#announced();
-    return this.host.calls.call(method, args, { job: this.key });
+    if (!this.#isAnnounced) await this.ready;
+    return this.host.calls.call(method, args, {
+      job: this.key,
+      lingers: freeingMethods.has(method),
+    });
   }
 }

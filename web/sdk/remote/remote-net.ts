@@ -19,6 +19,7 @@ import type {
   Metrics,
   ObjectRef,
   PeerInfo,
+  StorageUse,
 } from '../types.ts';
 import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
@@ -33,6 +34,14 @@ import { Preflight, type OuterNames } from '../functions/preflight.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
+
+const pageClock = {
+  wall: () => Date.now(),
+  after(ms: number, run: () => void) {
+    const timer = setTimeout(run, ms);
+    return () => clearTimeout(timer);
+  },
+};
 
 export interface Connection {
   readonly net: Net;
@@ -176,6 +185,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await up;
       // An older site would refuse the option, and its jobs are merely slower.
       if (!calls.supports('transient')) delete plain.transient;
+      if (!calls.supports('release')) delete plain.autoRelease;
       if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
       await hooks.beforeStart?.(spec);
       throwIfAborted(signal);
@@ -229,11 +239,11 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       ),
     ...jobStarters(begin),
     wrap: ((fn, options) =>
-      wrap(net.map, preflight, Date.now, fn as () => unknown, options)) as Lull['wrap'],
+      wrap(net.map, preflight, pageClock, fn as () => unknown, options)) as Lull['wrap'],
     async submit(raw) {
       const { spec, encodedResults } = legacyOptions(submitSpec(raw));
       const job = begin(spec);
-      if (encodedResults) job.defaultOrder = 'encoded';
+      if (encodedResults) job.isEncoded = true;
       await job.ready;
       return job;
     },
@@ -244,7 +254,11 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await (calls.supports('findJobs') ? calls.call('findJobs', []) : calls.call('usage', [{}]));
       return net.jobs();
     },
-    job: (id) => byId.get(id),
+    job(id) {
+      const job = byId.get(id);
+      // An own job that is no longer listed may have been deleted.
+      return job?.submitter !== self?.identity || ids.includes(id) ? job : undefined;
+    },
     async find(id) {
       await up;
       return jobOf((await calls.call('find', [id])) as JobSnapshot);
@@ -263,6 +277,14 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await up;
       return (await calls.call('get', [ref], { signal, onProgress })) as Blob;
     },
+    async deleteFile(ref) {
+      await up;
+      await calls.call('deleteFile', [ref]);
+    },
+    async storage() {
+      await up;
+      return (await calls.call('storage', [])) as StorageUse;
+    },
     async usage(options = {}) {
       await up;
       return (await calls.call('usage', [options])) as Usage;
@@ -278,7 +300,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       return (await calls.call('exportIdentity', [])) as string;
     },
     close: () =>
-      end(new LullError('aborted', 'The connection was closed by close(). Call connect() again.')),
+      calls.close(
+        new LullError('aborted', 'The connection was closed by close(). Call connect() again.'),
+      ),
   };
   return { net, up, end };
 }

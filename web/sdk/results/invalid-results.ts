@@ -30,5 +30,5 @@ export async function recomputeInvalid(
     if (!(await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body })).ok)
       return false;
   }
-  return openRound(bus, job.id, union(invalid.map(({ range }) => range)));
+  return openRound(bus, job, union(invalid.map(({ range }) => range)));
 }

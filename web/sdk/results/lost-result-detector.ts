@@ -66,7 +66,7 @@ export class LostResults {
         lost[0]!,
         "It cannot be computed again, because the job's code or input is offline too.",
       );
-    else if (!(await openRound(bus, job.id, ranges)))
+    else if (!(await openRound(bus, job, ranges)))
       this.#giveUpEventually(lost[0]!, 'The ledger did not accept a request to compute it again.');
   }
 

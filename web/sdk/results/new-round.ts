@@ -1,6 +1,6 @@
 // Lets a submitter have items computed again (rule 6).
 import { hull } from '../../kernel/lib/collections/range-list.ts';
-import type { IdentityId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
+import type { IdentityId, ObjectId } from '../../kernel/lib/ids.ts';
 import { slowTransferMsMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
@@ -9,20 +9,22 @@ import { membershipContract } from '../../kernel/protocol/contracts/membership.t
 import { sharedFilesOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { failedRangesMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../kernel/service.ts';
+import { retainJob } from '../release/releases.ts';
 
 /** Resolves to whether it was recorded. Ranges beyond the limit of one event are left for later. */
 export async function openRound(
   bus: Bus,
-  job: JobId,
+  job: JobSummary,
   ranges: readonly [number, number][],
 ): Promise<boolean> {
+  await retainJob(bus, job);
   // The ledger chooses the version and the round.
   const body = {
     kind: 'setting' as const,
     version: 1,
     round: { round: 1, ranges: ranges.slice(0, failedRangesMax) },
   };
-  return (await bus.ask(ledgerContract, 'events', 'create', { job, body })).ok;
+  return (await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body })).ok;
 }
 
 /** Whether another tab in this group or a neighbouring one could compute now. */

@@ -36,6 +36,10 @@ export class ResultStreams {
 
   constructor(private readonly job: StreamedJob) {}
 
+  get isActive(): boolean {
+    return this.#buffers.size > 0;
+  }
+
   /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
     for (const [, end] of ranges) this.#itemsMin = Math.max(this.#itemsMin, end);
@@ -80,11 +84,15 @@ export class ResultStreams {
     }
   }
 
-  async *inCompletionOrder(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
+  async *inCompletionOrder(
+    skipped: readonly Span[],
+    decode?: (bytes: Uint8Array) => unknown,
+  ): AsyncGenerator<Result, void> {
     const { job } = this;
     // Tracked by item, because spans are split and merged as they are accepted or as later results
     // arrive.
     const yielded = new RangeSet();
+    for (const range of skipped) yielded.add(...range);
     const decisions = new DecisionBuffer(this.#buffers);
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
       for (const range of ranges) {

@@ -25,7 +25,7 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
     name: spec.name.trim(),
     ...(open && { open }),
     ...(spec.transient === true && { transient: true }),
-    ...(spec.expiresAt === undefined && { autoRelease: true }),
+    ...((spec.autoRelease ?? spec.expiresAt === undefined) && { autoRelease: true }),
     runtime,
     redundancy: redundancyOf(spec, files),
     priority: spec.priority ?? 0,

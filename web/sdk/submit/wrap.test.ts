@@ -23,7 +23,12 @@ class Jobs {
   }) as unknown as Lull['map'];
 
   wrap(fn: (...args: never[]) => unknown) {
-    return wrap(this.map, new Preflight(), () => this.now, fn);
+    return wrap(
+      this.map,
+      new Preflight(),
+      { wall: () => this.now, after: () => () => undefined },
+      fn,
+    );
   }
 }
 
@@ -60,6 +65,8 @@ class OpenJob {
 
   // Results arrive before the append is acknowledged.
   append = async (inputs: Inputs) => this.take(inputs);
+
+  async release() {}
 
   async close() {
     this.open = false;

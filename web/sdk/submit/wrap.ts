@@ -4,6 +4,9 @@
 //
 // The jobs are transient, so a call waits for messages, never for the disk or a timer.
 import { appendsPerJobMax } from '../../kernel/limits.ts';
+import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
+import type { Clock } from '../../kernel/platform.ts';
+import { CallReceipts } from '../release/call-receipts.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
@@ -18,8 +21,13 @@ const appendsMax = appendsPerJobMax / 4;
 const callsMax = 100_000;
 /** Only this page reads the results, so the jobs expire sooner than the default. */
 const lifeMs = 24 * 3_600_000;
+/** The input of an append is freed only when all of its calls have returned. */
+const batchBytesMax = 4 * 2 ** 20;
+/** Input that donors have no room for stays in this tab's store, so further calls wait. */
+const bytesInFlightMax = 256 * 2 ** 20;
 
 interface Call {
+  readonly bytes: number;
   readonly args: readonly unknown[];
   resolve(value: unknown): void;
   reject(error: unknown): void;
@@ -31,6 +39,7 @@ type CodeFor = (items: readonly (readonly unknown[])[]) => Promise<string>;
 /** One job and its calls. */
 interface CallJob {
   readonly job: Job;
+  readonly receipts: CallReceipts;
   readonly calls: Map<number, Call>;
   /** Results that arrived before their append was acknowledged. */
   readonly early: Map<number, Result>;
@@ -44,7 +53,7 @@ interface CallJob {
 export function wrap(
   map: Lull['map'],
   preflight: Preflight,
-  now: () => number,
+  clock: Pick<Clock, 'wall' | 'after'>,
   fn: (...args: never[]) => unknown,
   options?: WrapOptions,
 ): Wrapped<unknown[], unknown> {
@@ -63,9 +72,10 @@ export function wrap(
     return code!;
   };
   preflight.checkValues(options?.args);
-  const calls = new CallBatcher(map, now, codeFor, {
+  const calls = new CallBatcher(map, clock, codeFor, {
     name: fn.name || 'wrap',
     transient: true,
+    autoRelease: options?.expiresAt === undefined,
     ...options,
   });
   return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
@@ -74,6 +84,8 @@ export function wrap(
 class CallBatcher {
   #waiting: Call[] = [];
   #sending = false;
+  #bytesInFlight = 0;
+  #onRoom: () => void = () => undefined;
   #current: CallJob | undefined;
   #endError: LullError | undefined;
   #closing: Promise<void> | undefined;
@@ -81,19 +93,24 @@ class CallBatcher {
 
   constructor(
     private readonly map: Lull['map'],
-    private readonly now: () => number,
+    private readonly clock: Pick<Clock, 'wall' | 'after'>,
     private readonly codeFor: CodeFor,
     private readonly options: Partial<JobSpec>,
   ) {}
 
   call(args: readonly unknown[]): Promise<unknown> {
+    if (this.#endError !== undefined) return Promise.reject(this.#endError);
+    // The limit also ends the estimate of a cyclic value.
+    const bytes = estimateBytes(args, 4 * batchBytesMax);
     return new Promise((resolve, reject) => {
-      if (this.#endError !== undefined) return reject(this.#endError);
-      this.#waiting.push({ args, resolve, reject });
+      this.#waiting.push({ bytes, args, resolve, reject });
       if (this.#sending) return;
       this.#sending = true;
       // Batch the calls made in the same tick.
       queueMicrotask(() => void this.#send());
+    }).finally(() => {
+      this.#bytesInFlight -= bytes;
+      this.#onRoom();
     });
   }
 
@@ -105,14 +122,17 @@ class CallBatcher {
     );
     return (this.#closing ??= (async () => {
       if (this.#sending) await new Promise<void>((resolve) => (this.#idle = resolve));
+      this.#current?.receipts.flush();
       await this.#current?.job.close();
     })());
   }
 
   async #send(): Promise<void> {
     while (this.#waiting.length > 0) {
+      while (this.#bytesInFlight >= bytesInFlightMax)
+        await new Promise<void>((resolve) => (this.#onRoom = resolve));
       await bisectOnError(
-        this.#waiting.splice(0, callsMax),
+        this.#takeBatch(),
         (calls) => this.#submit(calls),
         ({ reject }, error) => reject(error),
       );
@@ -121,7 +141,16 @@ class CallBatcher {
     this.#idle();
   }
 
+  #takeBatch(): Call[] {
+    let [count, bytes] = [0, 0];
+    while (count < Math.min(this.#waiting.length, callsMax) && bytes < batchBytesMax)
+      bytes += this.#waiting[count++]!.bytes;
+    this.#bytesInFlight += bytes;
+    return this.#waiting.splice(0, count);
+  }
+
   async #submit(calls: readonly Call[]): Promise<void> {
+    if (this.#endError?.code === 'storage') throw this.#endError;
     const items = calls.map(({ args }) => args);
     const code = await this.codeFor(items);
     const callJob = this.#current;
@@ -130,7 +159,7 @@ class CallBatcher {
       callJob.job.open &&
       callJob.appends < appendsMax &&
       callJob.taken + calls.length <= callsMax &&
-      this.now() < callJob.until
+      this.clock.wall() < callJob.until
     ) {
       callJob.appends++;
       callJob.taken += calls.length;
@@ -140,17 +169,20 @@ class CallBatcher {
     // The old job ends once its pending calls have finished.
     void callJob?.job.close().catch(() => undefined);
     this.#current = undefined;
-    const expiresAt = this.options.expiresAt ?? new Date(this.now() + lifeMs);
+    const expiresAt = this.options.expiresAt ?? new Date(this.clock.wall() + lifeMs);
     const job = this.map(code, { items }, { ...this.options, expiresAt, open: true });
     const next: CallJob = {
       job,
+      receipts: new CallReceipts(job, this.clock),
       calls: new Map(),
       early: new Map(),
-      until: (this.now() + expiresAt.getTime()) / 2,
+      until: (this.clock.wall() + expiresAt.getTime()) / 2,
       appends: 0,
       taken: calls.length,
     };
     await job.ready;
+    // Takes the lease.
+    next.receipts.flush();
     this.#current = next;
     this.#expect(next, 0, calls);
     void this.#read(next);
@@ -162,7 +194,7 @@ class CallBatcher {
       if (result === undefined) callJob.calls.set(first + i, call);
       else {
         callJob.early.delete(first + i);
-        settle(call, result);
+        settle(callJob, call, result);
       }
     }
   }
@@ -176,18 +208,23 @@ class CallBatcher {
         const call = calls.get(result.index);
         calls.delete(result.index);
         if (call === undefined) early.set(result.index, result);
-        else settle(call, result);
+        else settle(callJob, call, result);
       }
     } catch (error) {
       reason = error;
     }
-    if (job.state !== 'done') this.#endError ??= jobEndedError(job);
+    if (reason instanceof LullError && reason.code === 'storage') {
+      this.#endError ??= reason;
+      await job.cancel().catch(() => undefined);
+    } else if (job.state === 'done') callJob.receipts.flush();
+    else this.#endError ??= jobEndedError(job);
     for (const call of calls.values()) call.reject(reason ?? this.#endError);
     calls.clear();
   }
 }
 
-function settle(call: Call, result: Result): void {
+function settle({ receipts }: CallJob, call: Call, result: Result): void {
+  receipts.add(result.index);
   if (!('error' in result)) return call.resolve(result.value);
   const error = new ItemError(result.index, result.error);
   // The caller knows which call it was, so the message need not name the item.

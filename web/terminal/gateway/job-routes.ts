@@ -40,6 +40,12 @@ const resultsQuery = {
     default: 'on',
     description: 'For csv. off: no apostrophe before text that a spreadsheet would evaluate.',
   },
+  acknowledge: {
+    enum: ['on', 'off'],
+    default: 'on',
+    description:
+      'on: once all results are sent, the job may make room. off: only after POST /jobs/{id}/acknowledge.',
+  },
   order: {
     enum: ['input', 'completed'],
     default: 'input',
@@ -97,8 +103,11 @@ function streamResults(
     formulaGuard: query['formulaGuard'] !== 'off',
   };
   async function* chunks(): AsyncGenerator<ResultChunk> {
-    yield* chunksOf(new FormattedResultStream(job, form, options), signal, onRead);
+    const formatted = new FormattedResultStream(job, form, options);
+    yield* chunksOf(formatted, signal, onRead);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
+    if (query['acknowledge'] !== 'off' && !formatted.hasOmissions)
+      exchange.acknowledgeWhenSent(job);
   }
   setJobHeaders(exchange, job.id);
   return exchange.stream(withAttachments ? attachmentsType : forms[form], chunks());
@@ -112,6 +121,10 @@ async function streamAttached(job: Job, exchange: RequestContext): Promise<void>
   let delivered = 0;
   try {
     await streamResults(job, exchange, (count) => (delivered += count));
+  } catch (error) {
+    // The client's calls fail with this error, so nobody would read their results.
+    if (error instanceof LullError && error.code === 'storage') await job.cancel();
+    throw error;
   } finally {
     if (exchange.signal.aborted && !hasEnded(job)) {
       if (delivered < job.progress.items) await job.cancel();
@@ -181,6 +194,16 @@ export const jobRoutes: readonly GatewayRoute[] = [
     handle: async ({ net, job }) => jobStatusReportOf(await job(), net),
   },
   {
+    method: 'delete',
+    path: '/jobs/{id}',
+    summary: 'Deletes a job with its input and results',
+    responses: json(object({}, [])),
+    async handle({ job }) {
+      await (await job()).delete();
+      return {};
+    },
+  },
+  {
     method: 'get',
     path: '/jobs/{id}/results',
     summary: "Streams a job's results as they arrive",
@@ -223,8 +246,12 @@ export const jobRoutes: readonly GatewayRoute[] = [
     path: '/jobs/{id}/reduced',
     summary: "Returns the result of a job's reduce step, once the job is done",
     responses: json(anything('Any value.')),
-    handle: async ({ job, write }) =>
-      write('application/json', (await toJsonLine(await (await job()).reduced())).trimEnd()),
+    async handle(exchange) {
+      const job = await exchange.job();
+      const line = await toJsonLine(await job.reduced({ acknowledge: false }));
+      exchange.acknowledgeWhenSent(job);
+      exchange.write('application/json', line.trimEnd());
+    },
   },
   {
     method: 'get',
@@ -258,6 +285,18 @@ export const jobRoutes: readonly GatewayRoute[] = [
         exchange.net.encodedValues === true &&
         descriptorOf((await job.source()).runtime).values === 'python';
       return job.append((isPython ? parsePythonItems(body, attachments) : undefined) ?? inputs);
+    },
+  },
+  {
+    method: 'post',
+    path: '/jobs/{id}/acknowledge',
+    summary: 'Confirms that you have all results, so that the job may make room',
+    status: 202,
+    responses: json(object({}, [])),
+    async handle({ job }) {
+      // A loop of small jobs need not wait for the stores.
+      (await job()).acknowledge().catch(() => undefined);
+      return {};
     },
   },
   ...methodRoutes<Job>(jobMethods, {

@@ -27,6 +27,8 @@ export interface RequestContext {
   readonly address: string;
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
+  /** Acknowledges the job if the whole response is sent before the client disconnects. */
+  readonly acknowledgeWhenSent: (job: Job) => void;
   /** The gateway finishes `work` before it exits with the program that started it. */
   readonly delayExit: (work: Promise<unknown>) => void;
   readonly header: (name: string, value: string) => void;
@@ -37,7 +39,7 @@ export interface RequestContext {
 }
 
 export interface GatewayRoute {
-  readonly method: 'get' | 'post';
+  readonly method: 'get' | 'post' | 'delete';
   /** In OpenAPI syntax. */
   readonly path: string;
   readonly summary: string;

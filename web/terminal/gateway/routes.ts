@@ -3,7 +3,7 @@ import { countOtherPeers } from '../output/job-status.ts';
 import { appRoutes } from './app-routes.ts';
 import { jobRoutes, setJobHeaders } from './job-routes.ts';
 import { json, type GatewayRoute } from './route.ts';
-import { list, text, type GatewayNetworkInfo } from './schemas.ts';
+import { list, object, text, type GatewayNetworkInfo } from './schemas.ts';
 import { handleSoapRequest, soapType } from './soap.ts';
 import { wsdl } from './wsdl.ts';
 
@@ -27,6 +27,7 @@ export const routes: readonly GatewayRoute[] = [
         attachedFiles: true,
         attachedItems: true,
         transientJobs: true,
+        releases: true,
         embedded,
         ...about,
       };
@@ -70,6 +71,26 @@ export const routes: readonly GatewayRoute[] = [
     },
   },
   {
+    method: 'delete',
+    path: '/objects/{id}',
+    summary: 'Deletes a stored file, unless a job or an app uses it',
+    responses: json(object({}, [])),
+    async handle({ net, id }) {
+      await net.deleteFile(id);
+      return {};
+    },
+  },
+  {
+    method: 'get',
+    path: '/storage',
+    summary: 'Returns what the jobs and files of this identity occupy',
+    responses: json('Storage'),
+    async handle({ net }) {
+      await net.findJobs();
+      return net.storage();
+    },
+  },
+  {
     method: 'get',
     path: '/python-packages/{id}',
     summary: 'Checks whether the site can supply the named Python package',
@@ -94,7 +115,10 @@ export const routes: readonly GatewayRoute[] = [
       const response = await handleSoapRequest(await exchange.body().text(), (spec) =>
         exchange.net.submit(spec),
       );
-      if (response.job !== undefined) setJobHeaders(exchange, response.job);
+      if (response.job !== undefined) {
+        setJobHeaders(exchange, response.job.id);
+        exchange.acknowledgeWhenSent(response.job);
+      }
       exchange.write(response.type ?? soapType, response.text, response.status);
     },
   },

@@ -8,7 +8,14 @@ import * as api from '../../api/data.ts';
 import { jobOptions } from '../../api/job-spec.ts';
 import { date, type Options } from '../../api/option.ts';
 import type { AppInfo } from '../../sdk/app-types.ts';
-import type { MemberStanding, ObjectRef, Progress, Result, Standing } from '../../sdk/types.ts';
+import type {
+  MemberStanding,
+  ObjectRef,
+  Progress,
+  Result,
+  Standing,
+  StorageUse,
+} from '../../sdk/types.ts';
 import { tableOptionsEntries } from '../../text/table/options-schema.ts';
 import type { JobStatusReport } from '../output/job-status.ts';
 import type { GatewayInfo } from './gateway-info.ts';
@@ -23,6 +30,7 @@ export interface GatewayNetworkInfo extends GatewayInfo {
   readonly attachedFiles: boolean;
   readonly attachedItems: boolean;
   readonly transientJobs: boolean;
+  readonly releases: boolean;
   readonly embedded: boolean;
 }
 
@@ -116,6 +124,18 @@ const data: Schema = {
     object({ $file: text('base64'), name: text(), type: text() }, ['$file', 'name']),
     { $ref: '#/components/schemas/ObjectRef' },
   ],
+};
+
+const storedFile: PropertiesOf<StorageUse['files'][number]> = {
+  ref: { $ref: '#/components/schemas/ObjectRef' },
+  expiresAt: { type: 'number', description: 'In ms since 1970.' },
+  bytes: integer('With all copies.'),
+};
+
+const storage: PropertiesOf<StorageUse> = {
+  bytes: integer('The total, with all copies.'),
+  jobs: { type: 'object', additionalProperties: integer(), description: 'Bytes by job id.' },
+  files: list(object(storedFile, Object.keys(storedFile))),
 };
 
 /** The JSON representations of types that JSON lacks. */
@@ -251,6 +271,7 @@ const network: PropertiesOf<GatewayNetworkInfo> = {
   attachedFiles: { type: 'boolean', description: 'Shared files can follow a job in its request.' },
   attachedItems: { type: 'boolean', description: 'So can the bytes and files in its items.' },
   transientJobs: { type: 'boolean', description: 'Jobs take the option `transient`.' },
+  releases: flag('Jobs can be acknowledged, released and deleted.'),
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),
@@ -303,6 +324,7 @@ export const schemas = {
     oneOf: [{ required: ['value'] }, { required: ['error'] }],
   },
   ObjectRef: object(objectRef, ['object', 'size', 'name', 'type']),
+  Storage: object(storage, Object.keys(storage)),
   Standing: object(
     standing,
     Object.keys(standing).filter((name) => name !== 'journeys' && name !== 'homeGroup'),

@@ -26,6 +26,8 @@ const complete: readonly Result[] = [
 ];
 
 const about = { network: null, attached: false };
+/** A SOAP call fails if any item does. */
+const successful = [0, 1, 2].map((index) => valueAt(index, 1));
 let results = complete;
 let server: Server;
 let url: string;
@@ -100,7 +102,6 @@ const { net, calls } = fakeNet(
     }),
     findings: async () => [],
     reduced: async () => ({ sum: 3 }),
-    values: async () => [1],
     append: async () => 2,
     move: async () => true,
   },
@@ -110,6 +111,8 @@ const { net, calls } = fakeNet(
     findApps: async () => [app],
     get: async () => new Blob(['data']),
     jobs: () => [{ state: 'uploading', reason: 'Uploading a job.' } as Job],
+    deleteFile: nothing,
+    storage: async () => ({ bytes: 5, jobs: { [id]: 5 }, files: [] }),
     hasPythonPackage: async () => true,
     async put(data, options) {
       stored = [await (data as Blob).text(), options];
@@ -159,6 +162,7 @@ describe('/openapi.json', () => {
       shared: { 'a.txt': 'a' },
     },
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
+    '/jobs/{id}/release': [[0, 1]],
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,
     '/jobs/{id}/layers': [{ kind: 'meter' }],
@@ -190,9 +194,11 @@ describe('/openapi.json', () => {
         errors: true,
       });
     };
+    onTestFinished(() => void (results = complete));
     let tried = 0;
     for (const [path, operations] of Object.entries(description.paths))
       for (const [method, { requestBody, responses }] of Object.entries(operations)) {
+        results = path === '/soap' ? successful : complete;
         const given = bodies[path];
         const inJson = (requestBody?.content as Record<string, { schema: object }> | undefined)?.[
           'application/json'
@@ -256,6 +262,15 @@ describe('authentication', () => {
 });
 
 describe('requests', () => {
+  test('results are acknowledged once they are sent, unless the client does that itself', async () => {
+    const acknowledge = vi.spyOn(net.job(id)!, 'acknowledge');
+    for (const path of ['results?acknowledge=off', 'logs'])
+      await (await ask(`/jobs/${id}/${path}`)).text();
+    expect(acknowledge).not.toHaveBeenCalled();
+    await (await ask(`/jobs/${id}/results`)).text();
+    await vi.waitFor(() => expect(acknowledge).toHaveBeenCalledOnce());
+  });
+
   test('an upload is listed while it runs', async () => {
     const listed = async () => (await ask('/uploads')).json();
     let meanwhile: unknown;
@@ -301,10 +316,10 @@ describe('requests', () => {
       '/jobs?from=1',
       400,
       'bad-input',
-      'Unknown query parameter "from": this route takes only form, formulaGuard and order.',
+      'Unknown query parameter "from": this route takes only form, formulaGuard, acknowledge and order.',
     ],
     ['/job', 404, 'not-found', 'No route for POST /job: see /openapi.json.'],
-    [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET.`],
+    [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET and DELETE.`],
     [
       `/jobs/${id}/priority`,
       400,
@@ -324,6 +339,8 @@ describe('SOAP', () => {
   ];
 
   test('a mandatory header block is refused, unless it is meant for another role', async () => {
+    results = successful;
+    onTestFinished(() => void (results = complete));
     const block = (more: string) =>
       soapCall(`<t:Transaction xmlns:t="urn:t" env:mustUnderstand="true" ${more}/>`);
     expect(await faultOf(await post('/soap', block('')))).toEqual([500, 'env:MustUnderstand']);

@@ -141,6 +141,11 @@ async function handleRequest(
       accepts: (...types) => request.accepts(types),
       address,
       signal: disconnected.signal,
+      acknowledgeWhenSent: (job) =>
+        response.once('finish', () => {
+          if (!request.socket.errored && !disconnected.signal.aborted)
+            job.acknowledge().catch(() => undefined);
+        }),
       header: (name, content) => void response.setHeader(name, content),
       write: (as, text, status = 200) => void response.status(status).type(as).send(text),
       stream: (as, chunks) => streamResponse(as, chunks, response, disconnected.signal),

@@ -1,5 +1,6 @@
 // The gateway's SOAP 1.2 endpoint: one operation, `map`, described in wsdl.ts. Files are passed by
 // reference.
+import { allValues } from '../../sdk/results/collect.ts';
 import {
   child,
   envelope,
@@ -19,7 +20,7 @@ export interface SoapResponse {
   /** The HTTP status. */
   readonly status: number;
   readonly text: string;
-  readonly job?: string;
+  readonly job?: Job;
   /** The media type, if it is not SOAP 1.2's. */
   readonly type?: string;
 }
@@ -42,11 +43,13 @@ export async function handleSoapRequest(
     const mandatory = header.filter(isMandatory);
     if (mandatory.length > 0) return notUnderstood(mandatory);
     const job = await submit(jobOf(body));
-    const values = await Promise.all((await job.values()).map((value) => toJsonLine(value)));
+    const values = await Promise.all(
+      (await allValues(job, undefined, job.stream())).map((value) => toJsonLine(value)),
+    );
     const elements = values.map((value) => `<value>${escapeXml(value.trimEnd())}</value>`).join('');
     return {
       status: 200,
-      job: job.id,
+      job,
       text: envelope('', `<mapResponse xmlns="${serviceNamespace}">${elements}</mapResponse>`),
     };
   } catch (error) {

@@ -63,6 +63,19 @@ async function mapped(
 }
 
 test.each([
+  [Infinity, true],
+  [0, false],
+])(
+  'with an output that takes %d writes, the results are acknowledged: %s',
+  async (takes, expected) => {
+    let isAcknowledged = false;
+    const fake = fakeNet(trickle, { acknowledge: async () => void (isAcknowledged = true) });
+    await mapped(takes, new OutputError('The disk is full.', false), [], fake);
+    expect(isAcknowledged).toBe(expected);
+  },
+);
+
+test.each([
   [
     '--name x --priority=-3 --failures-max 2 --seed 007',
     { name: 'x', priority: -3, failuresMax: 2, seed: '007' },

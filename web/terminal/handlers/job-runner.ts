@@ -334,14 +334,17 @@ class JobRunner {
   async #collect(job: Job, submission?: PreparedSubmission): Promise<number> {
     const writing = this.#withProgress(job, () => this.#writeResults(job, submission));
     this.#collecting = writing;
-    const { isComplete, failures } = await writing;
+    const { isComplete, hasOmissions, failures } = await writing;
     const { state, reason } = job;
     if (this.context.signal.aborted) return exitCodes.failed;
     if (state !== 'done') this.#report(reason || `The job is ${state}.`);
     else if (failures > 0) this.#report(`${failures} ${failures === 1 ? 'item' : 'items'} failed.`);
-    if (state !== 'done' || failures > 0 || !isComplete) return exitCodes.failed;
-    if (this.#reduces) await this.#write(await toJsonLine(await job.reduced()));
-    return exitCodes.success;
+    if (state !== 'done' || !isComplete || (this.#reduces && failures > 0)) return exitCodes.failed;
+    if (this.#reduces)
+      await this.#write(await toJsonLine(await job.reduced({ acknowledge: false })));
+    // Closing the connection waits for this.
+    if (!hasOmissions) job.acknowledge().catch(() => undefined);
+    return failures > 0 ? exitCodes.failed : exitCodes.success;
   }
 
   async #writeResults(job: Job, submission: PreparedSubmission | undefined) {
@@ -391,6 +394,7 @@ class JobRunner {
     }
     return {
       isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items),
+      hasOmissions: results.hasOmissions,
       failures: report.failures,
     };
   }

@@ -8,7 +8,7 @@ import { FormattedResultStream, type ResultFormat } from './formatted-result-str
 async function printed(form: ResultFormat, input: unknown, value: unknown, withFiles = false) {
   const job = {
     inputs: async () => [input, input],
-    async *[Symbol.asyncIterator]() {
+    async *stream() {
       for (const index of [0, 1]) yield { index, value };
     },
   };

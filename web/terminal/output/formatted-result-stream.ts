@@ -120,6 +120,11 @@ export class FormattedResultStream {
     }
   }
 
+  /** Whether the output lacks something that a second reading could get, such as files. */
+  get hasOmissions(): boolean {
+    return this.#omissions.size > 0;
+  }
+
   async #take(): Promise<ResultBatch> {
     while (
       this.#chunks.length === 0 &&
@@ -160,12 +165,9 @@ export class FormattedResultStream {
     const { asCompleted = false, withFiles = false, saveOutputs, stopWaiting } = this.options;
     let next = 0;
     const order = asCompleted ? 'completed' : 'input';
+    const encoded = this.form === 'encoded';
     const source =
-      this.form === 'encoded'
-        ? job.encodedResults(order)
-        : asCompleted
-          ? job.asCompleted()
-          : inInputOrder(job, stopWaiting);
+      encoded || asCompleted ? job.stream({ order, encoded }) : inInputOrder(job, stopWaiting);
     for await (const received of source) {
       const result = saveOutputs ? await saveOutputs(received) : received;
       if ('value' in result && splitEffects(result.value).length > 1)
@@ -284,7 +286,7 @@ async function* inInputOrder(
   job: Job,
   stopWaiting = new AbortController().signal,
 ): AsyncGenerator<Result, void> {
-  const live = job[Symbol.asyncIterator]();
+  const live = job.stream()[Symbol.asyncIterator]();
   let interrupt: (() => void) | undefined;
   stopWaiting.addEventListener('abort', () => interrupt?.(), { once: true });
   let next = 0;

@@ -25,9 +25,17 @@ export function fakeNet(
 ): FakeNet {
   const calls: unknown[][] = [];
   const submitted: Partial<JobSpec>[] = [];
-  const recorded = ['pause', 'resume', 'cancel', 'close', 'retry', 'setPriority', 'setLayers'].map(
-    (method) => [method, async (...args: unknown[]) => void calls.push([method, ...args])],
-  );
+  const recorded = [
+    'pause',
+    'resume',
+    'cancel',
+    'delete',
+    'release',
+    'close',
+    'retry',
+    'setPriority',
+    'setLayers',
+  ].map((method) => [method, async (...args: unknown[]) => void calls.push([method, ...args])]);
   const job = {
     id: jobId,
     name: 'Squares',
@@ -40,7 +48,8 @@ export function fakeNet(
     ready: Promise.resolve(),
     subscribe: () => () => undefined,
     overview: async () => ({ spans: [], contributors: [] }),
-    async *[Symbol.asyncIterator]() {
+    acknowledge: async () => undefined,
+    async *stream() {
       yield* results();
     },
     ...Object.fromEntries(recorded),

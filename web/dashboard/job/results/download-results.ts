@@ -100,7 +100,10 @@ async function saveResults(
     case 'json':
       break;
   }
-  const reduced = reduce && job.hasReduce && job.state === 'done' ? await job.reduced() : undefined;
+  const reduced =
+    reduce && job.hasReduce && job.state === 'done'
+      ? await job.reduced({ acknowledge: false })
+      : undefined;
   const head = { id: job.id, name: job.name, state: job.state, items: job.progress.items };
   save(
     new Blob([...jsonChunks(head, results, reduced)], { type: 'application/json' }),

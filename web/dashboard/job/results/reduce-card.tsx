@@ -63,7 +63,10 @@ export function ReduceCard({ job, mine }: { job: Job; mine: boolean }) {
     if (!agreed) return undefined;
     let isActive = true;
     job
-      .reduced({ onProgress: (read, of) => isActive && setReduced({ kind: 'working', read, of }) })
+      .reduced({
+        acknowledge: false,
+        onProgress: (read, of) => isActive && setReduced({ kind: 'working', read, of }),
+      })
       .then((value) => isActive && setReduced({ kind: 'there', value }))
       .catch(
         (error: unknown) =>

@@ -61,7 +61,7 @@ const messages = {
 export type ExclusionCode = keyof typeof messages;
 
 export const noStorageReason =
-  'Waiting for storage: there is no room to keep the results. The job continues when a donor joins, or a storage limit or quota is raised.';
+  'Waiting for storage: donors have no room for the results. Delete jobs or files on the Jobs and Data pages or with "lull delete", add a donor, or raise a storage limit or quota.';
 
 export const noDonorRunningReason = 'No donor is running the job.';
 export const noDonorReason = 'Waiting for a donor to join.';
