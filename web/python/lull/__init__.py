@@ -38,7 +38,8 @@ from lull._submit import submit_command, submit_function
 from lull._unpickling import take_unpickle_option
 from lull._upload_display import showing_uploads
 
-__all__ = ["map", "submit", "run", "job", "put", "get", "host", "app", "apps"]
+__all__ = ["map", "submit", "run", "job", "put", "get", "delete_file", "storage"]
+__all__ += ["host", "app", "apps"]
 __all__ += ["App", "Executor", "Pool", "Job", "Results", "File"]
 __all__ += ["ItemError", "LullError", "LullWarning"]
 
@@ -136,9 +137,22 @@ def put(data: bytes | str | os.PathLike[str], name: str = "") -> Any:
 
 def get(reference: dict[str, Any] | str) -> bytes:
     """Returns the bytes behind a reference."""
-    id = reference["object"] if isinstance(reference, dict) else reference
-    with current_gateway().open("GET", f"/objects/{id}") as response:
+    with current_gateway().open("GET", _object_path(reference)) as response:
         return response.read()
+
+
+def delete_file(reference: dict[str, Any] | str) -> None:
+    """Deletes what `put` has stored, unless a job or an app uses it."""
+    current_gateway().manage_storage("DELETE", _object_path(reference))
+
+
+def _object_path(reference: dict[str, Any] | str) -> str:
+    return f"/objects/{reference['object'] if isinstance(reference, dict) else reference}"
+
+
+def storage() -> dict[str, Any]:
+    """What your data occupies, with all copies: `bytes` in all, `jobs` by id, and `files`."""
+    return dict(current_gateway().manage_storage("GET", "/storage"))
 
 
 def host(code: str | os.PathLike[str], **options: Any) -> App:

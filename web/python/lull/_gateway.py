@@ -66,6 +66,16 @@ class Gateway:
         self._connect()
         return bool(self._info.get("transientJobs"))
 
+    @property
+    def releases_data(self) -> bool:
+        self._connect()
+        return bool(self._info.get("releases"))
+
+    def manage_storage(self, method: str, path: str) -> Any:
+        if not self.releases_data:
+            raise LullError("The gateway is too old for this. Update it.", "not-built")
+        return self.request(method, path)
+
     def is_private(self) -> bool:
         """Whether the donors are the user's own cores, or were invited."""
         self._connect()

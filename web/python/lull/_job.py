@@ -46,6 +46,8 @@ class Job:
         self.outputs = outputs
         self._file_aliases = bundle.file_aliases if bundle else {}
         self._encoded_items = bundle.items if bundle else []
+        # Whether the last reading lacked something that another one could get, such as files.
+        self._has_omissions = False
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -63,6 +65,7 @@ class Job:
                 if index == expected:
                     expected += 1
                     yield outcome
+        self._acknowledge()
 
     def results(self, return_exceptions: bool = False, progress: bool = True) -> Results:
         """Waits for all results. If the job ends early, the error's `results` has what finished."""
@@ -85,6 +88,7 @@ class Job:
                 count = f"{len(failures)} of {len(results)} items failed"
                 first.args = (f"{first} ({count}; see .results)",)
             raise first
+        self._acknowledge()
         return results
 
     def inputs(self) -> list[Any]:
@@ -113,6 +117,16 @@ class Job:
     def cancel(self) -> None:
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
 
+    def delete(self) -> None:
+        """Removes the job and its results from all stores. It is cancelled if it is unfinished."""
+        self._gateway.manage_storage("DELETE", f"/jobs/{self.id}")
+
+    def _acknowledge(self) -> None:
+        # If this fails, the job merely stays until it expires.
+        with contextlib.suppress(LullError):
+            if self._gateway.releases_data and not self._has_omissions:
+                self._gateway.request("POST", f"/jobs/{self.id}/acknowledge")
+
     def _item(self, index: int) -> Any:
         # The caller may have modified the original since. Pickled items have no other form.
         with contextlib.suppress(IndexError, ValueError):
@@ -122,12 +136,14 @@ class Job:
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
         form = "encoded" if self._gateway.reads_encoded_values else "typed"
+        query = "&acknowledge=off" if self._gateway.releases_data else ""
+        self._has_omissions = False
         next_index, reconnects = 0, 0
         while True:
             # Each connection starts again from the first result.
             display.meter = DownloadMeter()
             try:
-                for line in self._lines(f"results?form={form}", display.meter):
+                for line in self._lines(f"results?form={form}{query}", display.meter):
                     if "index" not in line:
                         raise LullError(printable(line["message"]), line["code"])
                     if line["index"] >= next_index:
@@ -157,8 +173,10 @@ class Job:
         try:
             return self._result(line["index"], line.get("value"))
         except LullError as error:
+            self._has_omissions = True
             return self._error(line["index"], "FileError", str(error))
         except ValueError as error:
+            self._has_omissions = True
             return self._error(line["index"], "UnreadableResult", str(error))
 
     def _result(self, index: int, value: Any) -> Any:
@@ -170,6 +188,7 @@ class Job:
         if self.outputs is not None:
             self.outputs.apply(index, effects)
         elif effects.written:
+            self._has_omissions = True
             warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
         return value
 

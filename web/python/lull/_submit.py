@@ -9,6 +9,7 @@ import re
 from typing import Any
 
 from lull._errors import LullError, warn
+from lull._file import File
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
@@ -120,17 +121,23 @@ def _request_job(gateway: Gateway, spec: dict[str, Any]) -> Any:
     shared = {}
     if spec.get("shared") and gateway.takes_attached_files:
         shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
-    return post_fields(gateway, "/jobs", with_uploads(gateway, spec), shared)
+    return post_fields(gateway, "/jobs", with_uploads(gateway, spec, gateway.releases_data), shared)
 
 
-def with_uploads(gateway: Gateway, spec: dict[str, Any]) -> dict[str, Any]:
-    """Stores the files that `spec` names, and puts references in their place."""
+def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:
+    """Stores the files that `spec` names, and puts references in their place.
+
+    `inline` files travel in the request instead. They belong to the job, and are freed with it.
+    """
+
+    def store(data: bytes, name: str) -> Any:
+        return File(name, data) if inline else gateway.put(data, name)
 
     def upload(files: dict[str, Any]) -> dict[str, Any]:
         return {
-            name: gateway.put(file, os.path.basename(name))
+            name: store(file, os.path.basename(name))
             if isinstance(file, bytes)
-            else gateway.put(pathlib.Path(file).read_bytes(), os.path.basename(file))
+            else store(pathlib.Path(file).read_bytes(), os.path.basename(file))
             for name, file in files.items()
         }
 

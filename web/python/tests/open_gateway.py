@@ -20,6 +20,7 @@ def encoded(index, value):
 class Job:
     def __init__(self, spec):
         self.spec, self.batches, self.lines, self.ended_by = spec, [], [], None
+        self.releases = []
 
     @property
     def size(self):
@@ -34,6 +35,7 @@ class OpenGateway(http.server.ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.donor, self.jobs, self.objects = donor, [], []
         self.refusal, self.reason, self.network = None, "", None
+        self.features = {"encodedValues": True}
         self.changed = threading.Condition()
         self._computing = threading.Lock()
 
@@ -74,7 +76,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         if self.path == "/":
             self.respond(
-                {"site": "http://localhost", "network": self.server.network, "encodedValues": True}
+                {"site": "http://localhost", "network": self.server.network, **self.server.features}
             )
         elif self.path == "/uploads":
             self.respond([])
@@ -100,6 +102,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             server.jobs.append(job)
             server.add(job, job.spec["inputs"])
             self.respond({"id": server.jobs.index(job)})
+        elif action == "release":
+            self.job().releases.append(json.loads(body))
+            server.deliver(self.job())
+            self.respond({})
         elif action == "inputs" and self.job().ended_by:
             self.respond({"code": "job-ended", "message": "The job is closed."}, 409)
         elif action == "inputs":

@@ -167,6 +167,17 @@ def test_results_arrive_as_they_finish_and_survive_a_cut_connection(manual):
     assert [future.result() for future in futures] == [0, 1, 2]
 
 
+def test_calls_are_released_as_they_return_and_again_after_a_reconnection(manual):
+    manual.features["releases"] = True
+    with lull.Executor() as pool:
+        pool.map(abs, range(3))
+        job = sent(manual, 3)
+        manual.deliver(job, {"index": 2, "value": 2})
+        manual.until(lambda: job.releases == [[], [[2, 3]]])
+        manual.deliver(job, None, {"index": 0, "value": 0}, {"index": 1, "value": 1})
+    assert (job.releases[2], job.releases[-1]) == ([[2, 3]], [[0, 3]])
+
+
 def test_donors_stop_once_only_cancelled_calls_are_left(manual):
     with lull.Executor() as pool:
         futures = [pool.submit(abs, n) for n in range(3)]

@@ -56,6 +56,7 @@ class Call:
     workspace: Workspace
     """The files that it was sent with."""
     runs: int = 1
+    sent_bytes: int = 0
 
     def fail(self, error: BaseException) -> None:
         if self.future.claim():

@@ -30,6 +30,8 @@ _LINGER_SECONDS = 0.002
 _LINGER_SECONDS_MAX = 0.5
 # Every job accepts an item of this size. A larger call travels alone, so only it can be refused.
 _BATCH_BYTES_MAX = 16 * 2**20 - 1024
+# Input that donors have no room for stays with the gateway, so further calls wait.
+_BYTES_IN_FLIGHT_MAX = 256 * 2**20
 _RUNS_MAX = 5
 _INTERRUPT_POLL_SECONDS = 0.5
 
@@ -246,7 +248,8 @@ class Dispatcher:
                     for job in activity.jobs:
                         if job.is_abandoned:
                             return job.cancel
-                if self._queue:
+                in_flight = sum(job.pending_bytes for job in activity.jobs)
+                if self._queue and in_flight < _BYTES_IN_FLIGHT_MAX:
                     self._linger()
                     batch = self._take_batch()
                     return lambda: self._send(activity, batch)  # noqa: B023

@@ -10,6 +10,7 @@ import time
 from typing import Any, NamedTuple
 
 from lull._calls.call import Call, CallThread
+from lull._calls.receipts import Receipts
 from lull._display import printable
 from lull._errors import LullError
 from lull._gateway import Gateway
@@ -54,13 +55,21 @@ class OpenJob:
         self._appends = self._size = 0
         self._pending: dict[int, Call] = {}
         self._appending = threading.Lock()
+        self._sent_bytes = self._returned_bytes = 0
+        self._receipts = Receipts(key.gateway, self.id)
         self._expect(0, calls)
         job_registry.add(self)
+        # Makes this process the job's caller, before it appends anything.
+        self._receipts.flush()
         CallThread(target=self._read, name="lull-results", daemon=True).start()
 
     @property
     def has_pending(self) -> bool:
         return bool(self._pending)
+
+    @property
+    def pending_bytes(self) -> int:
+        return self._sent_bytes - self._returned_bytes
 
     @property
     def is_abandoned(self) -> bool:
@@ -88,6 +97,7 @@ class OpenJob:
 
     def close(self) -> None:
         """Pending calls still get their results."""
+        self._receipts.flush()
         if self._is_open:
             self._end("close")
 
@@ -104,6 +114,8 @@ class OpenJob:
     def _expect(self, first: int, calls: list[Call]) -> None:
         for index, call in enumerate(calls, first):
             self._pending[index] = call
+            call.sent_bytes = len(call.item)
+            self._sent_bytes += call.sent_bytes
             if len(call.item) > _KEPT_ITEM_BYTES_MAX:
                 call.item = b""
             call.future.mark_sent()
@@ -113,6 +125,7 @@ class OpenJob:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
         try:
             self._follow()
+            self._receipts.flush()
         except BaseException as error:
             failure = error
         with self._appending:
@@ -123,7 +136,7 @@ class OpenJob:
             call.fail(failure)
 
     def _follow(self) -> None:
-        """After a reconnection, results that have been delivered come again."""
+        """After a reconnection, an older gateway repeats the results that were delivered."""
         path = f"/jobs/{self.id}/results?form=encoded&order=completed"
         if self._gateway.attaches_results:
             # The job then ends even if this process is killed.
@@ -131,6 +144,9 @@ class OpenJob:
         reconnects = 0
         while True:
             try:
+                if reconnects > 0:
+                    # A new gateway must not wait for the results that were released.
+                    self._receipts.send(again=True)
                 for line in read_lines(self._gateway, path):
                     if "index" not in line:
                         raise LullError(printable(line["message"]), line["code"])
@@ -150,6 +166,8 @@ class OpenJob:
                 pass
         call = self._pending.pop(line["index"], None)
         if call is not None:
+            self._receipts.add(line["index"])
+            self._returned_bytes += call.sent_bytes
             call.on_logs(line["index"], line.get("logs", []))
             call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
         return call is not None
