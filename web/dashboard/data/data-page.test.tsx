@@ -23,6 +23,18 @@ test('a small text is previewed as text, and an empty file is a valid object', a
   expect(await table.part('row', /empty\.dat/).download('Save')).toBe('');
 });
 
+test('the selected files are deleted, except one that a job uses', async () => {
+  const { net, page } = await openTab('delete');
+  const put = (name: string) => net.settle(net.tabs[0]!.lull.put(name, { name }));
+  await put('spare.txt');
+  await net.map(1, { name: 'Reader', shared: { 'a.txt': await put('used.txt') } });
+  for (const name of ['spare.txt', 'used.txt']) await page.click(`Select ${name}`, 'checkbox');
+  await page.click('Delete 2 files');
+  await page.part('dialog').click('Delete');
+  await page.shows('The file "used.txt" is used by the job "Reader"');
+  await page.stopsShowing('spare.txt');
+});
+
 test('a missing object is reported', async () => {
   const { page } = await openTab('missing');
   await page.fill('Open a reference', 'ab'.repeat(32));

@@ -3,6 +3,7 @@ import { useCallback, useMemo } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { RingGauge } from './ring-gauge.tsx';
 import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
+import { DeleteSelected, useSelection } from '../components/deletion.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
@@ -112,7 +113,7 @@ function StoreNotice() {
       {remedy === 'disk' ? 'Free some disk space: the browser allows Lull no more storage.' : null}
       {remedy === 'limit' ? (
         <>
-          <Link to="/">Allow more on the Donate page</Link>, or wait until something expires.
+          <Link to="/">Allow more on the Donate page</Link>, or delete jobs or files.
         </>
       ) : null}
     </Notice>
@@ -192,7 +193,8 @@ function SpaceCard() {
 }
 
 /** Submitting a job uploads its code and input, which are listed apart from the user's files. */
-const isOfJob = ({ name, type }: ObjectInfo) =>
+const isOfJob = ({ job, name, type }: ObjectInfo) =>
+  job !== undefined ||
   name === 'input' ||
   type === 'application/x-lull-items' ||
   (type === 'text/javascript' && name.endsWith('.mjs'));
@@ -217,7 +219,7 @@ function MyObjects({ mine: { value, error } }: { mine: Polled<ObjectListing> }) 
         </EmptyState>
       ) : (
         <>
-          {files.length === 0 ? null : <ObjectTable objects={files} label="My objects" />}
+          {files.length === 0 ? null : <MyFiles files={files} />}
           {value.more ? (
             <p className="mute sm">The first {count(ownObjectsMax)} are shown.</p>
           ) : null}
@@ -233,6 +235,25 @@ function MyObjects({ mine: { value, error } }: { mine: Polled<ObjectListing> }) 
       )}
       <MyResults />
     </section>
+  );
+}
+
+function MyFiles({ files }: { files: readonly ObjectInfo[] }) {
+  const { lull } = useDeps();
+  const selection = useSelection(files);
+  const total = files.reduce((sum, { size }) => sum + size, 0);
+  return (
+    <>
+      <ObjectTable objects={files} label="My objects" selection={selection} />
+      <div className="table-tools">
+        <span className="mute sm">
+          {plural(files.length, 'file')}, {bytes(total)} in all.
+        </span>
+        <DeleteSelected selection={selection} noun="file" remove={(id) => lull.deleteFile(id)}>
+          All copies are deleted, and links to them stop working. This cannot be undone.
+        </DeleteSelected>
+      </div>
+    </>
   );
 }
 

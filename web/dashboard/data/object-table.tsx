@@ -3,6 +3,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
+import { Selectable, type Selection } from '../components/deletion.tsx';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { HealthCells } from './health-cells.tsx';
@@ -21,10 +22,12 @@ export function ObjectTable({
   objects,
   from = false,
   label,
+  selection,
 }: {
   objects: readonly ObjectInfo[];
   from?: boolean;
   label: string;
+  selection?: Selection;
 }) {
   const now = useWallClock();
   const [requestedPage, setPage] = useState(0);
@@ -45,7 +48,7 @@ export function ObjectTable({
         />
         <tbody>
           {objects.slice(page * pageRows, (page + 1) * pageRows).map((object) => (
-            <Row key={object.id} object={object} from={from} now={now} />
+            <Row key={object.id} object={object} from={from} now={now} selection={selection} />
           ))}
         </tbody>
       </table>
@@ -54,7 +57,17 @@ export function ObjectTable({
   );
 }
 
-function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: number }) {
+function Row({
+  object,
+  from,
+  now,
+  selection,
+}: {
+  object: ObjectInfo;
+  from: boolean;
+  now: number;
+  selection: Selection | undefined;
+}) {
   const id = useId();
   const download = useDownload(object.id);
   const name = objectDisplayName(object.name, object.id);
@@ -63,18 +76,25 @@ function Row({ object, from, now }: { object: ObjectInfo; from: boolean; now: nu
     <>
       <tr>
         <td className="object-name">
-          <Link to={pathOfObject(object.id)} id={id} title={name}>
-            {name}
-          </Link>
-          <span className="mute sm">
-            {mediaTypeLabel(object.type)}
-            <span className="narrow-only">
-              {' · '}
-              {bytes(object.size)}
-              {from ? ` · from ${nameOf(object.by)}` : ''} · expires{' '}
-              {formatExpiresIn(object.expires - now)}
+          <Selectable
+            id={object.id}
+            name={name}
+            isSelected={selection?.ids.has(object.id) ?? false}
+            select={selection?.select}
+          >
+            <Link to={pathOfObject(object.id)} id={id} title={name}>
+              {name}
+            </Link>
+            <span className="mute sm">
+              {mediaTypeLabel(object.type)}
+              <span className="narrow-only">
+                {' · '}
+                {bytes(object.size)}
+                {from ? ` · from ${nameOf(object.by)}` : ''} · expires{' '}
+                {formatExpiresIn(object.expires - now)}
+              </span>
             </span>
-          </span>
+          </Selectable>
         </td>
         {from ? <td className="mute nowrap wide">{nameOf(object.by)}</td> : null}
         <td className="num wide">{bytes(from ? object.heldHereBytes : object.size)}</td>

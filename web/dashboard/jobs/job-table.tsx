@@ -1,15 +1,23 @@
 import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import type { StorageUse } from '../../sdk/types.ts';
+import {
+  DeleteSelected,
+  Selectable,
+  useSelection,
+  type Selection,
+} from '../components/deletion.tsx';
 import { FilterField } from '../components/filter-field.tsx';
 import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
-import { count, duration, rate, formatTimeLeft } from '../../text/format.ts';
+import { bytes, count, duration, rate, formatTimeLeft } from '../../text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
-import { useSnapshot } from '../shell/deps.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
 
@@ -17,14 +25,23 @@ const pageRows = 25;
 
 /**
  * A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a
- * submitter column.
+ * submitter column. Without it the jobs are the user's own, and can be deleted.
  */
-export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; from?: boolean }) {
+export function JobTable({
+  jobs,
+  from = false,
+  stored,
+}: {
+  jobs: readonly JobSummary[];
+  from?: boolean;
+  stored?: StorageUse['jobs'] | undefined;
+}) {
   const [filter, setFilter] = useState('');
   const [requestedPage, setPage] = useState(0);
   const now = useWallClock();
   const found = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter]);
   const page = clampPage(found.length, pageRows, requestedPage);
+  const selection = useSelection(found);
   return (
     <div className="stack">
       {jobs.length > pageRows || filter !== '' ? (
@@ -40,6 +57,7 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
           noun="job"
         />
       ) : null}
+      {from ? null : <Toolbar jobs={found} selection={selection} stored={stored} />}
       <div className="scroll">
         <table className="jobs">
           <TableHead
@@ -51,18 +69,27 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
               ['Items', 'num wide'],
               ['Time', 'wide'],
               ['Submitted', 'wide'],
+              ...(from ? [] : [['Stored', 'num wide'] as const]),
             ]}
           />
           <tbody>
             {found.length === 0 ? (
               <tr>
-                <td colSpan={from ? 7 : 6} className="mute">
+                <td colSpan={7} className="mute">
                   No job matches the filter.
                 </td>
               </tr>
             ) : null}
             {found.slice(page * pageRows, (page + 1) * pageRows).map((job) => (
-              <Row key={job.id} job={job} from={from} now={now} />
+              <Row
+                key={job.id}
+                job={job}
+                from={from}
+                now={now}
+                storedBytes={stored?.[job.id]}
+                isSelected={selection.ids.has(job.id)}
+                select={from ? undefined : selection.select}
+              />
             ))}
           </tbody>
         </table>
@@ -72,11 +99,64 @@ export function JobTable({ jobs, from = false }: { jobs: readonly JobSummary[]; 
   );
 }
 
+function Toolbar({
+  jobs,
+  selection,
+  stored,
+}: {
+  jobs: readonly JobSummary[];
+  selection: Selection;
+  stored: StorageUse['jobs'] | undefined;
+}) {
+  const { lull } = useDeps();
+  const finished = jobs.filter(hasEnded).map(({ id }) => id);
+  const isEmpty = selection.ids.size === 0;
+  const total = jobs.reduce((sum, { id }) => sum + (stored?.[id] ?? 0), 0);
+  return (
+    <div className="table-tools">
+      <span className="mute sm">
+        {stored && `These jobs occupy ${bytes(total)}, with all copies.`}
+      </span>
+      <button
+        type="button"
+        className="btn ghost small"
+        disabled={isEmpty && finished.length === 0}
+        onClick={() => selection.select(isEmpty ? finished : [...selection.ids], isEmpty)}
+      >
+        {isEmpty ? 'Select finished' : 'Select none'}
+      </button>
+      <DeleteSelected
+        selection={selection}
+        noun="job"
+        remove={async (id) => (lull.job(id) ?? (await lull.find(id))).delete()}
+      >
+        Input and results are deleted everywhere, and unfinished jobs are cancelled. This cannot be
+        undone.
+      </DeleteSelected>
+    </div>
+  );
+}
+
 /**
  * Memoised: the list is published up to ten times a second, and an unchanged summary keeps its
  * identity.
  */
-const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boolean; now: number }) {
+const Row = memo(function Row({
+  job,
+  from,
+  now,
+  storedBytes,
+  isSelected,
+  select,
+}: {
+  job: JobSummary;
+  from: boolean;
+  now: number;
+  storedBytes: number | undefined;
+  isSelected: boolean;
+  select: Selection['select'] | undefined;
+}) {
+  const stored = storedBytes === undefined ? '' : bytes(storedBytes);
   const submitted = formatDateTime(job.manifest.createdAt, Math.max(now, job.manifest.createdAt));
   const done = job.committed + job.failed;
   const share = job.items === 0 ? 0 : done / job.items;
@@ -88,10 +168,15 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
   return (
     <tr>
       <td>
-        <Link to={`/jobs/${job.id}`} className="job-name" title={job.manifest.name}>
-          {job.manifest.name}
-        </Link>
-        <span className="phone-only mute sm">{submitted}</span>
+        <Selectable id={job.id} name={job.manifest.name} isSelected={isSelected} select={select}>
+          <Link to={`/jobs/${job.id}`} className="job-name" title={job.manifest.name}>
+            {job.manifest.name}
+          </Link>
+          <span className="phone-only mute sm">
+            {submitted}
+            {stored && ` · ${stored}`}
+          </span>
+        </Selectable>
       </td>
       {from ? (
         <td className="mute wide">
@@ -136,6 +221,7 @@ const Row = memo(function Row({ job, from, now }: { job: JobSummary; from: boole
             : duration(job.endedAt - job.manifest.createdAt)}
       </td>
       <td className="mute wide nowrap">{submitted}</td>
+      {from ? null : <td className="num wide">{stored}</td>}
     </tr>
   );
 });

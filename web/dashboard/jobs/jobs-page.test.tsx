@@ -27,6 +27,25 @@ test("own jobs are listed apart from other people's, with their state and progre
   expect(location.pathname).toBe('/jobs/new');
 });
 
+test('the selected jobs are deleted after a confirmation', async () => {
+  const net = await TestNetwork.open('delete', { groups: 1, size: 2, script: tripleIn(10) });
+  for (const name of ['first', 'second', 'spared'])
+    await net.settle((await net.map(1, { name })).done);
+  await net.map(1, { name: 'open', open: true });
+  const page = openPage(net, net.tabs[0]!, '/jobs');
+  await page.shows(/These jobs occupy [1-9]/);
+  await page.click('Select finished');
+  await page.click('Select spared', 'checkbox');
+  await page.click('Delete 2 jobs');
+  await page.part('dialog').click('Delete');
+  await page.stopsShowing('cannot be undone');
+  expect(
+    net.tabs[0]!.lull.jobs()
+      .map(({ name }) => name)
+      .toSorted(),
+  ).toEqual(['open', 'spared']);
+});
+
 test('a long list is paged, and a filter starts again at its first page', async () => {
   const net = await TestNetwork.open('pages', { groups: 1, size: 1 });
   const names = Array.from({ length: 27 }, (_, n) => `${n < 26 ? 'tide' : 'moon'} ${n}.`);

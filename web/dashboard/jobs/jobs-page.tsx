@@ -1,3 +1,4 @@
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { gallery } from '../../samples/gallery.ts';
 import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
@@ -8,6 +9,7 @@ import { Notice } from '../shell/shell.tsx';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
+import { useStorageUse } from './use-storage-use.ts';
 
 export function JobsPage() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
@@ -49,7 +51,7 @@ export function JobsPage() {
         ) : mine.length === 0 ? (
           <NoJobs />
         ) : (
-          <JobTable jobs={mine} />
+          <OwnJobs jobs={mine} />
         )}
       </section>
       {others.length === 0 ? null : (
@@ -77,6 +79,10 @@ export function JobsPage() {
       )}
     </>
   );
+}
+
+function OwnJobs({ jobs }: { jobs: readonly JobSummary[] }) {
+  return <JobTable jobs={jobs} stored={useStorageUse()?.jobs} />;
 }
 
 function NoJobs() {

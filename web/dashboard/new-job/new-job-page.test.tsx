@@ -67,10 +67,15 @@ test.each([
 
 test('an upload shows its progress, and can be cancelled', async () => {
   const { lull, page } = await openForm('Cancelled');
-  vi.spyOn(lull, 'put').mockImplementation((_, { signal, onProgress } = {}) => {
-    onProgress?.(2 ** 20, 200 * 2 ** 20);
-    return new Promise((_resolve, reject) => signal?.addEventListener('abort', reject));
-  });
+  vi.spyOn(lull, 'map').mockImplementation(
+    (_code, _inputs, { signal } = {}) =>
+      ({
+        state: 'uploading',
+        reason: 'Uploading 1 MB of 200 MB',
+        subscribe: (listener: () => void) => listener(),
+        ready: new Promise((_resolve, reject) => signal?.addEventListener('abort', reject)),
+      }) as never,
+  );
   await page.fill('Input type', 'file');
   await page.chooseFiles('Input file', new File(['a\n'], 'lines.txt'));
   await page.click('Submit job');
@@ -78,6 +83,18 @@ test('an upload shows its progress, and can be cancelled', async () => {
   await page.click('Cancel');
   await page.shows('Donors can read');
   expect(lull.jobs()).toEqual([]);
+});
+
+test('an input file belongs to its job, and is freed with it', async () => {
+  const { net, lull, page } = await openForm('Freed');
+  await page.fill('Input type', 'file');
+  await page.chooseFiles('Input file', new File(['a\nb\n'], 'lines.txt'));
+  expect((await submit(page)).manifest.autoRelease).toBe(true);
+  await page.expand('More');
+  await page.click('Delete job');
+  await page.part('dialog').click('Delete');
+  await page.find('button', 'New job');
+  expect(await net.settle(lull.storage())).toMatchObject({ bytes: 0, files: [] });
 });
 
 test('empty code is refused', async () => {

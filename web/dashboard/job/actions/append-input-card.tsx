@@ -3,20 +3,20 @@ import type { Job } from '../../../sdk/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
-import { reportUploadTo, type SubmissionStep } from '../../new-job/submit/submission-store.ts';
+import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { plural } from '../../../text/format.ts';
 
 /** Lets the submitter of an open job append input and close the job. */
 export function AppendInputCard({ job }: { job: Job }) {
-  const { lull, objects, trials } = useDeps();
+  const { objects, trials } = useDeps();
   const [draft, setDraft] = useState(emptyInput);
   const [error, setError] = useState<string>();
   const [step, setStep] = useState<SubmissionStep | null>(null);
   const [appended, setAppended] = useState('');
   const closing = useCommand();
-  const { expires, runtime } =
+  const { runtime } =
     useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
   const isAppending = step !== null && step.kind !== 'failed';
 
@@ -30,14 +30,11 @@ export function AppendInputCard({ job }: { job: Job }) {
     setStep({ kind: 'reading' });
     try {
       const ready = await resolveInputs(
-        lull,
         {
           lookUp: (object) => objects.reference(object),
           generate: (body) => trials.generate(body, job.args),
         },
         inputs,
-        expires === undefined ? undefined : new Date(expires),
-        reportUploadTo(setStep),
       );
       setStep({ kind: 'handing-over' });
       await job.append(ready);

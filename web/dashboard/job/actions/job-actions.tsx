@@ -4,6 +4,7 @@ import { takesOption } from '../../../api/runtimes.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../sdk/types.ts';
+import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { useCommand, useSnapshot } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
@@ -25,6 +26,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
     return manifest?.columns;
   });
   const [transfer, setTransfer] = useState('');
+  const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
     run(() =>
       downloadResults(job, kind, mine, columns, setTransfer).finally(() => setTransfer('')),
@@ -70,6 +72,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           nothing={nothing}
           busy={busy}
           onDownload={download}
+          onDelete={() => setDeleting(true)}
         />
         {mainKinds(usual).map((kind) => (
           <button
@@ -89,6 +92,16 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
       </div>
       {transfer === '' ? null : <p className="mute sm">{transfer}</p>}
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
+      {isDeleting ? (
+        <ConfirmDialog
+          title="Delete this job?"
+          action="Delete"
+          yes={() => job.delete().then(() => navigate('/jobs'))}
+          onNo={() => setDeleting(false)}
+        >
+          <p>Its input and results are deleted everywhere. This cannot be undone.</p>
+        </ConfirmDialog>
+      ) : null}
     </div>
   );
 }
@@ -129,6 +142,7 @@ function MoreMenu({
   nothing,
   busy,
   onDownload,
+  onDelete,
 }: {
   job: Job;
   mine: boolean;
@@ -137,6 +151,7 @@ function MoreMenu({
   nothing: boolean;
   busy: boolean;
   onDownload: (kind: DownloadKind) => void;
+  onDelete: () => void;
 }) {
   const menu = useRef<HTMLDetailsElement>(null);
   const priority = useSnapshot(
@@ -220,6 +235,11 @@ function MoreMenu({
               ))}
             </select>
           </label>
+        ) : null}
+        {mine ? (
+          <button type="button" className="menu-item" onClick={onDelete}>
+            Delete job
+          </button>
         ) : null}
         {error === '' ? null : <p className="sm wrong">{error}</p>}
       </div>

@@ -22,11 +22,25 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const expires = useSnapshot(
     (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null,
   );
+  const isReceived = useSnapshot(
+    (snapshot) =>
+      snapshot.jobs?.find(({ id }) => id === job.id)?.release?.evictableAt !== undefined,
+  );
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, error } = usePolled(fetchHealth, 6_000);
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
+  if (isReceived)
+    return (
+      <section className="card stack" aria-label="Result storage">
+        <h2>Delivered to a program</h2>
+        <p className="sm mute">
+          Results that a program has received may be removed at any time. To keep a job’s results,
+          submit it with an expiry date.
+        </p>
+      </section>
+    );
   const weakest = value?.weakest ?? null;
   const status = weakest === null ? null : healthStatusOf(weakest, false, weakest.repairing);
   return (

@@ -1,5 +1,5 @@
-// Converts the form's input to SDK inputs: uploads files, looks up objects and runs generators.
-import type { Inputs, Lull, ObjectRef } from '../../../sdk/types.ts';
+// Converts the form's input to SDK inputs: looks up objects and runs generators.
+import type { Inputs, ObjectRef } from '../../../sdk/types.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
 import { readFileHead, linesInHead } from '../trial/trial-items.ts';
 
@@ -9,33 +9,22 @@ export interface InputResolvers {
 }
 
 /**
- * A file is stored as an object that expires with the job.
  * @throws Error with a user-facing message if the file is unreadable or not text, or a generator
  * yields nothing
  */
 export async function resolveInputs(
-  lull: Pick<Lull, 'put'>,
   { lookUp, generate }: InputResolvers,
   inputs: ValidatedInputs,
-  expiresAt: Date | undefined,
-  onProgress: (doneBytes: number, allBytes: number) => void,
 ): Promise<Inputs> {
   if ('generator' in inputs) return { items: await generate(inputs.generator) };
   if ('rows' in inputs) return inputs.table;
   if (!('chunkBytes' in inputs)) return inputs;
   const { chunkBytes } = inputs;
-  const from = (ref: ObjectRef): Inputs =>
-    chunkBytes === null ? { lines: ref } : { chunks: ref, bytes: chunkBytes };
+  const from = (data: Blob | ObjectRef): Inputs =>
+    chunkBytes === null ? { lines: data } : { chunks: data, bytes: chunkBytes };
   if ('object' in inputs) return from(await lookUp(inputs.object));
   const { file } = inputs;
   // Report obvious errors before uploading anything.
   if (chunkBytes === null) linesInHead(await readFileHead(file));
-  onProgress(0, file.size);
-  const ref = await lull.put(file, {
-    name: file.name,
-    ...(expiresAt !== undefined && { expiresAt }),
-    type: chunkBytes === null ? 'text/plain' : file.type,
-    onProgress,
-  });
-  return from(ref);
+  return from(file);
 }

@@ -1,11 +1,10 @@
 // Tracks job submissions outside the form, so that they continue when the user navigates away.
 import { useStore } from 'zustand';
-import { startTransferMeter } from '../../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../sdk/types.ts';
 import type { DraftFile } from '../files/draft-files.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
-import { uploadFiles } from './upload-files.ts';
+import { fileOptionsOf } from './file-options.ts';
 import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 
 export type SubmissionStep =
@@ -24,19 +23,6 @@ export interface Submission {
   readonly of: unknown;
   readonly step: SubmissionStep;
   readonly cancel: () => void;
-}
-
-/** Returns the `onProgress` of an upload that begins now. */
-export function reportUploadTo(
-  onStep: (step: SubmissionStep) => void,
-): (doneBytes: number, allBytes: number) => void {
-  const describe = startTransferMeter();
-  return (doneBytes, allBytes) =>
-    onStep({
-      kind: 'handing-over',
-      doing: `Uploading ${describe(doneBytes, allBytes)}.`,
-      share: doneBytes / Math.max(1, allBytes),
-    });
 }
 
 const store = createStore<readonly Submission[]>(() => []);
@@ -85,25 +71,9 @@ export const submissions = {
       const report = (step: SubmissionStep) => {
         if (!signal.aborted) setStep(key, step);
       };
-      const uploader: Pick<Lull, 'put'> = {
-        put: (data, options) => lull.put(data, { ...options, signal }),
-      };
       // Report missing files before uploading anything.
-      const draftFiles = await files();
-      const ready = await resolveInputs(
-        uploader,
-        resolvers,
-        inputs,
-        spec.expiresAt,
-        reportUploadTo(report),
-      );
-      const shared = await uploadFiles(
-        uploader,
-        resolvers.lookUp,
-        draftFiles,
-        spec.expiresAt,
-        reportUploadTo(report),
-      );
+      const shared = await fileOptionsOf(await files(), resolvers.lookUp);
+      const ready = await resolveInputs(resolvers, inputs);
       report({ kind: 'handing-over' });
       const job = lull.map(spec.code, ready, { ...spec, ...shared, signal });
       job.subscribe(

@@ -1,0 +1,14 @@
+import { useCallback } from 'react';
+import type { StorageUse } from '../../sdk/types.ts';
+import { useDeps } from '../shell/deps.ts';
+import { usePolled } from '../shell/use-polled.ts';
+
+/** Each poll asks other stores. */
+const pollMs = 15_000;
+
+/** What the user's data occupies; null until it is known. */
+export function useStorageUse(): StorageUse | null {
+  const { lull } = useDeps();
+  const load = useCallback(() => lull.storage(), [lull]);
+  return usePolled(load, pollMs).value;
+}
