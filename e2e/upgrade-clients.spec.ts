@@ -19,6 +19,7 @@ const files = {
   'gap.mjs':
     'export default (n) => new Promise((resolve, reject) => n > 0 && setTimeout(n < 15 ? resolve : reject, 100, n));',
   'rows.csv': 'a,b\n1,2\n3,4\n',
+  'pool.py': 'import lull\nwith lull.Pool() as pool: print(pool.map(abs, [-1, -2]))',
   'client.py': `
 import lull
 
@@ -166,5 +167,33 @@ test.describe(() => {
       await shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
     ).toBe('1\n4\n9\n');
     expect(await shell.run('python3', '-B', 'client.py')).toBe(clientOutput);
+  });
+});
+
+test.describe(() => {
+  test.use({ version: 'wire 4' });
+
+  test('clients that release nothing work against the new site, and with new clients', async ({
+    release,
+    shell,
+  }) => {
+    await release.upgrade();
+    const current = test.info().outputPath('current');
+    await mkdir(current);
+    await writeFile(join(current, 'lull.py'), await (await fetch(`${release.url}/lull.py`)).text());
+    await writeFile(join(current, 'pool.py'), files['pool.py']);
+    const [stopGateway] = await Promise.all([
+      shell.start('The gateway is at', release.cli, 'gateway'),
+      shell.start('All are donating', release.cli, 'donors', '1'),
+    ]);
+    const outputs = await Promise.all([
+      shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
+      shell.run('python3', '-B', 'pool.py'),
+      shell.run('python3', 'current/pool.py'),
+    ]);
+    expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n', '[1, 2]\n']);
+    await stopGateway();
+    await shell.start('The gateway is at', currentCli, 'gateway');
+    expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
   });
 });

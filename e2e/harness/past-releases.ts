@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const packages = join(root, 'node_modules');
 
 /** The commits whose installed clients are tested against the current site. */
-export const releases = { '0.1.0': 'f0c8a37', '0.2.0': '851ad735' } as const;
+export const releases = { '0.1.0': 'f0c8a37', '0.2.0': '851ad735', 'wire 4': '6de6c55c' } as const;
 
 export interface BuiltRelease {
   readonly server: string;
