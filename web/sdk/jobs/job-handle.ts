@@ -68,13 +68,8 @@ import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
 import { AutoRelease } from '../release/auto-release.ts';
 import { dropJob } from '../release/discard-cancelled.ts';
-import { findRelease } from '../release/releases.ts';
-import {
-  deletedReason,
-  removalReason,
-  throwIfReleased,
-  throwIfRemoved,
-} from '../release/removal.ts';
+import { hasInputs } from '../results/new-round.ts';
+import { deletedReason, removalReason, throwIfRemoved } from '../release/removal.ts';
 import { JobResults } from '../results/job-results.ts';
 import { StorageDeadline } from '../status/storage-deadline.ts';
 
@@ -534,7 +529,9 @@ export class JobHandle extends JobResults implements Job {
           : 'None of the listed items has finished yet.',
       );
     const summary = await this.#requireSubmitter();
-    throwIfReleased(await findRelease(this.host.bus(), summary), ranges);
+    const bus = this.host.bus();
+    const lacksInputs = async () => !(await hasInputs(bus, summary, ranges));
+    await throwIfRemoved(bus, summary, ranges, this.host.wall(), lacksInputs);
     await this.#autoRelease.retain();
     // The ledger chooses the real number of the round.
     const round = 1;
@@ -692,7 +689,9 @@ export class JobHandle extends JobResults implements Job {
     const missing = unreadable.map(({ range }) => range);
     // A lease may have lapsed while this machine slept, but its caller still wants the results.
     const wallMs = this.#autoRelease.isLeased ? 0 : this.host.wall();
-    await throwIfRemoved(this.host.bus(), this.#summary!, missing, wallMs);
+    await throwIfRemoved(this.host.bus(), this.#summary!, missing, wallMs, () =>
+      this.#lost.areGone(this.#summary!, unreadable),
+    );
     const before = this.#awaitsHolders;
     this.#awaitsHolders = unreadable.length > 0;
     if (this.#awaitsHolders !== before) this.#notify();

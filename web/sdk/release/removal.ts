@@ -22,7 +22,7 @@ export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): 
 }
 
 /** @throws LullError 'not-found' if the caller of any of these items has released it */
-export function throwIfReleased(release: Release | undefined, items: readonly Span[]): void {
+function throwIfReleased(release: Release | undefined, items: readonly Span[]): void {
   const [released] = intersect(items, release?.received ?? []);
   if (released === undefined) return;
   throw new LullError(
@@ -37,14 +37,16 @@ export async function throwIfRemoved(
   job: JobSummary,
   missing: readonly Span[],
   wallMs: number,
+  /** Whether the data of an evictable job is missing for good. */
+  isGone: () => Promise<boolean> = () => Promise.resolve(true),
 ): Promise<void> {
   if (missing.length === 0 || !job.manifest.autoRelease) return;
   const release = await findRelease(bus, job);
   if (release?.state !== 'kept') return;
   throwIfReleased(release, missing);
-  if (isEvictable(release, wallMs))
+  if (isEvictable(release, wallMs) && (await isGone()))
     throw new LullError(
       'not-found',
-      `The result of item ${missing[0]![0]} is no longer online. Results that a program has received are removed when room is needed. ${howToKeep}`,
+      `The data of item ${missing[0]![0]} is no longer online. Results that a program has received are removed when room is needed. ${howToKeep}`,
     );
 }

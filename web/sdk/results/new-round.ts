@@ -1,5 +1,5 @@
 // Lets a submitter have items computed again (rule 6).
-import { hull } from '../../kernel/lib/collections/range-list.ts';
+import { hull, intersect } from '../../kernel/lib/collections/range-list.ts';
 import type { IdentityId, ObjectId } from '../../kernel/lib/ids.ts';
 import { slowTransferMsMax } from '../../kernel/limits.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
@@ -53,7 +53,10 @@ export async function hasInputs(
   const [from, end] = hull(ranges);
   const reply = await bus.ask(ledgerContract, 'batches', 'query', { job, from, end });
   if (!reply.ok) return false;
-  const inputs = reply.value.body.batches.map(({ input }) => input);
+  // The batches in between may have been released.
+  const inputs = reply.value.body.batches
+    .filter(({ first, input }) => intersect(ranges, [[first, first + input.items]]).length > 0)
+    .map(({ input }) => input);
   for (const source of [{ object: manifest.code }, ...sharedFilesOf(manifest), ...inputs])
     if ('object' in source && !(await isReadable(bus, source.object))) return false;
   return true;

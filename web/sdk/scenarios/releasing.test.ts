@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
+import { memoryStorage } from '../../kernel/memory-storage.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { isEvictable } from '../../kernel/protocol/objects/release.ts';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 import type { Job } from '../types.ts';
@@ -138,4 +140,55 @@ test('on a full site a reader gets the remedy, and its job continues once there 
   );
   await net.setLimits(net.tabs, { storageMiB: 100 });
   expect(await net.settle(job.values())).toHaveLength(60);
+});
+
+test('a received job outlasts a reload of its holders, and once evicted says so', async () => {
+  const { net, lull, mayGo } = await open('evicted');
+  const job = lull.map('export default (n) => 3 * n', [0, 1]);
+  await net.settle(job.values());
+  expect(await mayGo(job)).toBe(true);
+  const [owner, ...donors] = net.tabs;
+  await net.kill([owner!]);
+  const reader = await net.join('reader', false, { identityOf: owner!.name });
+  const found = await net.settle(reader.lull.find(job.id));
+  await net.kill(donors);
+  const reading = found.values();
+  await net.clock.advance(6_000);
+  await net.join(donors[0]!.name, true);
+  expect(await net.settle(reading)).toEqual(tripled(2));
+
+  const later = await net.join('later', false, { identityOf: owner!.name });
+  const stale = await net.settle(later.lull.find(job.id));
+  for (const {
+    kernel: { bus },
+  } of net.tabs)
+    for (const { owner: by, subject } of unwrap(
+      await bus.ask(blocksContract, 'releases', 'query', {}),
+    ).body.releases)
+      await net.settle(
+        bus.ask(blocksContract, 'jobs', 'delete', { job: { owner: by, nonce: subject } }),
+      );
+  const removed = error('not-found', 'when room is needed');
+  await expect(net.settle(stale.values(), 30_000)).rejects.toMatchObject(removed);
+  await expect(net.settle(stale.retry([0]))).rejects.toMatchObject(removed);
+});
+
+test('lost results are computed again although the calls between them are released', async () => {
+  const net = await TestNetwork.open('between', { groups: 0, script: tripleIn(10) });
+  await net.join('script', false, { storage: () => memoryStorage(seededRandom('script')) });
+  const donor = await net.join('donor', true);
+  await net.clock.advance(5_000);
+  const job = await net.map(0, { open: true, transient: true });
+  await net.settle(job.release([]));
+  for (const n of [0, 1, 2]) await net.settle(job.append([n]));
+  await net.settle(job.close().then(() => job.done));
+  await net.settle(job.release([[1, 2]]));
+  await net.kill([donor]);
+  await net.join('next', true);
+  const indices: number[] = [];
+  const read = async () => {
+    for await (const { index } of job.asCompleted()) indices.push(index);
+  };
+  await net.settle(read());
+  expect(new Set(indices)).toEqual(new Set([0, 2]));
 });
