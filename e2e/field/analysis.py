@@ -11,6 +11,7 @@ import lull
 
 # Many short sleeps, so that time spent paused or frozen is no progress.
 STEPS_PER_SECOND = 5
+SPECTRUM_BYTES = 2**20
 IS_LOOP = "--loop" in sys.argv
 
 
@@ -23,6 +24,8 @@ def analyse(name: str) -> tuple[str, str]:
                 time.sleep(1 / STEPS_PER_SECOND)
             digest.update(str(step).encode())
             print(digest.hexdigest(), file=trace)
+    spectrum = hashlib.shake_128(digest.digest()).hexdigest(SPECTRUM_BYTES)
+    Path(f"results/{name}.hex").write_text(spectrum)
     # A call that is applied twice shows here.
     with open("results/journal.log", "a") as journal:
         print(name, file=journal)

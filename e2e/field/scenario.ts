@@ -28,7 +28,8 @@ export interface Scenario {
 
 export const defaultScenario: Scenario = {
   serverEnv: {},
-  volunteers: [{}, {}, {}, {}],
+  // The results of half an hour fill such a store six times.
+  volunteers: Array.from({ length: 4 }, () => ({ limits: { storageMiB: 16 } })),
   item: [60, 120],
   interval: [10, 50],
   disturbances: [
