@@ -37,7 +37,10 @@ const fullSuite = [
  * Tests of the full suite that mock a shared module, which has no effect once another file has
  * loaded it.
  */
-const isolated = ['web/sdk/scenarios/ledger-limits.full.test.ts'];
+const isolated = [
+  'web/sdk/scenarios/job-history.test.ts',
+  'web/sdk/scenarios/ledger-limits.full.test.ts',
+];
 
 /**
  * A fresh clone knows nothing of how long each file takes: the simulator's, which take longest, are

@@ -94,7 +94,8 @@ const layers: readonly {
   { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
   {
     layer: 'platform',
-    files: /^web\/kernel\/(platform|service|pace|group-caller|find-store-nodes|call-watchdog)\.ts$/,
+    files:
+      /^web\/kernel\/(platform|service|pace|group-caller|find-store-nodes|load-history|call-watchdog)\.ts$/,
     uses: ['lib', 'runtime', 'protocol'],
   },
   {
@@ -494,7 +495,7 @@ const recorded = {
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: '0472470aa3a649ae',
+    ledger: '2b3c6db15eb065bf',
     shards: 'fdad735982e5a5c6',
     membership: '3b99bcf55cd34bd1',
     names: '8d30799f801779e3',

@@ -251,6 +251,9 @@ export const batchesInFlightMax = 16;
 export const ackWaitMs = 4_000;
 export const jobsPublishEveryMs = 100;
 export const jobsMax = 10_000;
+/** Finished jobs that stay in memory. Others are archived once they have been unused for a while. */
+export const recentJobsMax = 32;
+export const archiveAfterMs = 10_000;
 export const jobItemsMax = 10_000_000;
 /** Files that all items of a job may read. */
 export const sharedFilesMax = 100_000;

@@ -56,7 +56,7 @@ export const serviceDependencies: Readonly<Record<string, readonly string[]>> = 
   names: ['groups', 'membership'],
   abuse: ['groups', 'membership', 'resources'],
   blocks: ['abuse', 'groups', 'membership', 'resources', 'tracker'],
-  ledger: ['abuse', 'blocks', 'groups', 'membership', 'tracker'],
+  ledger: ['abuse', 'blocks', 'groups', 'membership', 'resources', 'tracker'],
   durability: ['blocks', 'groups', 'ledger', 'membership', 'resources', 'tracker'],
   queue: ['blocks', 'groups', 'ledger', 'membership', 'tracker'],
   executor: ['blocks', 'ledger', 'resources'],

@@ -9,7 +9,7 @@ import { makeUri } from '../kernel/protocol/transport/uri.ts';
 import { slowTransferMsMax } from '../kernel/limits.ts';
 import { durabilityContract } from '../kernel/protocol/contracts/durability.ts';
 import { createApps } from './apps/apps-api.ts';
-import { catchUpAllJobs } from './jobs/catch-up-all.ts';
+import { loadHistory } from '../kernel/load-history.ts';
 import { badInput, valueOf } from './errors.ts';
 import { findJob } from './jobs/find-job.ts';
 import { groupInfos } from './host/group-info.ts';
@@ -143,7 +143,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       const request = { submitter: bus().self.identity };
       await wakeTabs(bus(), [`jobs ${request.submitter}`]);
       await Promise.all([
-        catchUpAllJobs(bus()),
+        loadHistory(bus(), request),
         bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs }),
       ]);
       // The ledger publishes the jobs only after a delay.
@@ -192,7 +192,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     async usage(options = {}) {
       const isNew = isNewPage();
       await waitForMembers();
-      if (isNew) await catchUpAllJobs(bus());
+      if (isNew) await loadHistory(bus(), { unfinished: true });
       return (await import('./status/usage.ts')).usageOf(bus(), host.rates ?? null, options);
     },
     peers: () =>

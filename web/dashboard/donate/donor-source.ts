@@ -67,7 +67,7 @@ export function donorSource(bus: () => Bus): DonorSource {
       return reply.value.body.receipts;
     },
     async report(job, report) {
-      const jobsReply = await bus().ask(ledgerContract, 'jobs', 'query', {});
+      const jobsReply = await bus().ask(ledgerContract, 'jobs', 'query', { job });
       if (!jobsReply.ok) throw new Error(jobsReply.fault.message);
       const manifest = jobsReply.value.body.jobs.find(({ id }) => id === job)?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');

@@ -1,7 +1,9 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
+import { jobId } from '../../kernel/lib/ids.ts';
 import type { Job, Overview } from '../../sdk/types.ts';
 import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
+import { useHistory } from '../shell/use-history.ts';
 
 export type JobLookup =
   | { readonly kind: 'looking' }
@@ -33,6 +35,7 @@ export function useJob(id: string): JobLookup {
   const job = found.kind === 'found' ? found.job : null;
   useEffect(() => job?.subscribe(redraw), [job]);
   useStayOnline(job?.state === 'queued' || job?.state === 'running');
+  useHistory(job?.id ? { job: jobId(job.id) } : null);
   return found;
 }
 

@@ -46,6 +46,16 @@ test('the selected jobs are deleted after a confirmation', async () => {
   ).toEqual(['open', 'spared']);
 });
 
+test("a visitor loads other people's finished jobs on request", async () => {
+  const net = await TestNetwork.open('history', { groups: 0, script: tripleIn(10) });
+  await net.join('donor', true);
+  await net.clock.advance(3_000);
+  await net.settle((await net.map(2, { name: 'earlier' })).done);
+  const page = openPage(net, await net.join('visitor', false), '/jobs');
+  await page.click('Show everyone’s finished jobs');
+  await page.shows('earlier');
+});
+
 test('a long list is paged, and a filter starts again at its first page', async () => {
   const net = await TestNetwork.open('pages', { groups: 1, size: 1 });
   const names = Array.from({ length: 27 }, (_, n) => `${n < 26 ? 'tide' : 'moon'} ${n}.`);

@@ -1,4 +1,6 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { useState } from 'react';
+import { identityId } from '../../kernel/lib/ids.ts';
 import { gallery } from '../../samples/gallery.ts';
 import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
@@ -6,6 +8,7 @@ import { useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { useHistory } from '../shell/use-history.ts';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
@@ -14,6 +17,8 @@ import { useStorageUse } from './use-storage-use.ts';
 export function JobsPage() {
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
+  const [showsAll, setShowsAll] = useState(false);
+  useHistory(showsAll ? {} : own === undefined ? null : { submitter: identityId(own) });
   const mine = jobs?.filter((job) => job.manifest.submitter === own) ?? [];
   const others = jobs?.filter((job) => job.manifest.submitter !== own && !job.partial) ?? [];
   const guests =
@@ -59,6 +64,13 @@ export function JobsPage() {
           <h2>Other people’s jobs in this group</h2>
           <JobTable jobs={others} from />
         </section>
+      )}
+      {showsAll || isLoading ? null : (
+        <p className="sm">
+          <button type="button" className="link" onClick={() => setShowsAll(true)}>
+            Show everyone’s finished jobs
+          </button>
+        </p>
       )}
       {guests.length === 0 ? null : (
         <section className="card stack" aria-label="Jobs of other groups">

@@ -1,6 +1,7 @@
 // The dependencies that pages get through React context, and the hooks that most pages use.
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
+import type { JobSelection } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../sdk/types.ts';
 import type { summarizeTable } from '../../text/table/summary.ts';
@@ -38,6 +39,7 @@ export interface DashboardDeps {
   readonly donor: DonorSource;
   readonly keeping: ResultHealthSource;
   readonly timelines: TimelineSource;
+  readonly loadHistory: (selection: JobSelection) => Promise<void>;
   readonly trials: TrialSource;
   /** What a Python script needs, and what is missing. */
   readonly packages: typeof pythonPackages;

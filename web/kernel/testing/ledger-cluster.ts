@@ -128,7 +128,7 @@ export class LedgerCluster extends MessageNetwork {
   }
 
   async summary(tab: LedgerTab, job: JobId): Promise<JobSummary | undefined> {
-    const { jobs } = unwrap(await tab.bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+    const { jobs } = unwrap(await tab.bus.ask(ledgerContract, 'jobs', 'query', { job })).body;
     return jobs.find((known) => known.id === job);
   }
 

@@ -211,7 +211,9 @@ export class TestGroup extends World {
   }
 
   async summary(peer: TestPeer, job: JobId): Promise<JobSummary | undefined> {
-    const { jobs } = unwrap(await peer.kernel.bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+    const { jobs } = unwrap(
+      await peer.kernel.bus.ask(ledgerContract, 'jobs', 'query', { job }),
+    ).body;
     return jobs.find((known) => known.id === job);
   }
 

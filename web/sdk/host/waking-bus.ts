@@ -61,6 +61,8 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
     tell: (...args) => bus.tell(...args),
     watch: (...args) => bus.watch(...args),
     ask: async (...args) => {
+      // A page repeats this for as long as it shows finished jobs.
+      if (args[0].name === 'ledger' && args[1] === 'archive') return bus.ask(...args);
       if (clock.now() - renewedAt >= renewEveryMs) renew();
       pending++;
       // A donor's "stop" or new limit must not wait for the network.

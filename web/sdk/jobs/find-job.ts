@@ -2,9 +2,12 @@
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import type { Release } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
 import { LullError, valueOf } from '../errors.ts';
+import { deletedReason, goneReason } from '../release/removal.ts';
 
 const findTimeoutMs = 60_000;
 const retryMs = 300;
@@ -24,9 +27,9 @@ export interface FindJobDeps {
 export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
   const lookUp = async () =>
     valueOf(
-      await host.bus().ask(ledgerContract, 'jobs', 'query', {}),
+      await host.bus().ask(ledgerContract, 'jobs', 'query', { job }),
       'The ledger did not respond',
-    ).body.jobs.find(({ id }) => id === job);
+    ).body.jobs[0];
   const findInRemoteGroups = async () =>
     (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs }))
       .ok;
@@ -46,14 +49,35 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
     summary = await lookUp();
     if (summary !== undefined) break;
     if (!host.isNew() && host.clock.now() >= until)
-      throw new LullError('not-found', 'Job not found: no online peer has it.');
+      throw new LullError(
+        'not-found',
+        absenceReason(await releasesOf(host.bus(), job), host.clock.wall()),
+      );
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
+  // The ledger applies what this finds.
+  const releases = releasesOf(host.bus(), job);
   if (summary.away && !isFollowed) await findInRemoteGroups();
   // The first peer may have just left, so fall back to the others.
   for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
     if ((await catchUpJob(host.bus(), job, peer)) !== 'no answer') break;
-  return (await lookUp()) ?? summary;
+  const { submitter, nonce } = summary.manifest;
+  const release = (await releases).find(
+    ({ owner, subject }) => owner === submitter && subject === nonce,
+  );
+  if (release?.state === 'deleted') throw new LullError('not-found', deletedReason);
+  return { ...(release && { release }), ...((await lookUp()) ?? summary) };
+}
+
+async function releasesOf(bus: Bus, job: JobId): Promise<Release[]> {
+  const reply = await bus.ask(blocksContract, 'releases', 'lookup', { id: job });
+  return reply.ok ? reply.value.body.releases : [];
+}
+
+/** Without the manifest, a release's owner cannot be checked. So it only selects the message. */
+function absenceReason(releases: readonly Release[], wallMs: number): string {
+  const reasons = releases.map((release) => goneReason(release, wallMs));
+  return reasons.find((reason) => reason !== '') ?? 'Job not found: no online peer has it.';
 }
 
 /** Resolves with `peer` if it had the job's manifest. */

@@ -1,5 +1,6 @@
 // Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
 import type { JobId } from '../../kernel/lib/ids.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { jobTagOf } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -24,6 +25,8 @@ export class JobRegistry {
   readonly #handles = new Map<JobId, JobHandle>();
   readonly #waiters = new Set<() => void>();
   #summaries = new Map<JobId, JobSummary>();
+  /** Own jobs that the ledger has archived, and so no longer publishes. */
+  readonly #archived = new Map<JobId, JobSummary>();
   #isLoaded = false;
 
   constructor(
@@ -70,6 +73,11 @@ export class JobRegistry {
       this.replaceSummaries(jobs);
       for (const wake of this.#waiters) wake();
     });
+    bus.watch(ledgerContract, 'removed', ({ job }) => {
+      this.#summaries.delete(job);
+      this.#archived.delete(job);
+      void this.#forgetIfRemoved(job);
+    });
     bus.watch(ledgerContract, 'decided', ({ job, ranges }) =>
       this.#handles.get(job)?.decided(ranges),
     );
@@ -78,13 +86,14 @@ export class JobRegistry {
   /** Refreshes what the kernel does not publish, immediately and then for the life of the page. */
   poll(): void {
     const { host } = this;
-    for (const handle of this.#handles.values()) {
+    const watched = [...this.#summaries.values()].filter(({ id }) => this.#handles.has(id));
+    for (const { id } of watched) {
+      const handle = this.#handles.get(id)!;
       void handle.refreshClaimed();
       void handle.checkClosable();
       void handle.confirmUnloadable();
       handle.renewLease();
     }
-    const watched = [...this.#handles.keys()].flatMap((id) => this.#summaries.get(id) ?? []);
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
     for (const { id, partial } of watched)
       if (partial) void host.bus().ask(ledgerContract, 'finds', 'lookup', { job: id });
@@ -111,10 +120,19 @@ export class JobRegistry {
   }
 
   summaryOf(id: JobId): JobSummary | undefined {
-    return this.#summaries.get(id);
+    return this.#summaries.get(id) ?? this.#archived.get(id);
   }
 
+  /** The newest first. */
   ownSummaries(): JobSummary[] {
+    const archived = [...this.#archived.values()].filter(({ id }) => !this.#summaries.has(id));
+    return [...this.ownLoaded(), ...archived].toSorted(
+      (a, b) => b.manifest.createdAt - a.manifest.createdAt,
+    );
+  }
+
+  /** Own jobs that are not archived, which includes all unfinished ones. */
+  ownLoaded(): JobSummary[] {
     return [...this.#summaries.values()].filter(
       ({ manifest }) => manifest.submitter === this.host.bus().self.identity,
     );
@@ -126,9 +144,10 @@ export class JobRegistry {
   }
 
   replaceSummaries(summaries: readonly JobSummary[]): void {
-    const before = this.#summaries;
+    const own = this.ownLoaded();
     this.#summaries = new Map(summaries.map((summary) => [summary.id, summary]));
-    for (const id of before.keys()) if (!this.#summaries.has(id)) void this.#forgetIfRemoved(id);
+    for (const job of own)
+      if (!this.#summaries.has(job.id) && hasEnded(job)) this.#archived.set(job.id, job);
     this.#updateHandles();
   }
 
@@ -166,7 +185,7 @@ export class JobRegistry {
 
   get(id: JobId): JobHandle | undefined {
     // The ledger may not have published a job that was just submitted.
-    const summary = this.#summaries.get(id);
+    const summary = this.summaryOf(id);
     return summary === undefined || summary.partial
       ? this.#handles.get(id)
       : this.handleOf(summary);

@@ -20,7 +20,7 @@ export function followRemoteGroupJobs(bus: Bus, clock: Clock): Cancel {
       ledgerContract,
       'finds',
       'query',
-      { submitter: bus.self.identity },
+      { submitter: bus.self.identity, background: true },
       { timeoutMs: 20_000 },
     );
     isSearching = false;

@@ -15,7 +15,11 @@ const evictedReason = `The job was removed to make room, after its program had r
 export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): Promise<string> {
   const reply = await bus.ask(ledgerContract, 'decisions', 'get', { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
-  const release = await findRelease(bus, job);
+  return goneReason(await findRelease(bus, job), wallMs);
+}
+
+/** How a release explains that its job is gone; '' if it does not. */
+export function goneReason(release: Release | undefined, wallMs: number): string {
   if (release?.state === 'deleted') return deletedReason;
   if (release?.state === 'discarded') return 'The job is cancelled.';
   return isEvictable(release, wallMs) ? evictedReason : '';

@@ -18,7 +18,6 @@ import {
   type Statement,
 } from '../../kernel/protocol/contracts/usage.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
-import { catchUpAllJobs } from '../jobs/catch-up-all.ts';
 import { jobFindings } from './anomaly-findings.ts';
 import type { UsageOptions } from '../usage-types.ts';
 import { usageOf } from './usage.ts';
@@ -102,7 +101,6 @@ test('donors, the submitter and a newcomer read the same statement, however it i
   }
   const newcomer = await group.start('newcomer');
   await group.joined([newcomer, submitter], 1);
-  await group.clock.finish(catchUpAllJobs(newcomer.kernel.bus));
   expect((await usage(newcomer)).total).toEqual(total);
   await expect(usage(submitter, { month: 'March' })).rejects.toThrow('2026-03');
   await expect(usage(submitter, { of: '0'.repeat(64) })).rejects.toMatchObject({

@@ -109,11 +109,17 @@ export async function usageOf(
 }
 
 /**
- * Gives the final statement of a job that was just cancelled a moment to reach its donors: the
- * caller may be about to exit.
+ * Gives the final statement of a job that was just cancelled, or is about to be deleted, a moment to
+ * reach its donors: the caller may be about to exit.
  */
 export async function settleUsage(bus: Bus, of: string): Promise<void> {
-  await bus.ask(usageContract, 'statements', 'query', { of }, { timeoutMs: settleMsMax });
+  await bus.ask(
+    usageContract,
+    'statements',
+    'submit',
+    { job: jobId(of) },
+    { timeoutMs: settleMsMax },
+  );
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {

@@ -2,6 +2,7 @@
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { AppView } from '../../kernel/protocol/contracts/apps.ts';
+import { loadHistory } from '../../kernel/load-history.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf, type JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { isFile } from '../../kernel/protocol/objects/object-manifest.ts';
@@ -22,6 +23,7 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
   for (const { id: app, manifest } of apps)
     if (manifest.code === id || manifest.shared?.some(({ object }) => object === id))
       throw inUseBy(`the app "${manifest.name}" (${app}). Stop the app first`);
+  await loadHistory(bus, {});
   const listed = await bus.ask(ledgerContract, 'jobs', 'query', {});
   for (const job of valueOf(listed, 'The jobs could not be listed').body.jobs) {
     if (job.state === 'cancelled' || !(await usesObject(bus, job, id))) continue;

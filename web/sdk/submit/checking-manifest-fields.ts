@@ -1,5 +1,6 @@
 // Maps the options `redundancy` and `compare` to manifest fields.
 import { mathFingerprint } from '../../kernel/lib/verification/math-fingerprint.ts';
+import { loadHistory } from '../../kernel/load-history.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import {
   isStoppableWith,
@@ -23,6 +24,7 @@ export async function checkingFields(
 ): Promise<Checking> {
   if (redundancy === 1) return {};
   // Donors with a good record in the submitter's earlier jobs are trusted from the start.
+  if (redundancy === 'adaptive') await loadHistory(bus, { submitter: bus.self.identity });
   const reply =
     redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { jobsInFlightPerIdentityMax, jobsPerIdentityMax } from '../../kernel/limits.ts';
+import { jobsInFlightPerIdentityMax } from '../../kernel/limits.ts';
 import { deferred } from '../lib/deferred.ts';
 import { JobQuota } from './job-quota.ts';
 import type { JobState } from '../types.ts';
@@ -23,12 +23,4 @@ it('admits concurrent submissions up to the quota, and refuses the rest before a
   handedOver.resolve();
   await Promise.allSettled(jobs);
   await room.take(work);
-});
-
-it('counts ended jobs until they expire', async () => {
-  const room = new JobQuota(() => all('done', jobsPerIdentityMax));
-  await expect(room.take(async () => undefined)).rejects.toMatchObject({
-    code: 'overloaded',
-    message: expect.stringContaining('Wait for some to expire'),
-  });
 });

@@ -1,11 +1,8 @@
-// Enforces the limits on jobs per identity, so that an excess job is refused before anything is
-// stored.
+// Enforces the limit on unfinished jobs, so that an excess job is refused before anything is stored.
+// The limit on all jobs is left to the ledger, which can make room.
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { jobsInFlightPerIdentityMax, jobsPerIdentityMax } from '../../kernel/limits.ts';
-import {
-  tooManyJobsMessage,
-  tooManyActiveJobsMessage,
-} from '../../kernel/protocol/jobs/quota-messages.ts';
+import { jobsInFlightPerIdentityMax } from '../../kernel/limits.ts';
+import { tooManyActiveJobsMessage } from '../../kernel/protocol/jobs/quota-messages.ts';
 import { LullError } from '../errors.ts';
 import type { JobState } from '../types.ts';
 
@@ -21,10 +18,7 @@ export class JobQuota {
    * @throws what `work` throws; LullError 'overloaded' if the quota is exhausted
    */
   async take<T>(work: () => Promise<T>): Promise<T> {
-    const own = this.own();
-    const unfinished = own.filter((state) => !hasEnded({ state })).length;
-    if (own.length + this.#submitting >= jobsPerIdentityMax)
-      throw new LullError('overloaded', tooManyJobsMessage);
+    const unfinished = this.own().filter((state) => !hasEnded({ state })).length;
     if (unfinished + this.#submitting >= jobsInFlightPerIdentityMax)
       throw new LullError('overloaded', tooManyActiveJobsMessage);
     this.#submitting++;

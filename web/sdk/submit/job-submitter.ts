@@ -5,6 +5,7 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { isEvictable } from '../../kernel/protocol/objects/release.ts';
 import { throwIfAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -46,7 +47,12 @@ export class JobSubmitter {
     private readonly jobs: JobRegistry,
     private readonly preflight: Preflight,
   ) {
-    this.#quota = new JobQuota(() => jobs.ownSummaries().map(({ state }) => state));
+    this.#quota = new JobQuota(() =>
+      jobs
+        .ownLoaded()
+        .filter(({ release }) => !isEvictable(release, host.clock.wall()))
+        .map(({ state }) => state),
+    );
     this.#uploadDeps = {
       host,
       readObject: (ref) =>

@@ -7,13 +7,16 @@ import { networkName, type CheckedWorld, type TabProcess } from '../world/checke
 export const hasEnded = ({ state }: JobSummary) =>
   state === 'done' || state === 'failed' || state === 'cancelled';
 
-export async function fetchJobSummaries({ kernel }: TabProcess): Promise<readonly JobSummary[]> {
-  const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', {});
+export async function fetchJobSummaries(
+  { kernel }: TabProcess,
+  job?: JobId,
+): Promise<readonly JobSummary[]> {
+  const reply = await kernel.bus.ask(ledgerContract, 'jobs', 'query', { job });
   return reply.ok ? reply.value.body.jobs : [];
 }
 
 export const fetchJobSummary = async (process: TabProcess, job: JobId) =>
-  (await fetchJobSummaries(process)).find(({ id }) => id === job);
+  (await fetchJobSummaries(process, job))[0];
 
 /** Undefined if it is closed, in another thread, or has been replaced by another user. */
 export function submitterOf(world: CheckedWorld, { origin }: SimJob): TabProcess | undefined {

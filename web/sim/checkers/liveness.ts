@@ -2,6 +2,7 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../kernel/limits.ts';
 import { durationOf } from '../scenario/item-scripts.ts';
+import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import type { Storage } from '../../kernel/platform.ts';
@@ -16,7 +17,7 @@ import {
   homeMembersOf,
   submitterOf,
 } from './job-queries.ts';
-import { networkName, type CheckedWorld } from '../world/checked-world.ts';
+import { networkName, type CheckedWorld, type TabProcess } from '../world/checked-world.ts';
 import type { SimJob } from '../scenario/sim-job.ts';
 
 const gatherMsMax = 60_000;
@@ -97,7 +98,7 @@ export function awaitJobsEnded(
 export const fingerprintOf = ({ clock }: JobReplica) =>
   JSON.stringify(Object.entries(clock).toSorted(([a], [b]) => (a < b ? -1 : 1)));
 
-/** All replicas of a job have the same events, and every member of its home is a replica. */
+/** All replicas of a job have the same events, and every donor of its home is a replica. */
 export function awaitConvergence(
   world: CheckedWorld,
   history: HistoryChecker,
@@ -116,11 +117,16 @@ export function awaitConvergence(
       for (const member of homeMembersOf(world, job).flatMap(
         (peer) => world.processes.get(peer) ?? [],
       ))
-        if (!replicas[at]!.some(({ by }) => by === member))
+        if (!replicas[at]!.some(({ by }) => by === member) && (await isDonating(member)))
           return `tab ${member.number} does not know job ${job.number}`;
     }
     return undefined;
   });
+}
+
+async function isDonating({ kernel }: TabProcess): Promise<boolean> {
+  const state = await kernel.bus.ask(resourcesContract, 'state', 'get', {});
+  return state.ok && state.value.body.donating;
 }
 
 const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>

@@ -1,6 +1,7 @@
 // Reads back what a run has stored: checkpoints, objects, and the results of unsharded jobs.
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { decodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
+import { loadHistory } from '../../kernel/load-history.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
@@ -179,6 +180,7 @@ async function checkJob(
   job: SimJob,
 ): Promise<(() => Promise<void>)[]> {
   const { bus } = process.kernel;
+  await loadHistory(bus, { job: job.id! });
   const summary = await fetchJobSummary(process, job.id!);
   const spans = (await fetchDecidedSpans(bus, job.id!)) ?? [];
   const reads: (() => Promise<void>)[] = [];

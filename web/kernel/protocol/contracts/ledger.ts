@@ -122,6 +122,8 @@ const jobSummarySchema = v.strictObject({
   events: natural,
   /** What its submitter allows stores to drop (rule 12). */
   release: v.optional(releaseSchema),
+  /** It has not changed since this tab archived it. */
+  archived: v.optional(v.literal(true)),
   /**
    * Donors caught returning results that disagree with all others or, in an unchecked job, cannot
    * be decoded. They get no more of its parts.
@@ -131,6 +133,14 @@ const jobSummarySchema = v.strictObject({
   audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
 });
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
+
+/** The jobs that meet all given conditions. */
+const selectionSchema = v.strictObject({
+  job: v.optional(jobIdSchema),
+  submitter: v.optional(identityIdSchema),
+  unfinished: v.optional(v.literal(true)),
+});
+export type JobSelection = v.InferOutput<typeof selectionSchema>;
 
 /** Another group's job, of which this one has no shard. */
 export const isDormant = ({ away, sharding }: JobSummary): boolean =>
@@ -262,22 +272,39 @@ export const ledgerContract = contract({
        * once it is durable.
        */
       insert: operation('member', signedJobSchema, v.strictObject({ job: jobIdSchema })),
-      query: operation('local', empty, v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) })),
+      /** The jobs in memory, newest first; or only `job`, which may be archived. */
+      query: operation(
+        'local',
+        v.strictObject({ job: v.optional(jobIdSchema) }),
+        v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
+      ),
       get: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
-      /** The jobs of a submitter that are held here, the newest first. */
+      /** The jobs that this group holds, the newest first. */
       lookup: operation(
         'member',
-        v.strictObject({ submitter: identityIdSchema }),
+        selectionSchema,
         v.strictObject({ jobs: listOf(jobIdSchema, jobsMax) }),
       ),
       /**
        * Signs a manifest and announces it. Like `events create`, it replies with how many other
-       * identities have acknowledged.
+       * identities have acknowledged. A job that exceeds a quota, here or on all donors, is deleted
+       * with its objects. Fault: 'overloaded'.
        */
       create: operation(
         'local',
         v.strictObject({ manifest: jobManifestSchema }),
         v.strictObject({ job: jobIdSchema, acknowledged: natural }),
+      ),
+    },
+    /** Most finished jobs are archived on disk, and only donors replicate them unasked. */
+    archive: {
+      /** Brings jobs into memory, from the archive and from other members. */
+      get: operation('local', selectionSchema, empty),
+      /** All jobs but the `partial` ones, without reading the archive. */
+      query: operation(
+        'local',
+        empty,
+        v.strictObject({ jobs: v.array(v.pick(jobSummarySchema, ['id', 'state', 'events'])) }),
       ),
     },
     /** The details of the fold. */
@@ -538,11 +565,17 @@ export const ledgerContract = contract({
             v.strictObject({ after: v.nullable(jobIdSchema), until: v.nullable(jobIdSchema) }),
           ),
           clocks: listOf(exchange, 256),
-          /** Jobs in the window that the caller has dropped because they had expired. */
+          /** Jobs in the window that the caller has dropped: expired, deleted or evicted. */
           over: listOf(jobIdSchema, expiredJobsMax),
+          /** Of the jobs that it did not name, the caller wants only these. */
+          only: v.optional(selectionSchema),
         }),
         v.strictObject({
           same: v.boolean(),
+          /** Without a window, unless `same`: the digests of all jobs and the unfinished ones. */
+          digests: v.optional(v.strictObject({ all: hashSchema, unfinished: hashSchema })),
+          /** This tab keeps no history, so it does not want the finished jobs that it lacks. */
+          lazy: v.optional(v.literal(true)),
           more: v.boolean(),
           /**
            * The clocks of named jobs that differ here. For a job that is not known here, the clock
@@ -552,7 +585,7 @@ export const ledgerContract = contract({
           events: listOf(v.strictObject({ job: jobIdSchema, ...someEvents }), 64),
           /** Jobs in the window that the caller did not name. */
           jobs: listOf(signedJobSchema, 64),
-          /** Named jobs that were dropped here, because they had expired. */
+          /** Named jobs that were dropped here. */
           over: listOf(jobIdSchema, expiredJobsMax),
         }),
       ),
@@ -580,17 +613,21 @@ export const ledgerContract = contract({
     finds: {
       /** This tab follows the job from then on. Fault: 'not-found'. */
       lookup: operation('member', v.strictObject({ job: jobIdSchema }), signedJobSchema),
-      /** Fetches all jobs of a submitter, and returns the newest. */
+      /**
+       * Fetches all jobs of a submitter, and returns the newest that are in memory. In the
+       * `background`, a tab without a disk skips the finished ones.
+       */
       query: operation(
         'member',
-        v.strictObject({ submitter: identityIdSchema }),
+        v.strictObject({ submitter: identityIdSchema, background: v.optional(v.literal(true)) }),
         v.strictObject({ jobs: listOf(signedJobSchema, foundJobsMax) }),
       ),
     },
     objects: {
       /**
        * The objects that a job's ledger names: code, shared files and input, and the results from
-       * the cursor `resultsFrom` on. `bundledIn`: the groups that hold a bundle.
+       * the cursor `resultsFrom` on. `bundledIn`: the groups that hold a bundle. Released objects
+       * are left out.
        */
       get: operation(
         'local',
@@ -598,7 +635,11 @@ export const ledgerContract = contract({
         v.strictObject({
           inputs: v.array(objectIdSchema),
           results: v.array(
-            v.strictObject({ id: objectIdSchema, bundledIn: v.optional(v.array(groupIdSchema)) }),
+            v.strictObject({
+              id: objectIdSchema,
+              items: rangeSchema,
+              bundledIn: v.optional(v.array(groupIdSchema)),
+            }),
           ),
           next: natural,
         }),
@@ -668,10 +709,12 @@ export const ledgerContract = contract({
   },
   publishes: {
     /**
-     * All jobs, newest first: within 20 ms when one has arrived or ended, else at most every 100
-     * ms.
+     * The unfinished and the recently used jobs, newest first: within 20 ms when one has arrived or
+     * ended, else at most every 100 ms.
      */
     jobs: v.strictObject({ jobs: listOf(jobSummarySchema, jobsMax) }),
+    /** This tab no longer holds the job. `last` is absent if it was archived. */
+    removed: v.strictObject({ job: jobIdSchema, last: v.optional(jobSummarySchema) }),
     /** The jobs that this tab exchanges with other groups, the latest first. */
     relations: v.strictObject({ relations: listOf(relationSchema, relationsMax) }),
     /** Newly decided ranges. The queue drops their records immediately. */

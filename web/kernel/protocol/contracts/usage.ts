@@ -114,8 +114,10 @@ export const usageContract = contract({
         v.strictObject({ of: v.optional(hashSchema), party: v.optional(identityIdSchema) }),
         v.strictObject({ statements: v.array(statementSchema) }),
       ),
+      /** Sends the final statement of an own job that has ended, before its data is dropped. */
+      submit: operation('local', ofJob, empty),
     },
-    /** The final statements of cancelled jobs. */
+    /** The final statements of cancelled or deleted jobs. */
     gossip: { insert: gossipOperations.insert, get: gossipOperations.get },
     /** The files that a job has used. This reads results, which statements do not. */
     files: {

@@ -9,7 +9,7 @@ import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
 import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { groupsContract, type Neighbour } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import {
   membershipContract,
   storesForOthers,
@@ -21,6 +21,7 @@ import { Reconciler } from '../../runtime/reconciler.ts';
 import type { ServiceContext } from '../../service.ts';
 import { versionOf } from './job-backup.ts';
 import type { Targets } from './targets.ts';
+import { heldLedgers } from './held-ledgers.ts';
 
 const checkEveryMs = 3_000;
 /**
@@ -79,7 +80,6 @@ export class GroupHandover {
   constructor(
     private readonly context: ServiceContext<typeof durabilityContract>,
     private readonly targets: Targets,
-    private readonly jobs: () => readonly JobSummary[],
   ) {
     this.#throttle = new ByteThrottle(context.scope, bytesPerSecond, batchBytes);
     this.#pushes = new Reconciler(context.scope, {
@@ -159,7 +159,9 @@ export class GroupHandover {
 
   async #pushLedgers(successor: GroupId): Promise<boolean> {
     const sent = this.#ledgers;
-    const due = this.jobs().filter((job) => !job.partial && sent.get(job.id) !== versionOf(job));
+    const due = (await heldLedgers(this.context)).filter(
+      (job) => sent.get(job.id) !== versionOf(job),
+    );
     for (const job of due) {
       if (this.#successor !== successor) break;
       const request = { job: job.id, group: successor };

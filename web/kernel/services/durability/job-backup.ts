@@ -12,11 +12,14 @@ import { slowTransferMsMax } from '../../limits.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { isEvictable, isReleased } from '../../protocol/objects/release.ts';
+import type { Range } from '../../protocol/schemas.ts';
 import { retry } from '../../runtime/retry.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { Targets } from './targets.ts';
+import type { LedgerVersion } from './held-ledgers.ts';
 
 const slow = { timeoutMs: slowTransferMsMax };
 const batchMs = 500;
@@ -25,6 +28,8 @@ const recheckMs = 5_000;
 const concurrentFetchesMax = 4;
 /** A store node that knows the job also catches up by itself. */
 const pushRetries = { retryMs: 1_000, retryMsMax: 60_000, attemptsMax: 6 };
+/** An evictable object that stays missing has probably been evicted. */
+const evictableAttemptsMax = 3;
 
 interface FetchRule {
   readonly attemptsMax: number;
@@ -47,7 +52,7 @@ const fetchRules = {
 type Role = keyof typeof fetchRules;
 
 /** Changes whenever the ledger does. */
-export const versionOf = ({ events, state }: JobSummary): string => `${events} ${state}`;
+export const versionOf = ({ events, state }: LedgerVersion): string => `${events} ${state}`;
 
 export class JobBackup {
   readonly #timer: Timer;
@@ -84,6 +89,10 @@ export class JobBackup {
     this.#timer.startWithin(this.#isStoreNode ? 0 : batchMs);
   }
 
+  get isFetching(): boolean {
+    return this.#missing > 0;
+  }
+
   drop(): void {
     this.#isDropped = true;
     this.#timer.cancel();
@@ -98,8 +107,8 @@ export class JobBackup {
     if (this.#isDropped) return;
     if (!hasEnded(job)) this.#timer.start(recheckMs);
     const reply = await context.ask(ledgerContract, 'replicas', 'get', { job: job.id });
-    // The operator has denied the job.
-    if (!reply.ok && reply.fault.code === 'refused') return;
+    // The operator has denied the job, or it is gone.
+    if (!reply.ok && ['refused', 'not-found'].includes(reply.fault.code)) return;
     if (!reply.ok) return this.#timer.start(recheckMs);
     const { leadsHome, isStandby, homes } = reply.value.body;
     if (leadsHome)
@@ -141,16 +150,32 @@ export class JobBackup {
       if (!this.#inputs.has(id)) void this.#fetch(role, id, homes);
       this.#inputs.add(id);
     }
-    for (const { id, bundledIn } of results)
-      if (rule.wantsResult(bundledIn)) void this.#fetch(role, id, bundledIn ?? homes);
+    for (const { id, items, bundledIn } of results)
+      if (rule.wantsResult(bundledIn)) void this.#fetch(role, id, bundledIn ?? homes, items);
     return true;
   }
 
-  async #fetch(role: Role, id: ObjectId, groups: GroupId[]): Promise<void> {
+  /** Asks the ledger, because changes to an archived job are not published. */
+  async #isGone(id: ObjectId, items: Range | undefined, attempts: number): Promise<boolean> {
+    const { context } = this;
+    const request = { job: this.job.id };
+    const reply = await context.ask(ledgerContract, 'jobs', 'query', request);
+    const release = reply.ok ? reply.value.body.jobs[0]?.release : undefined;
+    if (release === undefined) return false;
+    if (attempts >= evictableAttemptsMax && isEvictable(release, context.scope.wall())) return true;
+    if (items !== undefined) return isReleased(release, items);
+    const needed = await context.ask(ledgerContract, 'objects', 'get', request);
+    return needed.ok && !needed.value.body.inputs.includes(id);
+  }
+
+  /** `items` are those of a result. */
+  async #fetch(role: Role, id: ObjectId, groups: GroupId[], items?: Range): Promise<void> {
     const { context } = this;
     const { self, scope } = context;
+    let attempts = 0;
     const attempt = async () => {
-      if (this.#isDropped || this.job.state === 'cancelled') return true;
+      if (this.#isDropped || this.job.state === 'cancelled' || isReleased(this.job.release, items))
+        return true;
       // A standby's copy belongs to its group, whereas the others are this store's own.
       const copied = await (role === 'standby'
         ? this.targets.copyToPeer(self.peer, [id], groups)
@@ -161,7 +186,7 @@ export class JobBackup {
             { id, groups, owner: self.identity },
             slow,
           ));
-      return copied.ok;
+      return copied.ok || this.#isGone(id, items, ++attempts);
     };
     const policy = {
       retryMs: 2_000,

@@ -1,7 +1,6 @@
 // The durability service decides when data is safe, and has copies made in other groups and on store
 // nodes. Within a group, the blocks service then spreads and repairs them.
 import { storeNodeCache } from '../../find-store-nodes.ts';
-import { assert } from '../../lib/assert.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { unreachable } from '../../lib/unreachable.ts';
@@ -24,8 +23,7 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
   const uploads = new UploadPolicy(context, targets, queue);
   const results = new ResultPolicy(context, targets);
   const backups = new Map<JobId, JobBackup>();
-  const knownJobs = () => [...backups.values()].map(({ job }) => job);
-  const handover = new GroupHandover(context, targets, knownJobs);
+  const handover = new GroupHandover(context, targets);
   let isLedgerLoaded = false;
 
   function onJobs(jobs: readonly JobSummary[]): void {
@@ -35,13 +33,14 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
       const backup = new JobBackup(context, targets, storeNodes, job);
       backups.set(job.id, backup);
       // Of the ended jobs on disk, only a store node may still lack something.
-      if (isLedgerLoaded || isStoreNode || !hasEnded(job)) backup.schedule();
+      if (isLedgerLoaded ? !job.archived : isStoreNode || !hasEnded(job)) backup.schedule();
     }
     isLedgerLoaded = true;
     if (backups.size === jobs.length) return;
     const listed = new Set(jobs.map(({ id }) => id));
-    for (const [id, backup] of backups) if (!listed.has(id) && backups.delete(id)) backup.drop();
-    assert(backups.size === listed.size, 'every listed job has exactly one backup');
+    // An archived job still needs the copies that are under way.
+    for (const [id, backup] of backups)
+      if (!listed.has(id) && !backup.isFetching) backups.delete(id);
   }
 
   return {
@@ -71,13 +70,17 @@ export const durabilityService: ServiceFactory<typeof durabilityContract> = (con
       },
       handover: {
         create: async () => ({
-          soleCopies: await handOverSoleCopies(context, targets, knownJobs()),
+          soleCopies: await handOverSoleCopies(context, targets),
         }),
       },
     },
     start: () => {
       void queue.load();
       context.watch(ledgerContract, 'jobs', ({ jobs }) => onJobs(jobs));
+      context.watch(ledgerContract, 'removed', ({ job }) => {
+        backups.get(job)?.drop();
+        backups.delete(job);
+      });
       if (!isStoreNode) handover.start();
     },
   };

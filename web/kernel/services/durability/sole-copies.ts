@@ -4,10 +4,11 @@ import { unwrap } from '../../lib/outcome.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
 import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { storesForOthers } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import type { ScopedBus } from '../../service.ts';
+import { heldLedgers } from './held-ledgers.ts';
 import type { Targets } from './targets.ts';
 
 const batchObjects = 64;
@@ -16,11 +17,7 @@ const batchObjects = 64;
  * Offers them to the members, and then to other groups. Returns how many objects nobody took.
  * @throws FaultError
  */
-export async function handOverSoleCopies(
-  bus: ScopedBus,
-  targets: Targets,
-  jobs: readonly JobSummary[],
-): Promise<number> {
+export async function handOverSoleCopies(bus: ScopedBus, targets: Targets): Promise<number> {
   let left = await listSoleCopies(bus);
   if (left.length === 0) return 0;
   /** Returns whether any were taken. A store that refuses one batch is offered no more. */
@@ -37,7 +34,7 @@ export async function handOverSoleCopies(
       continue;
     // Results can only be found through their ledgers.
     const options = { timeoutMs: slowTransferMsMax };
-    for (const { id: job } of jobs.filter(({ partial }) => !partial))
+    for (const { id: job } of await heldLedgers(bus))
       await bus.ask(ledgerContract, 'replicas', 'create', { job, group }, options);
   }
   return left.length;

@@ -11,7 +11,8 @@ import type { Range } from '../../protocol/schemas.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
-import type { JobLog } from './storage/job-log.ts';
+import { JobLog } from './storage/job-log.ts';
+import type { HeldJob } from './storage/archived-job.ts';
 
 /** How many ranges one publication may have, by the contract. */
 const rangesMax = 10_000;
@@ -52,23 +53,41 @@ export class JobPublisher {
         .map(([first, end]): [number, number] => [first, end]);
       this.context.publish('decided', { job: log.id, ranges, ended });
     }
-    this.#schedule(isNew || endedNow ? urgentEveryMs(this.store.size) : jobsPublishEveryMs);
+    this.#schedule(isNew || endedNow ? urgentEveryMs(this.#summaries.size) : jobsPublishEveryMs);
   }
 
-  dropped(job: JobId): void {
+  removed(job: HeldJob): void {
+    if (job.scope !== undefined || this.context.scope.isClosed) return;
+    // Frees its queue records and checkpoints.
+    if (!job.ended) this.context.publish('decided', { job: job.id, ranges: [], ended: true });
+    this.context.publish('removed', {
+      job: job.id,
+      ...(job instanceof JobLog && { last: this.summaryOf(job) }),
+    });
+  }
+
+  summaryOf(log: JobLog): JobSummary {
+    return { ...summaryOf(log, this.platform.clock.now()), ...this.describe(log) };
+  }
+
+  unlist(job: JobId): void {
     this.#summaries.delete(job);
     this.#changed.delete(job);
     this.#order = undefined;
     this.#schedule(jobsPublishEveryMs);
   }
 
-  /** All jobs, newest first. */
+  /** The jobs in memory, newest first. */
   jobs(): JobSummary[] {
-    const nowMs = this.platform.clock.now();
     for (const log of this.store.logs()) {
       const cached = this.#summaries.get(log.id);
-      if (cached === undefined || this.#changed.has(log.id) || cached.ratePerSecond > 0)
-        this.#summaries.set(log.id, { ...summaryOf(log, nowMs), ...this.describe(log) });
+      if (
+        cached === undefined ||
+        this.#changed.has(log.id) ||
+        cached.ratePerSecond > 0 ||
+        cached.unwritable
+      )
+        this.#summaries.set(log.id, this.summaryOf(log));
     }
     this.#changed.clear();
     if (this.#order?.length !== this.#summaries.size) {
@@ -131,8 +150,8 @@ function asRunning({
 }
 
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
-  const { fold } = log;
-  const failure = log.denial ?? (fold.ended ? undefined : log.limitReached);
+  const { fold, failure, state } = log;
+  const refusal = state === 'queued' ? log.refusal : undefined;
   const suspension = log.ended ? undefined : log.suspension;
   const quotaReason =
     !log.ended && log.hasExhaustedDonor
@@ -142,8 +161,8 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
   return {
     id: log.id,
     manifest: log.manifest,
-    state: failure !== undefined ? 'failed' : suspension !== undefined ? 'paused' : fold.state,
-    reason: failure ?? suspension ?? (fold.reason || quotaReason),
+    state,
+    reason: failure ?? suspension ?? refusal ?? (fold.reason || quotaReason),
     items: fold.items,
     open: fold.open,
     batches: fold.batches.length,
@@ -158,6 +177,7 @@ function summaryOf(log: JobLog, nowMs: number): JobSummary {
     ...(isAdvancing && { isAdvancing }),
     endedAt: log.endedAt,
     events: log.size,
+    ...(log.isArchived && { archived: true }),
     ...(log.release && { release: log.release }),
   };
 }

@@ -16,7 +16,6 @@ import {
 } from '../../testing/fake-jobs.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { JobLog } from './storage/job-log.ts';
-import { IdentityQuotas } from './storage/identity-quotas.ts';
 import { encodeEvent } from '../../formats/signed-event.ts';
 
 const cluster = (seed: string) => new LedgerCluster(new VirtualClock(), seed);
@@ -215,16 +214,5 @@ describe('ledger quotas', () => {
     expect(log.rejectionOf(another(0))).toBeUndefined();
     const bytes = new Map(log.bytesByIdentity());
     expect(bytes.get(someIdentity(1))).toBe(log.bytes / 2);
-  });
-
-  it('are released when events are dropped', () => {
-    const shares = new IdentityQuotas(100);
-    shares.charge(someIdentity(1), 80);
-    expect([shares.fits(someIdentity(1), 21), shares.fits(someIdentity(2), 100)]).toEqual([
-      false,
-      true,
-    ]);
-    shares.charge(someIdentity(1), -80);
-    expect(shares.fits(someIdentity(1), 100)).toBe(true);
   });
 });

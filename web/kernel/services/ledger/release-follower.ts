@@ -1,27 +1,73 @@
 // Applies to the ledger the releases that the blocks service has verified (rule 12).
-import type { JobId } from '../../lib/ids.ts';
+import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
+import type { IdentityId, JobId } from '../../lib/ids.ts';
+import { jobsMax, slowTransferMsMax } from '../../limits.ts';
+import { Reconciler } from '../../runtime/reconciler.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { isReleased, jobTagOf, type Release } from '../../protocol/objects/release.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { JobLog } from './storage/job-log.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
+import { makesRoom } from './storage/ledger-quotas.ts';
+
+const lookupPolicy = { retryMs: 5_000, retryMsMax: 600_000, repeatMs: 60_000, keysMax: jobsMax };
+const concurrentLookupsMax = 8;
+const searchMsMax = 3_000;
 
 export class ReleaseFollower {
+  readonly #lookups: Reconciler<JobId>;
+
   constructor(
     private readonly bus: ScopedBus,
     private readonly store: LedgerStore,
-  ) {}
+  ) {
+    this.#lookups = new Reconciler(bus.scope, lookupPolicy);
+  }
 
   async start(): Promise<void> {
     this.bus.watch(blocksContract, 'releases', ({ releases }) => void this.#apply(releases));
-    const known = await this.bus.ask(blocksContract, 'releases', 'query', {});
+    const known = await this.bus.ask(
+      blocksContract,
+      'releases',
+      'query',
+      {},
+      { timeoutMs: slowTransferMsMax },
+    );
     if (known.ok) await this.#apply(known.value.body.releases);
+  }
+
+  /** A member has dropped these jobs. This tab follows if their expiry or release allows it. */
+  async onOver(jobs: readonly JobId[]): Promise<void> {
+    await this.store.dropEarly(jobs);
+    await forEachConcurrently(jobs, concurrentLookupsMax, (job) => this.lookUp(job));
+    await this.store.dropEarly(jobs);
+  }
+
+  /** If the submitter's next job needs room, looks up releases until the oldest victim is known. */
+  async findRoom(submitter: IdentityId): Promise<void> {
+    const { scope } = this.bus;
+    const rivals = this.store
+      .rivalsOf(submitter)
+      .toSorted((a, b) => a.manifest.createdAt - b.manifest.createdAt);
+    if (rivals.length === 0) return;
+    let isFound = false;
+    const search = forEachConcurrently(rivals, concurrentLookupsMax, async (job) => {
+      if (!isFound && job.release === undefined) await this.lookUp(job.id);
+      isFound ||= makesRoom(job, scope.wall());
+    });
+    await waitAtMost(scope, searchMsMax, search);
   }
 
   /** Asks other stores, because a tab that stores no data knows only the recent releases. */
   async lookUp(job: JobId): Promise<void> {
-    const found = await this.bus.ask(blocksContract, 'releases', 'lookup', { id: job });
-    if (found.ok) await this.#apply(found.value.body.releases);
+    if (this.store.held(job) === undefined) return;
+    await this.#lookups.attempt(job, async () => {
+      const found = await this.bus.ask(blocksContract, 'releases', 'lookup', { id: job });
+      const releases = found.ok ? found.value.body.releases : [];
+      await this.#apply(releases);
+      return releases.length > 0;
+    });
   }
 
   async #apply(releases: readonly Release[]): Promise<void> {

@@ -11,6 +11,9 @@ import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/bloc
 import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { isQuotaMessage } from '../../protocol/jobs/quota-messages.ts';
+import { jobTagOf } from '../../protocol/objects/release.ts';
 import { Denied } from '../../protocol/operator/deny-list.ts';
 import { Restrictions } from '../../protocol/operator/restrictions.ts';
 import type { SignedJob } from '../../protocol/jobs/job-manifest.ts';
@@ -40,6 +43,7 @@ import { JobRoles } from './replication/job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './events/event-writer.ts';
 import { ReleaseFollower } from './release-follower.ts';
+import { JobHistory } from './job-history.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self, scope } = context;
@@ -53,14 +57,23 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
         return root && publisher.changed(root, decided, false);
       }
       publisher.changed(log, decided, endedNow);
+      if (log.isArchived) return;
       replication.changed(log);
       finder.changed(log);
-      if (endedNow) shards.sweep();
-    },
-    dropped: (job) => {
-      writer.dropJob(job);
-      publisher.dropped(job);
+      if (!endedNow) return;
+      finder.historyChanged();
       shards.sweep();
+    },
+    dropped: (job, cause) => {
+      writer.dropJob(job.id);
+      publisher.unlist(job.id);
+      if (cause === 'archived') return;
+      publisher.removed(job);
+      antiEntropy.dropJob(job.id);
+      finder.historyChanged();
+      shards.sweep();
+      if (cause === 'evicted')
+        void context.ask(blocksContract, 'jobs', 'delete', { job: jobTagOf(job.manifest) });
     },
   });
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
@@ -77,11 +90,22 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     ),
   );
   const tree = new LedgerMerkleTree(platform.digest, store);
-  const antiEntropy = new AntiEntropy(platform, context, store, tree, members, send);
+  const antiEntropy = new AntiEntropy(platform, context, store, tree, members, send, {
+    tick: () => void store.compact().then(() => store.archive(isNeeded)),
+    over: (jobs) => void releases.onOver(jobs),
+  });
+  const history = new JobHistory(context, store, members, antiEntropy);
   const relations = new SyncStatuses(platform.clock);
-  const groups = new GroupSync(context, store, relations, antiEntropy, send);
+  const groups = new GroupSync(
+    context,
+    store,
+    relations,
+    antiEntropy,
+    send,
+    (job) => void releases.lookUp(job),
+  );
   const locator = new ObjectLocator(context, roles, groups, shards);
-  const finder = new JobFinder(context, store, roles, groups, locator);
+  const finder = new JobFinder(context, store, roles, groups, locator, members);
   const replication = new ReplicationManager(
     { context, roles, groups, writer, members },
     store,
@@ -91,16 +115,20 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   let loading: Promise<void> | undefined;
   let isLoadingSlowly = false;
 
+  function isNeeded(log: JobLog): boolean {
+    return history.isLoading || replication.isActive(log) || writer.isWriting(log.id);
+  }
+
   function describe(log: JobLog): Partial<JobSummary> {
     const placement = router.describe(log);
     if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
       return { ...placement, reason: "Waiting for a group that has the job's ledger." };
-    const noMemory = log.ended ? undefined : store.quotaError(self.identity, eventBytesMax);
+    const noMemory = log.ended ? undefined : store.quotaError(log, self.identity, eventBytesMax);
     if (noMemory !== undefined)
       return {
         ...placement,
         unwritable: true,
-        reason: `${noMemory} The job waits until older jobs expire.`,
+        reason: `${noMemory} The job waits until older jobs expire or are deleted with \`lull delete\`.`,
       };
     const isOverQuota =
       placement.sharding === undefined &&
@@ -117,6 +145,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     return context.ask(ledgerContract, 'jobs', 'insert', signed, { peer, timeoutMs: ackWaitMs });
   }
 
+  /** A donor that joins after the submission may still refuse the job. */
+  function noteRefusal(log: JobLog, sent: Outcome<unknown>): void {
+    const refusal = !sent.ok && isQuotaMessage(sent.fault.message) ? sent.fault.message : undefined;
+    if (refusal === log.refusal) return;
+    log.refusal = refusal;
+    publisher.changed(log, [], false);
+  }
+
   async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
     const insert = () =>
       context.ask(
@@ -129,6 +165,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     let reply = await insert();
     if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
       const sent = await sendJob(peer, log.signed);
+      if (log.manifest.submitter === self.identity) noteRefusal(log, sent);
       if (!sent.ok) return sent;
       reply = await insert();
     }
@@ -159,7 +196,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
 
   const logOf = async (job: JobId, call?: Call): Promise<JobLog> => {
     await whenLoaded(call);
-    const log = store.get(job);
+    const log = await store.open(job);
     if (log === undefined)
       throw new FaultError('not-found', "The job was not found in this tab's ledger.");
     return log;
@@ -177,9 +214,17 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       store.restrict(new Restrictions(state));
       void deny(new Denied(state.entries));
     });
+    context.watch(resourcesContract, 'state', ({ donating }) => {
+      const keepsHistory = roles.isStoreNode || (donating && platform.profileRole !== 'second');
+      if (keepsHistory === members.keepsHistory) return;
+      members.keepsHistory = keepsHistory;
+      finder.membersChanged();
+      if (keepsHistory) for (const { peer } of members.others) antiEntropy.onJoin(peer);
+    });
     context.watch(membershipContract, 'view', (view) => {
       replication.isDormant = view.signaling === 'dormant';
       for (const member of members.replace(view.members)) antiEntropy.onJoin(member.peer);
+      finder.membersChanged();
     });
     context.watch(groupsContract, 'view', (view) => {
       const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
@@ -205,6 +250,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     locator,
     finder,
     replication,
+    history,
+    releases,
     whenLoaded,
     logOf,
     isOutsider,
@@ -224,14 +271,17 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     contract: ledgerContract,
     handlers,
     start: () => {
-      loading = store.load().then(async (loaded) => {
-        // An unreadable store does not stop the tab: it syncs from peers, and does not acknowledge
-        // what it cannot write.
-        if (!loaded.ok)
-          platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
-        await shards.load();
-        void releases.start();
-      });
+      // The SDK lists the user's own jobs, and a store node checks that it has all data.
+      loading = store
+        .load(({ manifest }) => roles.isStoreNode || manifest.submitter === self.identity)
+        .then(async (loaded) => {
+          // An unreadable store does not stop the tab: it syncs from peers, and does not acknowledge
+          // what it cannot write.
+          if (!loaded.ok)
+            platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
+          await shards.load();
+          void releases.start();
+        });
       const begun = loading.then(begin);
       begun.catch((error: unknown) =>
         platform.report('bug', 'The ledger could not be read.', error),

@@ -70,7 +70,7 @@ export async function groupJobStatus(
     );
     return { peer, identity, standing: reply.ok ? reply.value.body : null };
   });
-  const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', {})).body;
+  const { jobs } = unwrap(await context.ask(ledgerContract, 'jobs', 'query', { job })).body;
   const summary = jobs.find(({ id }) => id === job);
   if (summary === undefined)
     throw new FaultError('not-found', 'The job was not found in this tab.');

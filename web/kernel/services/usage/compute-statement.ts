@@ -6,7 +6,13 @@
 // earlier donors.
 import type { IdentityId, ObjectId } from '../../lib/ids.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
-import { addUsed, monthOf, roundUsed, type ResourceUsage } from '../../lib/usage/resource-usage.ts';
+import {
+  addUsed,
+  resources,
+  monthOf,
+  roundUsed,
+  type ResourceUsage,
+} from '../../lib/usage/resource-usage.ts';
 import { computeTimeByDonor, type Checkpoint } from '../../protocol/checkpoints/checkpoint.ts';
 import type { ComputedPart, DecidedSpan } from '../../protocol/contracts/ledger.ts';
 import type { Statement } from '../../protocol/contracts/usage.ts';
@@ -161,3 +167,18 @@ function earlierSegments(
 
 export const callsIn = ({ lines }: Pick<Statement, 'lines'>): number =>
   lines.reduce((sum, { used }) => sum + (used.calls ?? 0), 0);
+
+/** Raises the amounts of each line to those measured earlier, whose results may be gone by now. */
+export function withEarlierAmounts(statement: Statement, earlier: Statement): Statement {
+  const keyOf = ({ month, giver, team }: UsageLine) => [month, giver, team].join();
+  const before = new Map(earlier.lines.map((line) => [keyOf(line), line.used]));
+  const lines = statement.lines.map((line) => {
+    const used = { ...line.used };
+    for (const resource of resources) {
+      const amount = before.get(keyOf(line))?.[resource] ?? 0;
+      if (resource !== 'unmetered' && amount > (used[resource] ?? 0)) used[resource] = amount;
+    }
+    return { ...line, used };
+  });
+  return { ...statement, lines };
+}

@@ -1,10 +1,13 @@
 // A cancel drops a job's events, so tabs can no longer converge on its statement by folding them.
 // Instead the submitter signs the statement of what had reached it, and all tabs adopt that. It is
-// pushed once, and pulled by tabs that missed it.
+// pushed once, and pulled by tabs that missed it. The same precedes a deletion, for the donors that
+// have made no statement of their own yet.
 import * as v from 'valibot';
 import { Gossip, isNewer } from '../../gossip/gossip.ts';
 import { GroupCaller } from '../../group-caller.ts';
 import { concatBytes } from '../../lib/bytes/bytes.ts';
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { jobId, type JobId, type PeerId } from '../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
@@ -24,6 +27,7 @@ import type { StatementArchive } from './statement-archive.ts';
 import { callsIn } from './compute-statement.ts';
 
 const pullPolicy = { retryMs: 10_000, retryMsMax: 10_000, repeatMs: 10_000, keysMax: 1_000 };
+const deletedJobsMax = 256;
 const membersPulledMax = 3;
 /**
  * Anybody can cancel jobs and sign statements, so those that do not involve this identity share a
@@ -48,12 +52,13 @@ const versionOf = (statement: Statement, { signature }: SignedStatement) => [
 export class FinalStatements {
   readonly gossip: Gossip<FinalStatement>;
   readonly #pulls: Reconciler<JobId>;
+  readonly #deleted = new Map<JobId, JobSummary>();
   readonly #groups: GroupCaller;
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
     private readonly archive: () => Promise<StatementArchive>,
-    private readonly allJobs: () => Promise<JobSummary[]>,
+    private readonly summaryOf: (job: JobId) => Promise<JobSummary | undefined>,
   ) {
     this.gossip = new Gossip(context, finalStatementsTopic, {
       get: async (job) => {
@@ -81,6 +86,15 @@ export class FinalStatements {
     await this.#contact(job, Infinity, (peer) => this.gossip.push(peer, [{ record }]));
   }
 
+  /** A donor in another group, or one that was offline, may first hear of the end from a deletion. */
+  async onDeleted(job: JobSummary): Promise<void> {
+    evictOldest(this.#deleted.set(job.id, job), deletedJobsMax);
+    const entry = (await this.archive()).entries.get(job.id);
+    const isCurrent =
+      job.state === 'done' && entry?.events === job.events && !entry.statement.unread;
+    if (entry?.signed === undefined && !isCurrent) await this.pull(job);
+  }
+
   pull(job: JobSummary): Promise<void> {
     return this.#pulls.attempt(job.id, async () => {
       await this.#contact(job, membersPulledMax, (peer) => this.gossip.pull(peer, job.id));
@@ -90,9 +104,9 @@ export class FinalStatements {
 
   /** @throws FaultError unless the job's submitter has signed it for this job */
   async #accept({ job: id, ...signed }: FinalStatement): Promise<void> {
-    const job = (await this.allJobs()).find((one) => one.id === id);
-    if (job?.state !== 'cancelled')
-      throw new FaultError('not-found', 'This tab knows no cancelled job with that id.');
+    const job = (await this.summaryOf(id)) ?? this.#deleted.get(id);
+    if (job === undefined || !hasEnded(job))
+      throw new FaultError('not-found', 'This tab knows no ended job with that id.');
     const { submitter } = job.manifest;
     if (
       !(await this.context.platform.signer.verify(
@@ -112,7 +126,10 @@ export class FinalStatements {
         'refused',
         'The usage statement is malformed, or names another job or submitter.',
       );
-    await this.#store(job, statement, signed);
+    // A statement from a finished job's own events yields only to one that covers more.
+    const own = job.state === 'cancelled' ? undefined : (await this.archive()).entries.get(id);
+    if (own === undefined || callsIn(statement) > callsIn(own.statement))
+      await this.#store(job, statement, signed);
   }
 
   async #store(

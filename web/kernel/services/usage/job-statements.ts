@@ -1,15 +1,18 @@
 // Keeps the archived statements of jobs up to date: on request, when a job goes quiet, and when it
-// is cancelled.
+// ends, because it may then be archived or removed.
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
-import { FaultError, unwrap } from '../../lib/outcome.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
+import { recentJobsMax } from '../../limits.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
+import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
 import { binMs } from './anomalies/binned-history.ts';
-import { callsIn } from './compute-statement.ts';
+import { callsIn, withEarlierAmounts } from './compute-statement.ts';
 import { FinalStatements } from './final-statements.ts';
 import type { AnomalyHistoryStore } from './history-store.ts';
 import { JobUsage } from './job-usage.ts';
@@ -17,7 +20,13 @@ import type { StatementArchive } from './statement-archive.ts';
 
 /** How long one request waits for measurements. The next one continues where it stopped. */
 const fetchMsMax = 8_000;
+const endedBatchMs = 200;
 export const jobsInMemoryMax = 32;
+
+/** A job may be removed while its statement is being made. */
+function ignoreRemoved(error: unknown): void {
+  if (!(error instanceof FaultError && error.code === 'not-found')) throw error;
+}
 
 export class JobStatements {
   readonly finals: FinalStatements;
@@ -29,13 +38,22 @@ export class JobStatements {
    */
   readonly #cancelledHere = new Set<JobId>();
   #live = new Set<JobId>();
+  /** The listed jobs that have ended, with their numbers of events. */
+  #ended = new Map<JobId, number>();
+  readonly #due = new Map<JobId, JobSummary>();
+  readonly #dueTimer: Timer;
+  readonly #duePasses = new Semaphore(1);
 
   constructor(
     private readonly context: ServiceContext<typeof usageContract>,
     private readonly archive: () => Promise<StatementArchive>,
     private readonly histories: AnomalyHistoryStore,
   ) {
-    this.finals = new FinalStatements(context, archive, () => this.#allJobs());
+    this.finals = new FinalStatements(context, archive, (job) => this.#summaryOf(job));
+    this.#dueTimer = new Timer(
+      context.scope,
+      () => void this.#duePasses.run(() => this.#archiveDue()),
+    );
   }
 
   deadline(): number {
@@ -46,13 +64,24 @@ export class JobStatements {
   async refresh(filter: (job: JobSummary) => boolean, party?: IdentityId): Promise<void> {
     const jobs = await this.completeJobs(filter);
     const until = this.deadline();
-    for (const job of jobs) await this.#update(job, party, until);
+    for (const job of jobs) await this.#update(job, party, until).catch(ignoreRemoved);
     await this.#pullFinals(jobs.filter(({ id }) => !this.#cancelledHere.has(id)));
   }
 
+  async settle(id: JobId): Promise<void> {
+    const job = await this.#summaryOf(id);
+    if (job?.manifest.submitter !== this.context.self.identity || !hasEnded(job)) return;
+    await this.refresh((each) => each.id === id);
+    const entry = (await this.archive()).entries.get(id);
+    if (job.state !== 'cancelled' && entry !== undefined && entry.statement.lines.length > 0)
+      await this.finals.issue(job, entry.statement);
+  }
+
+  /** A job whose calls are being released cannot wait, because their measurements may be evicted. */
   archiveQuietJobs(): void {
     void this.#archiveJobs(
-      ({ events, isAdvancing }, archivedEvents) => !isAdvancing && events !== archivedEvents,
+      ({ events, isAdvancing, release }, archivedEvents) =>
+        (!isAdvancing || release?.received !== undefined) && events !== archivedEvents,
     );
   }
 
@@ -69,6 +98,31 @@ export class JobStatements {
         this.#cancelledHere.add(id);
     evictOldest(this.#cancelledHere, 1_000);
     if (cancelled.size > 0) void this.#archiveJobs(({ id }) => cancelled.has(id));
+    this.#scheduleEnded(jobs);
+  }
+
+  /** A submitter fetches measurements, so it waits unless the job may be about to go. */
+  #scheduleEnded(jobs: readonly JobSummary[]): void {
+    const mayGo = ({ manifest, release }: JobSummary) =>
+      manifest.submitter !== this.context.self.identity ||
+      release !== undefined ||
+      jobs.length > recentJobsMax;
+    const ended = jobs.filter(
+      (job) => hasEnded(job) && job.state !== 'cancelled' && !job.archived && mayGo(job),
+    );
+    for (const job of ended)
+      if (this.#ended.get(job.id) !== job.events && job.committed + job.failed > 0)
+        this.#due.set(job.id, job);
+    this.#ended = new Map(ended.map(({ id, events }) => [id, events]));
+    if (this.#due.size > 0) this.#dueTimer.start(endedBatchMs);
+  }
+
+  async #archiveDue(): Promise<void> {
+    const { entries } = await this.archive();
+    for (const [id, job] of this.#due) {
+      this.#due.delete(id);
+      if (entries.get(id)?.events !== job.events) await this.#archiveJob(job).catch(ignoreFault);
+    }
   }
 
   usageOf(job: JobId): JobUsage {
@@ -146,7 +200,9 @@ export class JobStatements {
       stored !== undefined &&
       fresh.unread !== undefined &&
       callsIn(fresh) < callsIn(stored.statement);
-    await archived.put(isBehind ? { ...stored.statement, unread: fresh.unread } : fresh, events);
+    const mayBeEvicted = stored !== undefined && job.release !== undefined && fresh.pending > 0;
+    const latest = mayBeEvicted ? withEarlierAmounts(fresh, stored.statement) : fresh;
+    await archived.put(isBehind ? { ...stored.statement, unread: fresh.unread } : latest, events);
   }
 
   #pullFinals(jobs: readonly JobSummary[]): Promise<void> {
@@ -191,7 +247,7 @@ export class JobStatements {
           (job.committed + job.failed > 0 || this.#cancelledHere.has(job.id)) &&
           filter(job, entries.get(job.id)?.events)
         )
-          await this.#archiveJob(job);
+          await this.#archiveJob(job).catch(ignoreRemoved);
       // Only a long-running job has a cycle to learn.
       for (const { id, manifest, state } of jobs)
         if (
@@ -208,6 +264,10 @@ export class JobStatements {
       // A job has expired meanwhile, or the kernel stops.
       if (!(error instanceof FaultError)) throw error;
     }
+  }
+
+  async #summaryOf(job: JobId): Promise<JobSummary | undefined> {
+    return unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', { job })).body.jobs[0];
   }
 
   async #allJobs(): Promise<JobSummary[]> {

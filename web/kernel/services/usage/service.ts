@@ -1,7 +1,8 @@
 // The usage service: builds statements on request, and archives those of apps and of jobs that have
 // gone quiet.
-import type { JobId } from '../../lib/ids.ts';
+import { jobId, type JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
+import { loadHistory } from '../../load-history.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { usageContract } from '../../protocol/contracts/usage.ts';
@@ -45,6 +46,8 @@ export const usageService: ServiceFactory<typeof usageContract> = (
       statements: {
         query: async ({ of, party }) => {
           const isRequested = ({ id }: { id: string }) => of === undefined || id === of;
+          if (of === undefined) await loadHistory(context, {});
+          else if (!apps.some(isRequested)) await loadHistory(context, { job: jobId(of) });
           await jobStatements.refresh(isRequested, party);
           // It may be an app that this tab does not know yet. Requesting its usage registers it.
           if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isRequested))
@@ -56,12 +59,17 @@ export const usageService: ServiceFactory<typeof usageContract> = (
               .filter(isRequested),
           };
         },
+        submit: async ({ job }) => {
+          await jobStatements.settle(job);
+          return {};
+        },
       },
       gossip: jobStatements.finals.gossip.handlers,
       files: { query: ({ job }) => usageOf(job).files(jobStatements.deadline()) },
       contributions: { get: ({ job, waitMs }) => usageOf(job).contributions(scope.now() + waitMs) },
       teams: {
         query: async () => {
+          await loadHistory(context, {});
           const jobs = await jobStatements.completeJobs(
             ({ partial, sharding }) => partial === true || sharding !== undefined,
           );
@@ -98,6 +106,9 @@ export const usageService: ServiceFactory<typeof usageContract> = (
       context.watch(appsContract, 'apps', (publication) => {
         apps = publication.apps;
         if (apps.length > 0) archiveTimer.start(archiveEveryMs);
+      });
+      context.watch(ledgerContract, 'removed', ({ last }) => {
+        if (last?.release?.state === 'deleted') void jobStatements.finals.onDeleted(last);
       });
       context.watch(ledgerContract, 'jobs', ({ jobs }) => {
         jobStatements.onJobs(jobs);

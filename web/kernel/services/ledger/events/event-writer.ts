@@ -67,7 +67,7 @@ export class EventWriter {
           log.id,
           (queue = {
             pending: [],
-            lastN: 0,
+            lastN: log.clock.highest(this.self.peer),
             running: false,
             inFlight: 0,
             resume: undefined,
@@ -79,6 +79,10 @@ export class EventWriter {
       // Events that are requested together share the first batch.
       void Promise.resolve().then(() => this.#drain(log, queue));
     });
+  }
+
+  isWriting(job: JobId): boolean {
+    return this.#queues.get(job)?.running === true;
   }
 
   dropJob(job: JobId): void {

@@ -18,6 +18,8 @@ export function eventHandlers(
     tree,
     antiEntropy,
     replication,
+    history,
+    releases,
     whenLoaded,
     logOf,
     isOutsider,
@@ -51,10 +53,13 @@ export function eventHandlers(
     clocks: {
       query: async (request, call) => {
         await whenLoaded(call);
-        const reply = replyToClocks(store, request);
-        void store.dropEarly(request.over);
+        const { window, over } = request;
+        if (isOutsider(call) && window?.after && window.after === window.until)
+          await history.readThrough(window.after);
+        const reply = await replyToClocks(store, request);
+        void releases.onOver(over);
         if (reply.same) antiEntropy.markInSync(call.from);
-        return reply;
+        return members.keepsHistory ? reply : { ...reply, lazy: true };
       },
       lookup: async ({ prefix, children }, call) => {
         await whenLoaded(call);

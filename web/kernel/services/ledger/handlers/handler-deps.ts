@@ -20,6 +20,8 @@ import type { JobPublisher } from '../job-publisher.ts';
 import type { ReplicationManager } from '../replication/replication-manager.ts';
 import type { JobRoles } from '../replication/job-roles.ts';
 import type { EventWriter } from '../events/event-writer.ts';
+import type { JobHistory } from '../job-history.ts';
+import type { ReleaseFollower } from '../release-follower.ts';
 
 type AllHandlers = Handlers<typeof ledgerContract>;
 export type LedgerHandlers<Resource extends keyof AllHandlers> = Pick<AllHandlers, Resource>;
@@ -39,6 +41,8 @@ export interface LedgerHandlerDeps {
   readonly groups: GroupSync;
   readonly locator: ObjectLocator;
   readonly finder: JobFinder;
+  readonly history: JobHistory;
+  readonly releases: ReleaseFollower;
   readonly replication: ReplicationManager;
   /**
    * Waits until the ledger is loaded. If that is slow, other tabs are refused instead, so that they

@@ -1,13 +1,24 @@
 // Handles requests that create, list, find and replicate jobs.
-import type { JobId } from '../../../lib/ids.ts';
-import { FaultError, unwrap } from '../../../lib/outcome.ts';
+import { anySucceeds } from '../../../lib/async/any-succeeds.ts';
+import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import type { JobId, PeerId } from '../../../lib/ids.ts';
+import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
+import { jobsMax } from '../../../limits.ts';
+import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { isQuotaMessage } from '../../../protocol/jobs/quota-messages.ts';
+import { isReleased } from '../../../protocol/objects/release.ts';
 import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
+import { JobLog } from '../storage/job-log.ts';
+
+/** A later refusal becomes the job's reason instead of an error. */
+const refusalWaitMs = 2_000;
 
 export function jobHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'jobs' | 'finds' | 'objects' | 'replicas' | 'aliases'> {
+): LedgerHandlers<'jobs' | 'archive' | 'finds' | 'objects' | 'replicas' | 'aliases'> {
   const {
     store,
     members,
@@ -17,6 +28,8 @@ export function jobHandlers(
     locator,
     finder,
     replication,
+    history,
+    releases,
     whenLoaded,
     logOf,
     isOutsider,
@@ -29,36 +42,78 @@ export function jobHandlers(
     if (log.denial !== undefined) throw new FaultError('refused', log.denial);
     return log;
   };
+
+  /** Sends a new job to the members. @throws FaultError if it exceeds a quota on all donors */
+  async function announce(log: JobLog): Promise<number> {
+    const replies = new Map<PeerId, Promise<Outcome<unknown>>>();
+    const send = (peer: PeerId) => {
+      if (!replies.has(peer)) replies.set(peer, sendJob(peer, log.signed));
+      return replies.get(peer)!;
+    };
+    const acknowledged = await members.broadcast(send);
+    // Visitors hold too few jobs to judge. A member without an offer yet may be a donor.
+    const known = members.donors();
+    const judges = known.length > 0 ? known : members.alive().filter(({ offer }) => offer === null);
+    const refusals: string[] = [];
+    const verdicts = judges.map(async ({ peer }) => {
+      const reply = await send(peer);
+      if (!reply.ok && isQuotaMessage(reply.fault.message)) refusals.push(reply.fault.message);
+      return reply.ok;
+    });
+    await waitAtMost(
+      platform.clock,
+      refusalWaitMs,
+      anySucceeds(verdicts).then(() => undefined),
+    );
+    if (refusals.length > 0 && refusals.length === judges.length)
+      throw new FaultError('overloaded', refusals[0]!);
+    return acknowledged;
+  }
+
+  async function create(manifest: JobManifest) {
+    const tooMany = store.submitLimitError(self.identity);
+    if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
+    if (!members.keepsHistory) await releases.findRoom(self.identity);
+    const log = unwrap(await store.storeVerifiedJob(unwrap(await signJob(platform, manifest))));
+    return { job: log.id, acknowledged: await announce(log) };
+  }
+
   return {
     jobs: {
       insert: async (signed, call) => {
         await whenLoaded(call);
-        const before = store.size;
         const opened = unwrap(await verifyJob(platform, signed));
+        const isNew = store.held(opened.id) === undefined;
         // The limit applies only to jobs from their submitter. A forwarded job was accepted
         // elsewhere, so every member should have it.
-        const tooMany =
-          call.identity === opened.manifest.submitter && store.get(opened.id) === undefined;
+        const tooMany = call.identity === opened.manifest.submitter && isNew;
         const reason = tooMany ? store.submitLimitError(call.identity) : undefined;
         if (reason !== undefined) throw new FaultError('overloaded', reason);
+        if (isNew && !members.keepsHistory) await releases.findRoom(opened.manifest.submitter);
         const { id } = unwrap(await store.storeVerifiedJob(opened));
-        if (store.size > before && isOutsider(call))
-          void members.broadcast((peer) => sendJob(peer, signed));
+        if (isNew && isOutsider(call)) void members.broadcast((peer) => sendJob(peer, signed));
         return { job: id };
       },
-      query: async () => {
+      query: async ({ job }) => {
         await whenLoaded();
-        return { jobs: publisher.jobs() };
+        if (job === undefined) return { jobs: publisher.jobs() };
+        const log = await store.open(job);
+        return {
+          jobs: log === undefined || log.scope !== undefined ? [] : [publisher.summaryOf(log)],
+        };
       },
       get: async ({ job }, call) => {
+        if (isOutsider(call)) await history.readThrough(job);
         const log = await logOf(job, call);
         if (log.denial !== undefined && !call.local) throw new FaultError('refused', log.denial);
         if (call.local) await locator.hintObjects(log, log.inputs());
         return log.signed;
       },
-      lookup: async ({ submitter }, call) => {
+      lookup: async (selection, call) => {
         await whenLoaded(call);
-        return { jobs: finder.jobsOf(submitter).map(({ id }) => id) };
+        const others = isOutsider(call) ? await history.listOthers(selection) : [];
+        const own = finder.jobsOf(selection).map(({ id }) => id);
+        return { jobs: [...new Set([...others, ...own])].slice(0, jobsMax) };
       },
       create: async ({ manifest }) => {
         await whenLoaded();
@@ -71,25 +126,50 @@ export function jobHandlers(
           validateJob(manifest, self.network, platform.clock.wall()) ??
           store.restrictions.refusalReason('submit', self.identity, manifest);
         if (refusal !== undefined) throw new FaultError('refused', refusal);
-        const tooMany = store.submitLimitError(self.identity);
-        if (tooMany !== undefined) throw new FaultError('overloaded', tooMany);
-        const log = unwrap(await store.storeVerifiedJob(unwrap(await signJob(platform, manifest))));
-        const acknowledged = await members.broadcast((peer) => sendJob(peer, log.signed));
-        return { job: log.id, acknowledged };
+        try {
+          return await create(manifest);
+        } catch (error) {
+          // Its code and input are stored already, and visitors may have accepted it.
+          const deletion = {
+            subject: manifest.nonce,
+            expires: manifest.expires,
+            state: 'deleted',
+          } as const;
+          if (error instanceof FaultError && isQuotaMessage(error.message))
+            await deps.context.ask(blocksContract, 'releases', 'update', deletion);
+          throw error;
+        }
+      },
+    },
+    archive: {
+      get: async (selection) => {
+        await whenLoaded();
+        await history.load(selection);
+        return {};
+      },
+      query: async () => {
+        await whenLoaded();
+        const full = store
+          .select()
+          .filter((job) => !(job instanceof JobLog && roles.isPartial(job)));
+        return { jobs: full.map(({ id, state, size }) => ({ id, state, events: size })) };
       },
     },
     finds: {
       lookup: async ({ job }, call) => {
         if (isOutsider(call)) return (await logOf(job, call)).signed;
         await whenLoaded(call);
+        await history.readThrough(job);
         const log = await finder.find(job);
         roleChanged(log);
         await locator.hintObjects(log, log.inputs());
         return log.signed;
       },
-      query: async ({ submitter }, call) => {
+      query: async ({ submitter, background }, call) => {
         await whenLoaded(call);
-        if (!isOutsider(call)) await finder.findAll(submitter);
+        const unfinished = background && !platform.storage.durable;
+        if (!isOutsider(call))
+          await finder.findAll({ submitter, ...(unfinished && { unfinished }) });
         return { jobs: finder.latestOf(submitter) };
       },
     },
@@ -98,9 +178,10 @@ export function jobHandlers(
         const log = await permittedLogOf(job);
         const results = Array.from(log.computed(resultsFrom), ({ event: { body } }) => ({
           id: body.result,
+          items: body.range,
           bundledIn: body.shard?.groups,
-        }));
-        return { inputs: [...new Set(log.inputs())], results, next: log.size };
+        })).filter(({ items }) => !isReleased(log.release, items));
+        return { inputs: [...new Set(log.inputs(log.release))], results, next: log.size };
       },
     },
     replicas: {

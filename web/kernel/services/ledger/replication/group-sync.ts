@@ -31,6 +31,8 @@ export class GroupSync {
       log: JobLog,
       events: EventChunk,
     ) => Promise<Outcome<void>>,
+    /** The other group has dropped the job. */
+    private readonly onOver: (job: JobId) => void,
   ) {
     this.caller = new GroupCaller(bus);
   }
@@ -89,7 +91,8 @@ export class GroupSync {
         timeoutMs,
       });
       if (!reply.ok) return reply;
-      const { clocks, events, more } = reply.value.body;
+      const { clocks, events, more, over } = reply.value.body;
+      if (over.includes(log.id)) this.onOver(log.id);
       const [entry] = clocks;
       const theirs = IntervalClock.from((entry ?? ours).clock);
       this.relations.record(group, log, theirs);

@@ -2,7 +2,11 @@
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { FaultError, failure } from '../../../lib/outcome.ts';
-import { foundJobsMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import {
+  foundJobsMax,
+  ledgerContract,
+  type JobSelection,
+} from '../../../protocol/contracts/ledger.ts';
 import { trackerContract } from '../../../protocol/contracts/tracker.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
@@ -14,19 +18,31 @@ import type { JobLog } from '../storage/job-log.ts';
 import type { ObjectLocator } from './object-locator.ts';
 import type { JobRoles } from './job-roles.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
+import { ArchivedJob, type HeldJob } from '../storage/archived-job.ts';
+import type { LedgerMembers } from '../sync/member-broadcaster.ts';
+import { archiveAfterMs } from '../../../limits.ts';
 
 const timeoutMs = 10_000;
 /** After this long a job opens with the events that have arrived so far. */
 const firstSyncMsMax = 15_000;
 const announceDelayMs = 50;
+const historyAnnouncers = 2;
 const concurrentFetchesMax = 8;
 
 const submitterKey = (submitter: IdentityId): string => `jobs ${submitter}`;
+
+const keysOf = (jobs: readonly HeldJob[]): string[] => [
+  ...new Set(
+    jobs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]),
+  ),
+];
 
 export class JobFinder {
   #announced = new Set<JobId>();
   readonly #finding = new Map<JobId, Promise<JobLog>>();
   readonly #timer: Timer;
+  readonly #historyTimer: Timer;
+  #announcesHistory = false;
   #isLoaded = false;
 
   constructor(
@@ -35,7 +51,9 @@ export class JobFinder {
     private readonly roles: JobRoles,
     private readonly groups: GroupSync,
     private readonly locator: ObjectLocator,
+    private readonly members: LedgerMembers,
   ) {
+    this.#historyTimer = new Timer(context.scope, () => this.#announceHistory());
     this.#timer = new Timer(context.scope, () => this.#announce());
   }
 
@@ -53,17 +71,42 @@ export class JobFinder {
   changed(log: JobLog): void {
     if (!this.#isLoaded || this.#announced.has(log.id) === this.#isServed(log)) return;
     // The whole list is sent each time, so a long one is sent less often.
-    this.#timer.start(announceDelayMs + this.store.size);
+    this.#timer.start(announceDelayMs + this.#announced.size);
+  }
+
+  /** Call when a job has ended or was removed. */
+  historyChanged(): void {
+    if (this.#announcesHistory)
+      this.#historyTimer.start(Math.min(archiveAfterMs, announceDelayMs + 20 * this.store.size));
+  }
+
+  /**
+   * The member that announces the group's keys may keep no history. So a few donors announce the
+   * finished jobs or, in a group without donors, whoever holds them.
+   */
+  membersChanged(): void {
+    const donors = this.members.donors();
+    const announces = this.members.keepsHistory
+      ? donors.filter(({ peer }) => peer < this.context.self.peer).length < historyAnnouncers
+      : donors.length === 0;
+    if (announces === this.#announcesHistory) return;
+    this.#announcesHistory = announces;
+    this.#historyTimer.startWithin(announceDelayMs);
+  }
+
+  #announceHistory(): void {
+    const jobs = this.#announcesHistory ? this.jobsOf({}).filter(({ ended }) => ended) : [];
+    void this.context.ask(trackerContract, 'keys', 'replace', {
+      owner: 'history',
+      keys: keysOf(jobs),
+      shared: false,
+    });
   }
 
   #announce(): void {
-    const logs = this.#served();
+    const logs = this.#served([...this.store.logs()]);
     this.#announced = new Set(logs.map(({ id }) => id));
-    const keys = [
-      ...new Set(
-        logs.flatMap(({ id, manifest }) => [submitterKey(manifest.submitter), jobTrackerKey(id)]),
-      ),
-    ];
+    const keys = keysOf(logs);
     // A store node serves jobs that the rest of its group does not.
     void this.context.ask(trackerContract, 'keys', 'replace', {
       owner: 'ledger',
@@ -81,7 +124,7 @@ export class JobFinder {
   }
 
   async #find(job: JobId): Promise<JobLog> {
-    const existing = this.store.get(job);
+    const existing = await this.store.open(job);
     if (existing !== undefined && this.roles.isHome(existing)) return existing;
     const named = await this.groups.announcers(jobTrackerKey(job));
     // A store node may have more jobs than the tracker lets it announce.
@@ -100,11 +143,12 @@ export class JobFinder {
   }
 
   /** Fetches the jobs of a submitter that only other groups have. */
-  async findAll(submitter: IdentityId): Promise<void> {
+  async findAll(selection: JobSelection & { submitter: IdentityId }): Promise<void> {
+    const { submitter } = selection;
     const started = new Set<JobId>();
     const fetchFrom = async (group: GroupId) => {
-      const missing = (await this.#list(submitter, group)).filter(
-        (job) => this.store.get(job) === undefined && !started.has(job),
+      const missing = (await this.#list(selection, group)).filter(
+        (job) => this.store.held(job) === undefined && !this.store.isOver(job) && !started.has(job),
       );
       for (const job of missing) started.add(job);
       const fetchNext = async () => {
@@ -117,22 +161,24 @@ export class JobFinder {
   }
 
   /** The newest first. */
-  jobsOf(submitter: IdentityId): JobLog[] {
-    return this.#served().filter(({ manifest }) => manifest.submitter === submitter);
+  jobsOf(selection: JobSelection): HeldJob[] {
+    return this.#served(this.store.select(selection));
   }
 
   latestOf(submitter: IdentityId): SignedJob[] {
-    return this.jobsOf(submitter)
+    return this.jobsOf({ submitter })
+      .flatMap(({ id }) => this.store.get(id) ?? [])
       .slice(0, foundJobsMax)
       .map(({ signed }) => signed);
   }
 
-  #isServed(log: JobLog): boolean {
+  #isServed(log: HeldJob): boolean {
+    if (log instanceof ArchivedJob) return true;
     return log.denial === undefined && !log.isExcerpt && !this.roles.isPartial(log);
   }
 
-  #served(): JobLog[] {
-    return [...this.store.logs()]
+  #served(jobs: readonly HeldJob[]): HeldJob[] {
+    return jobs
       .filter((log) => this.#isServed(log))
       .toSorted((a, b) => b.manifest.createdAt - a.manifest.createdAt);
   }
@@ -155,9 +201,9 @@ export class JobFinder {
       if (!this.roles.answersFor(group)) await this.groups.sync(log, group);
   }
 
-  async #list(submitter: IdentityId, group: GroupId): Promise<JobId[]> {
+  async #list(selection: JobSelection, group: GroupId): Promise<JobId[]> {
     const reply = await this.groups.caller.call(group, (peer) =>
-      this.context.ask(ledgerContract, 'jobs', 'lookup', { submitter }, { peer, timeoutMs }),
+      this.context.ask(ledgerContract, 'jobs', 'lookup', selection, { peer, timeoutMs }),
     );
     return reply.ok ? reply.value.body.jobs : [];
   }

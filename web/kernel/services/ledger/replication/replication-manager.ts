@@ -44,6 +44,10 @@ export class ReplicationManager {
     this.#schedule();
   }
 
+  isActive(log: JobLog): boolean {
+    return this.#active.has(log);
+  }
+
   /**
    * Sends a change to the job's home before it is confirmed to the caller, who may close the tab
    * next.

@@ -30,8 +30,13 @@ import type { FoldScope } from '../fold/fold-types.ts';
 import type { ComputedEvent, ComputedBody } from '../events/packed-events.ts';
 import { ItemRateMeter } from '../rate-meter.ts';
 import type { VerifiedEvent, VerifiedJob } from '../events/signatures.ts';
-import { partsPerReplyMax, type ComputedPart } from '../../../protocol/contracts/ledger.ts';
-import type { Release } from '../../../protocol/objects/release.ts';
+import {
+  partsPerReplyMax,
+  type ComputedPart,
+  type JobSummary,
+} from '../../../protocol/contracts/ledger.ts';
+import { isReleased, type Release } from '../../../protocol/objects/release.ts';
+import { batchEnd } from '../fold/append-chain.ts';
 
 export interface ExchangeEntry {
   job: JobId;
@@ -71,6 +76,13 @@ export class JobLog {
    */
   suspension: string | undefined;
   release: Release | undefined;
+  /** Why a donor has refused the job. Only its submitter records this. */
+  refusal: string | undefined;
+  /** Whether the archive has a record of this very version. */
+  isArchived = false;
+  /** By the monotonic clock. */
+  usedAt = 0;
+  pendingWrites = 0;
   /** Counts changes. */
   version = 0;
   readonly #table = new EventTable();
@@ -110,7 +122,25 @@ export class JobLog {
   }
 
   get ended(): boolean {
-    return this.denial !== undefined || this.limitReached !== undefined || this.fold.ended;
+    return (
+      this.denial !== undefined ||
+      this.limitReached !== undefined ||
+      this.fold.ended ||
+      isReleased(this.release)
+    );
+  }
+
+  /** Why the job has failed here, whatever its events say. */
+  get failure(): string | undefined {
+    return this.denial ?? (this.fold.ended ? undefined : this.limitReached);
+  }
+
+  get state(): JobSummary['state'] {
+    if (this.failure !== undefined) return 'failed';
+    if (this.fold.ended) return this.fold.state;
+    // A release reaches all groups, also those that miss the cancel.
+    if (isReleased(this.release)) return 'cancelled';
+    return this.suspension === undefined ? this.fold.state : 'paused';
   }
 
   get isMarkedSharded(): boolean {
@@ -265,12 +295,13 @@ export class JobLog {
     this.#loose = this.#loose.slice(count);
   }
 
-  /** The objects that running the job takes: code, shared files and input. */
-  inputs(): ObjectId[] {
+  /** The objects that running the job takes: code, shared files and input, less `released`. */
+  inputs(released?: Release): ObjectId[] {
+    if (isReleased(released)) return [];
     const { code, reduce } = this.manifest;
-    const batches = this.fold.batches.flatMap(({ input }) =>
-      input.kind === 'range' ? [] : [input.object],
-    );
+    const batches = this.fold.batches
+      .filter((batch) => !isReleased(released, [batch.first, batchEnd(batch)]))
+      .flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object]));
     return [
       code,
       ...(reduce === null ? [] : [reduce]),
@@ -395,11 +426,6 @@ export class JobLog {
 
   exchangeEntry(): ExchangeEntry {
     return { job: this.id, clock: this.clock.toRecord() as VectorClock, digest: this.digest };
-  }
-
-  /** Roughly how many bytes the entry takes in a message. */
-  get entryBytes(): number {
-    return 160 + 80 * this.clock.actorCount;
   }
 
   /**

@@ -1,5 +1,6 @@
 // Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded
-// or acknowledged before it is durable, except the work of transient jobs.
+// or acknowledged before it is durable, except the work of transient jobs. Finished jobs that
+// nobody uses are archived: their logs leave memory, and `open` reads them again.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import { countItems } from '../../../lib/collections/range-list.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
@@ -7,22 +8,18 @@ import { type EventId, type IdentityId, type JobId, type PeerId } from '../../..
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import {
+  archiveAfterMs,
   eventsPerExchangeMax,
   eventsPerLastSnapshotMin,
   eventsPerSnapshotMax,
   jobsMax,
   jobsInFlightPerIdentityMax,
-  jobsPerIdentityMax,
-  ledgerBytesMax,
-  ledgerBytesPerIdentityMax,
+  recentJobsMax,
 } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
 import { isTransientEvent, type SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
-import {
-  tooManyJobsMessage,
-  tooManyActiveJobsMessage,
-} from '../../../protocol/jobs/quota-messages.ts';
+import { tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
 import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -36,8 +33,15 @@ import {
 import type { EventChunk } from '../events/event-table.ts';
 import { JobLog, xorInto } from './job-log.ts';
 import { unpackEvents } from '../events/packed-events.ts';
-import { IdentityQuotas } from './identity-quotas.ts';
-import { eventKey, loadLedger, snapshotKey, type StoredChunk } from './load-ledger.ts';
+import { LedgerQuotas, makesRoom, nextVictim, type Shortage } from './ledger-quotas.ts';
+import {
+  eventKey,
+  loadJob,
+  loadLedger,
+  snapshotKey,
+  type StoredChunk,
+  type StoredJob,
+} from './load-ledger.ts';
 import {
   verifyEventSignature,
   idOfEvent,
@@ -46,14 +50,18 @@ import {
   type VerifiedJob,
 } from '../events/signatures.ts';
 import { decodeEvent } from '../../../formats/signed-event.ts';
-import type { Release } from '../../../protocol/objects/release.ts';
+import { isEvictable, type Release } from '../../../protocol/objects/release.ts';
 import { ReleaseIndex } from './release-index.ts';
+import { ArchivedJob, type HeldJob } from './archived-job.ts';
+import type { JobSelection } from '../../../protocol/contracts/ledger.ts';
+
+type DropCause = 'archived' | 'evicted' | 'removed';
 
 export interface LedgerStoreListener {
   /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void;
-  /** The job was removed from this tab. */
-  dropped(job: JobId): void;
+  /** The job has left memory and, unless it was archived, this tab. */
+  dropped(job: HeldJob, cause: DropCause): void;
 }
 
 /**
@@ -81,25 +89,27 @@ const clockSkewMsMax = 3_600_000;
 /** Bounds the work of one compaction, so that it does not block the tab. */
 const snapshotsPerPassMax = 8;
 
+const jobEvictedReason = 'The job was removed to make room for other work.';
 const unsignedReason = 'The event is not signed by its author.';
 
 /** Why an event that was accepted is not here after all. */
 export const jobDroppedReason = 'The job was removed while the event was being stored.';
 
 export class LedgerStore {
+  readonly #held = new Map<JobId, HeldJob>();
+  /** Those that are in memory. */
   readonly #logs = new Map<JobId, JobLog>();
-  readonly #jobsOf = new Map<IdentityId, number>();
+  readonly #opening = new Map<JobId, Promise<void>>();
   /** XOR of the ids of all jobs and events. */
   readonly #digest = new Uint8Array(32);
-  readonly #quotas = new IdentityQuotas(ledgerBytesPerIdentityMax);
+  readonly #quotas = new LedgerQuotas();
   /**
-   * Jobs that were dropped or rejected as (nearly) expired, with the wall time. They are not
-   * accepted again, and peers are notified.
+   * Jobs that were dropped or rejected as (nearly) expired, deleted or evicted, with the wall time.
+   * They are not accepted again, and peers are notified.
    */
-  readonly #expired = new Map<JobId, number>();
+  readonly #tombstones = new Map<JobId, number>();
   readonly #releases = new ReleaseIndex();
   #sorted: JobId[] | undefined;
-  #bytes = 0;
   #changes = 0;
   #denied: Denied = nothingDenied;
   #restrictions = noRestrictions;
@@ -115,22 +125,72 @@ export class LedgerStore {
     },
   ) {}
 
+  /** The job's log, if it is in memory. */
   get(job: JobId): JobLog | undefined {
     return this.#logs.get(job);
   }
 
-  get size(): number {
-    return this.#logs.size;
+  held(job: JobId): HeldJob | undefined {
+    return this.#held.get(job);
   }
 
-  /** The jobs, without the logs of their shards. */
+  /** The job's log, from the archive if necessary. It stays in memory for a while. */
+  async open(job: JobId): Promise<JobLog | undefined> {
+    const held = this.#held.get(job);
+    if (held instanceof ArchivedJob) {
+      if (!this.#opening.has(job))
+        this.#opening.set(
+          job,
+          this.#unarchive(held).finally(() => this.#opening.delete(job)),
+        );
+      await this.#opening.get(job);
+    }
+    const log = this.#logs.get(job);
+    if (log !== undefined) log.usedAt = this.platform.clock.now();
+    return log;
+  }
+
+  /** Like `open`, but only for reading: an archived job stays archived. */
+  async peek(job: JobId): Promise<JobLog | undefined> {
+    const held = this.#held.get(job);
+    if (!(held instanceof ArchivedJob)) return held;
+    const log = await this.#read(held);
+    // If events are damaged, the record must stop claiming them.
+    return log === undefined || log.digest === held.digest ? log : this.open(job);
+  }
+
+  get size(): number {
+    return this.#held.size;
+  }
+
+  /** The jobs in memory, without the logs of their shards. */
   *logs(): Iterable<JobLog> {
     for (const log of this.#logs.values()) if (log.scope === undefined) yield log;
   }
 
+  /** Jobs, whether archived or not. */
+  select({ job, submitter, unfinished }: JobSelection = {}): HeldJob[] {
+    const among: HeldJob[] =
+      job === undefined
+        ? [...(unfinished ? this.#logs : this.#held).values()]
+        : [this.#held.get(job) ?? []].flat();
+    return among.filter(
+      (held) =>
+        held.scope === undefined &&
+        (submitter === undefined || held.manifest.submitter === submitter) &&
+        !(unfinished && held.ended),
+    );
+  }
+
+  /** The finished jobs in memory, the most recently used first. */
+  finishedLogs(): JobLog[] {
+    return [...this.logs()]
+      .filter(({ ended, denial }) => ended && denial === undefined)
+      .toSorted((a, b) => b.usedAt - a.usedAt || b.latestAt - a.latestAt);
+  }
+
   addShard(log: JobLog): void {
-    this.#track(log, () => void this.#logs.set(log.id, log));
-    this.#sorted = undefined;
+    this.#put(log.id, log);
   }
 
   dropShard(log: JobLog): Promise<void> {
@@ -142,13 +202,20 @@ export class LedgerStore {
     return hexOf(this.#digest);
   }
 
+  /** The same for the unfinished jobs and their shards. */
+  get unfinishedDigest(): string {
+    const digest = new Uint8Array(32);
+    for (const log of this.#logs.values()) if (isUnfinished(log)) toggleIn(digest, log);
+    return hexOf(digest);
+  }
+
   /** Increases with every change. */
   get changes(): number {
     return this.#changes;
   }
 
   /** Jobs whose ids come after `after` and up to `until` (null: no limit), in ascending order. */
-  between(after: JobId | null, until: JobId | null): JobLog[] {
+  between(after: JobId | null, until: JobId | null): HeldJob[] {
     return this.#scan(
       (id) => after === null || id > after,
       (id) => until === null || id <= until,
@@ -156,7 +223,7 @@ export class LedgerStore {
   }
 
   /** Jobs whose ids begin with `prefix`, in ascending order. */
-  withPrefix(prefix: string): JobLog[] {
+  withPrefix(prefix: string): HeldJob[] {
     return this.#scan(
       (id) => id >= prefix,
       (id) => id.startsWith(prefix),
@@ -167,8 +234,8 @@ export class LedgerStore {
    * Jobs from the first id that satisfies `hasStarted`, while ids are `within`. Denied jobs are
    * hidden from peers, so they are skipped.
    */
-  #scan(hasStarted: (id: JobId) => boolean, within: (id: JobId) => boolean): JobLog[] {
-    this.#sorted ??= [...this.#logs.keys()].toSorted();
+  #scan(hasStarted: (id: JobId) => boolean, within: (id: JobId) => boolean): HeldJob[] {
+    this.#sorted ??= [...this.#held.keys()].toSorted();
     let low = 0;
     let high = this.#sorted.length;
     while (low < high) {
@@ -176,49 +243,57 @@ export class LedgerStore {
       if (hasStarted(this.#sorted[middle]!)) high = middle;
       else low = middle + 1;
     }
-    const logs: JobLog[] = [];
+    const logs: HeldJob[] = [];
     for (let i = low; i < this.#sorted.length; i++) {
       const id = this.#sorted[i]!;
       if (!within(id)) break;
-      const log = this.#logs.get(id)!;
+      const log = this.#held.get(id)!;
       if (log.denial === undefined) logs.push(log);
     }
     return logs;
   }
 
-  /** Whether the job was recently dropped as (nearly) expired. */
-  isExpired(job: JobId): boolean {
-    return this.#expired.has(job);
+  /** Whether the job was recently dropped for good. */
+  isOver(job: JobId): boolean {
+    return this.#tombstones.has(job);
   }
 
   /**
    * Recently dropped jobs whose ids come after `after` and up to `until` (null: no limit), the
    * latest first.
    */
-  expiredBetween(after: JobId | null, until: JobId | null): JobId[] {
-    return [...this.#expired.keys()]
+  overBetween(after: JobId | null, until: JobId | null): JobId[] {
+    return [...this.#tombstones.keys()]
       .toReversed()
       .filter((id) => (after === null || id > after) && (until === null || id <= until));
   }
 
   /**
-   * Drops the jobs that a peer has dropped, if they expire soon anyway. Wall clocks differ, and
-   * anti-entropy would not converge while only one tab has a job.
+   * Drops the jobs that a peer has dropped, if they expire soon anyway or may make room. Clocks and
+   * quotas differ, and anti-entropy would not converge while only one tab has a job.
    */
-  dropEarly(jobs: readonly JobId[]): Promise<void> {
-    const soonMs = this.platform.clock.wall() + clockSkewMsMax;
-    return this.#dropAll(
-      jobs
-        .flatMap((id) => this.#logs.get(id) ?? [])
-        .filter((log) => isPastRetention(log.manifest, soonMs)),
-    );
+  async dropEarly(jobs: readonly JobId[]): Promise<void> {
+    const held = jobs.flatMap((id) => this.#held.get(id) ?? []);
+    const wallMs = this.platform.clock.wall();
+    await Promise.all([
+      this.#dropAll(held.filter((job) => this.#expiresSoon(job))),
+      this.#dropAll(
+        held.filter((job) => makesRoom(job, wallMs)),
+        'evicted',
+      ),
+    ]);
   }
 
-  /** Loads and folds the stored jobs. Faults: 'storage'. */
-  load(): Promise<Outcome<void>> {
-    return loadLedger(this.platform, this.network, (job, chunks) =>
-      this.restore(this.#createLog(job), chunks),
-    );
+  /** Loads the stored jobs, and folds those that are not archived or are wanted. Faults: 'storage'. */
+  async load(isWanted: (job: ArchivedJob) => boolean = () => false): Promise<Outcome<void>> {
+    const archive = await ArchivedJob.loadAll(this.platform.storage, this.network);
+    const archived = new Set(archive.map(({ id }) => id));
+    for (const job of archive) if (!isWanted(job)) this.#put(job.id, job);
+    return loadLedger(this.platform, this.network, new Set(this.#held.keys()), (stored) => {
+      const log = this.#fold(stored);
+      log.isArchived = archived.has(log.id);
+      this.#put(log.id, log);
+    });
   }
 
   /** Folds events that were read from disk. */
@@ -229,6 +304,54 @@ export class LedgerStore {
     }
     if (log.ended) log.endedAt = log.latestAt;
     this.#purgeIfCancelled(log);
+  }
+
+  #fold({ job, chunks }: StoredJob): JobLog {
+    const log = this.#createLog(job);
+    this.restore(log, chunks);
+    return log;
+  }
+
+  /** A damaged job is forgotten, so that members send it again. */
+  async #read(job: ArchivedJob): Promise<JobLog | undefined> {
+    const stored = await loadJob(this.platform, this.network, job.id);
+    if (!stored.ok) return undefined;
+    if (stored.value === undefined) await this.#dropAll([job]);
+    return stored.value && this.#fold(stored.value);
+  }
+
+  async #unarchive(job: ArchivedJob): Promise<void> {
+    const log = await this.#read(job);
+    if (log === undefined || this.#held.get(job.id) !== job) return;
+    log.isArchived = true;
+    this.#put(log.id, log);
+    this.listener.changed(log, [], false);
+  }
+
+  /** Archives the finished jobs that have been unused for longest, except those that are needed. */
+  async archive(isNeeded: (log: JobLog) => boolean): Promise<void> {
+    const { clock, storage } = this.platform;
+    const isIdle = (log: JobLog) =>
+      this.#logs.get(log.id) === log &&
+      clock.now() - log.usedAt >= archiveAfterMs &&
+      log.pendingWrites === 0 &&
+      log.denial === undefined &&
+      !this.#needsSnapshot(log) &&
+      !isNeeded(log);
+    const due = this.finishedLogs()
+      .slice(recentJobsMax)
+      .filter(isIdle)
+      .map((log) => ({ log, job: ArchivedJob.of(log) }));
+    const ops = due.flatMap(({ log, job }) => (log.isArchived ? [] : [job.insertion()]));
+    // From here on, writing an event deletes the record. If this write fails, the next start is
+    // merely slower.
+    for (const { log } of due) log.isArchived = true;
+    if (ops.length > 0) await storage.write(ops);
+    for (const { log, job } of due) {
+      if (!isIdle(log) || log.digest !== job.digest) continue;
+      this.#put(job.id, job);
+      this.listener.dropped(log, 'archived');
+    }
   }
 
   /**
@@ -245,36 +368,69 @@ export class LedgerStore {
    * that other members forward.
    */
   submitLimitError(submitter: IdentityId): string | undefined {
-    if ((this.#jobsOf.get(submitter) ?? 0) < jobsInFlightPerIdentityMax) return undefined;
-    let inFlight = 0;
-    for (const { manifest, ended } of this.logs())
-      if (manifest.submitter === submitter && !ended) inFlight++;
-    return inFlight < jobsInFlightPerIdentityMax ? undefined : tooManyActiveJobsMessage;
+    const wallMs = this.platform.clock.wall();
+    const inFlight = this.select({ submitter, unfinished: true }).filter(
+      (job) => !makesRoom(job, wallMs),
+    );
+    return inFlight.length < jobsInFlightPerIdentityMax ? undefined : tooManyActiveJobsMessage;
+  }
+
+  /** The jobs of which one must go before the submitter can have another; none if it fits. */
+  rivalsOf(submitter: IdentityId): HeldJob[] {
+    const shortage = this.#quotas.forJob(submitter);
+    return shortage === undefined ? [] : this.select().filter(shortage.isEasedBy);
+  }
+
+  /** Decides whether a new job may be stored, and makes room for it. */
+  #admit(job: VerifiedJob): Outcome<void> {
+    const { id, manifest } = job;
+    const wallMs = this.platform.clock.wall();
+    const offered = { id, manifest, release: this.#releases.of(manifest) };
+    const refuseForGood = (reason: string) => {
+      this.#addTombstone(id);
+      return failure('refused', reason);
+    };
+    const refusal =
+      validateJob(manifest, this.network, wallMs) ?? this.#denied.jobDenial(factsOf(job));
+    if (refusal === jobExpiredReason) return refuseForGood(refusal);
+    if (refusal !== undefined) return failure('refused', refusal);
+    if (offered.release?.state === 'deleted') return refuseForGood(jobDeletedReason);
+    if (this.#tombstones.has(id))
+      return refuseForGood(this.#expiresSoon(job) ? jobExpiredReason : jobEvictedReason);
+    // An evictable job competes with the others in one order, so that all members keep the same.
+    const preferred = makesRoom(offered, wallMs) ? undefined : manifest.submitter;
+    for (;;) {
+      const shortage = this.#quotas.forJob(manifest.submitter);
+      if (shortage === undefined) return success(undefined);
+      const victim = nextVictim([offered, ...this.rivalsOf(manifest.submitter)], wallMs, preferred);
+      if (victim === undefined) return failure('overloaded', shortage.message);
+      if (victim === offered) return refuseForGood(jobEvictedReason);
+      void this.#dropAll([this.#held.get(victim.id)!], 'evicted');
+    }
   }
 
   async storeVerifiedJob(job: VerifiedJob): Promise<Outcome<JobLog>> {
-    const existing = this.#logs.get(job.id);
-    if (existing !== undefined) return success(existing);
-    const refusal =
-      validateJob(job.manifest, this.network, this.platform.clock.wall()) ??
-      (this.#releases.of(job.manifest)?.state === 'deleted' ? jobDeletedReason : undefined) ??
-      (this.#expired.has(job.id) ? jobExpiredReason : undefined) ??
-      this.#denied.jobDenial(factsOf(job));
-    if (refusal === jobExpiredReason) this.#markExpired(job.id);
-    if (refusal !== undefined) return failure('refused', refusal);
-    if (this.#logs.size >= jobsMax)
-      return failure('overloaded', `This tab has reached its limit of ${jobsMax} jobs.`);
-    if ((this.#jobsOf.get(job.manifest.submitter) ?? 0) >= jobsPerIdentityMax) {
-      return failure('overloaded', tooManyJobsMessage);
+    if (this.#held.has(job.id)) {
+      const existing = await this.open(job.id);
+      return existing === undefined
+        ? failure('storage', 'The stored job could not be read.')
+        : success(existing);
     }
+    const admitted = this.#admit(job);
+    if (!admitted.ok) return admitted;
     const written = await this.platform.storage.write([
       { table: 'jobs', key: job.id, value: encodeWire(job.signed) },
     ]);
     if (!written.ok) return written;
-    // Two members may have sent it concurrently.
-    const again = this.#logs.get(job.id);
-    if (again !== undefined) return success(again);
+    // Meanwhile another member may have sent it, or a release, or a job that took its place.
+    if (this.#held.has(job.id)) return this.storeVerifiedJob(job);
+    const confirmed = this.#admit(job);
+    if (!confirmed.ok) {
+      await this.#delete([{ table: 'jobs', key: job.id, delete: true }]);
+      return confirmed;
+    }
     const log = this.#createLog(job);
+    this.#put(log.id, log);
     if (log.fold.ended) log.endedAt = this.platform.clock.wall();
     this.listener.changed(log, [], log.fold.ended);
     return success(log);
@@ -329,7 +485,7 @@ export class LedgerStore {
             ? 'The event is malformed.'
             : (validateEvent(event, log.id, log.manifest) ??
               log.rejectionOf(event) ??
-              this.quotaError(event.identity, signed.bytes.length) ??
+              this.quotaError(log, event.identity, signed.bytes.length) ??
               (await this.#unsigned(event, signed)));
         if (reason !== undefined) refused.push({ at, why: reason });
         else fresh.set(id, { id, event: event!, signed, at });
@@ -360,17 +516,25 @@ export class LedgerStore {
     log: JobLog,
     events: readonly VerifiedEvent[],
   ): Promise<Outcome<number>> {
+    if (this.#logs.get(log.id) !== log) return failure('not-found', jobDroppedReason);
+    for (const { event, signed } of events)
+      this.#makeRoom(log, event.identity, signed.bytes.length);
     const ops = events.map(({ id, signed }): WriteOp => ({
       table: 'events',
       key: eventKey(log.id, id),
       value: encodeWire(signed),
     }));
     const transient = events.every(({ event }) => isTransientEvent(log.manifest, event.body));
-    const written = await this.platform.storage.write(ops, { transient });
+    const outdated = log.isArchived ? [ArchivedJob.deletion(log.id)] : [];
+    log.pendingWrites++;
+    const written = await this.platform.storage.write([...ops, ...outdated], { transient });
+    log.pendingWrites--;
     if (!written.ok) return written;
-    if (!this.#logs.has(log.id))
+    log.isArchived = false;
+    log.usedAt = this.platform.clock.now();
+    if (!this.#held.has(log.id))
       void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));
-    if (this.#logs.get(log.id) !== log) return failure('not-found', 'The job has expired.');
+    if (this.#logs.get(log.id) !== log) return failure('not-found', jobDroppedReason);
     if (log.fold.settings.cancelled) {
       // The job was cancelled while these were being written.
       const late = events.filter(({ event }) => event.body.kind !== 'setting');
@@ -421,14 +585,15 @@ export class LedgerStore {
   async #takeSnapshots(): Promise<void> {
     let left = snapshotsPerPassMax;
     for (const log of [...this.#logs.values()]) {
-      while (
-        left > 0 &&
-        log.looseCount >= (log.fold.ended ? this.snapshots.last : this.snapshots.whole)
-      ) {
+      while (left > 0 && this.#needsSnapshot(log)) {
         left--;
         if (!(await this.#takeSnapshot(log))) return;
       }
     }
+  }
+
+  #needsSnapshot(log: JobLog): boolean {
+    return log.looseCount >= (log.fold.ended ? this.snapshots.last : this.snapshots.whole);
   }
 
   async #takeSnapshot(log: JobLog): Promise<boolean> {
@@ -452,10 +617,10 @@ export class LedgerStore {
   #dropExpired(): Promise<void> {
     const wallMs = this.platform.clock.wall();
     this.#releases.dropExpired(wallMs);
-    for (const [id, atMs] of this.#expired)
-      if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#expired.delete(id);
+    for (const [id, atMs] of this.#tombstones)
+      if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#tombstones.delete(id);
     return this.#dropAll(
-      [...this.#logs.values()].filter((log) => isPastRetention(log.manifest, wallMs)),
+      [...this.#held.values()].filter((job) => isPastRetention(job.manifest, wallMs)),
     );
   }
 
@@ -466,9 +631,12 @@ export class LedgerStore {
    */
   async deny(denied: Denied, own: IdentityId): Promise<readonly JobLog[]> {
     this.#denied = denied;
+    for (const job of this.select())
+      if (job instanceof ArchivedJob && denied.jobDenial(factsOf(job)) !== undefined)
+        await this.open(job.id);
     const gone: JobLog[] = [];
     for (const log of this.logs()) {
-      const reason = denied.jobDenial(factsOf(log));
+      const reason = this.#denied.jobDenial(factsOf(log));
       if (reason === log.denial) continue;
       this.#track(log, () => (log.denial = reason));
       if (reason !== undefined && log.manifest.submitter !== own) gone.push(log);
@@ -480,17 +648,31 @@ export class LedgerStore {
     return gone;
   }
 
-  /** Applies releases, and returns the jobs that they have changed. Deleted ones are dropped. */
+  /** Applies releases, and returns the logs that they have changed. Deleted jobs are dropped. */
   async release(releases: readonly Release[]): Promise<JobLog[]> {
-    for (const release of releases) this.#releases.add(release);
-    const changed = [...this.logs()].filter(
-      (log) => log.release !== this.#releases.of(log.manifest),
-    );
-    for (const log of changed) {
-      log.release = this.#releases.of(log.manifest);
-      this.listener.changed(log, [], log.release?.state === 'deleted');
+    const news = releases.filter((release) => this.#releases.add(release));
+    // An evicted job is welcome again once its submitter has retried it.
+    for (const release of news)
+      if (release.job && !isEvictable(release, this.platform.clock.wall()))
+        this.#tombstones.delete(release.job);
+    const subjects = new Set(news.map(({ subject }) => subject));
+    const changed: JobLog[] = [];
+    for (const { id, manifest } of this.select().filter((job) =>
+      subjects.has(job.manifest.nonce),
+    )) {
+      // Its log names the objects to delete, and the donors to credit.
+      if (this.#releases.of(manifest)?.state === 'deleted') await this.open(id);
+      const job = this.#held.get(id);
+      if (job === undefined) continue;
+      const wasEnded = job.ended;
+      job.release = this.#releases.of(manifest);
+      if (job instanceof JobLog) {
+        if (job.ended) job.endedAt ??= this.platform.clock.wall();
+        this.listener.changed(job, [], job.ended && !wasEnded);
+        changed.push(job);
+      }
+      if (job.release?.state === 'deleted') void this.#dropAll([job]);
     }
-    await this.#dropAll(changed.filter(({ release }) => release?.state === 'deleted'));
     return changed;
   }
 
@@ -513,70 +695,79 @@ export class LedgerStore {
    * Removes the jobs from memory synchronously, so that no reader sees a partial job, and then from
    * disk.
    */
-  async #dropAll(which: readonly JobLog[]): Promise<void> {
-    const gone = which.filter((log) => this.#logs.get(log.id) === log);
-    for (const log of gone) this.#evict(log);
+  async #dropAll(which: readonly HeldJob[], cause: DropCause = 'removed'): Promise<void> {
+    const gone = [...new Set(which)].filter((job) => this.#held.get(job.id) === job);
+    for (const job of gone) {
+      this.#put(job.id, undefined);
+      if (cause === 'evicted' || job.release?.state === 'deleted' || this.#expiresSoon(job))
+        this.#addTombstone(job.id);
+      this.listener.dropped(job, cause);
+    }
     for (const { id } of gone) {
       // The operator has allowed it again in the meantime.
-      if (this.#logs.has(id)) continue;
+      if (this.#held.has(id)) continue;
       const keys = await this.platform.storage.keys('events', eventKey(id, ''));
       const ops: WriteOp[] = (keys.ok ? keys.value : []).map((key) => ({
         table: 'events',
         key,
         delete: true,
       }));
-      await this.#delete([...ops, { table: 'jobs', key: id, delete: true }]);
+      await this.#delete([
+        ...ops,
+        { table: 'jobs', key: id, delete: true },
+        ArchivedJob.deletion(id),
+      ]);
     }
   }
 
-  #evict(log: JobLog): void {
-    for (const [identity, bytes] of log.bytesByIdentity()) this.#quotas.charge(identity, -bytes);
-    this.#track(log, () => {
-      this.#logs.delete(log.id);
-      this.#sorted = undefined;
-    });
-    const { submitter } = log.manifest;
-    if (log.scope === undefined)
-      this.#jobsOf.set(submitter, (this.#jobsOf.get(submitter) ?? 1) - 1);
-    this.listener.dropped(log.id);
-    if (isPastRetention(log.manifest, this.platform.clock.wall() + clockSkewMsMax))
-      this.#markExpired(log.id);
+  /** Adds, replaces or removes a job, and keeps the digest and the quotas in step. */
+  #put(id: JobId, job: HeldJob | undefined): void {
+    const before = this.#held.get(id);
+    if (before !== undefined) {
+      toggleIn(this.#digest, before);
+      this.#quotas.count(before, -1);
+    }
+    if (job === undefined) this.#held.delete(id);
+    else {
+      if (job.scope === undefined) job.release = this.#releases.of(job.manifest);
+      this.#held.set(id, job);
+      toggleIn(this.#digest, job);
+      this.#quotas.count(job, 1);
+    }
+    if (job instanceof JobLog) this.#logs.set(id, job);
+    else this.#logs.delete(id);
+    if (before === undefined || job === undefined) this.#sorted = undefined;
+    this.#changes++;
   }
 
-  #markExpired(id: JobId): void {
-    this.#expired.delete(id);
-    this.#expired.set(id, this.platform.clock.wall());
-    evictOldest(this.#expired, jobsMax);
+  #expiresSoon({ manifest }: Pick<HeldJob, 'manifest'>): boolean {
+    return isPastRetention(manifest, this.platform.clock.wall() + clockSkewMsMax);
+  }
+
+  #addTombstone(id: JobId): void {
+    this.#tombstones.delete(id);
+    this.#tombstones.set(id, this.platform.clock.wall());
+    evictOldest(this.#tombstones, jobsMax);
   }
 
   #createLog(job: VerifiedJob): JobLog {
     const log = new JobLog(job, this.platform.clock.wall());
+    log.usedAt = this.platform.clock.now();
     log.release = this.#releases.of(job.manifest);
     log.suspension = this.#restrictions.suspensionReason(
       'submit',
       job.manifest.submitter,
       job.manifest,
     );
-    this.#track(log, () => void this.#logs.set(job.id, log));
-    this.#sorted = undefined;
-    this.#jobsOf.set(job.manifest.submitter, (this.#jobsOf.get(job.manifest.submitter) ?? 0) + 1);
     return log;
   }
 
-  /** Runs `change` and updates the digest and byte total. */
+  /** Runs `change` and updates the digest. */
   #track<T>(log: JobLog, change: () => T): T {
-    const count = (sign: 1 | -1) => {
-      if (this.#logs.get(log.id) !== log) return;
-      // A denied job is held only for its submitter, and hidden from peers.
-      if (log.denial === undefined) {
-        xorInto(this.#digest, log.idBytes);
-        xorInto(this.#digest, log.digestBytes);
-      }
-      this.#bytes += sign * log.bytes;
-    };
-    count(-1);
+    if (this.#logs.get(log.id) !== log) return change();
+    toggleIn(this.#digest, log);
     const result = change();
-    count(1);
+    toggleIn(this.#digest, log);
     this.#changes++;
     return result;
   }
@@ -586,17 +777,29 @@ export class LedgerStore {
     // A returning submitter may accept results long after they were computed.
     if (event.event.body.kind !== 'accepted') log.latestAt = Math.max(log.latestAt, event.event.at);
     const added = this.#track(log, () => log.add(event, loose));
-    this.#quotas.charge(event.event.identity, log.bytes - before);
+    if (this.#logs.get(log.id) === log)
+      this.#quotas.charge(log.manifest.submitter, event.event.identity, log.bytes - before);
     return added;
   }
 
-  /** Why this tab cannot store `bytes` more of an identity's events; undefined if it can. */
-  quotaError(identity: IdentityId, bytes: number): string | undefined {
-    if (this.#bytes + bytes > ledgerBytesMax)
-      return `This tab has reached its limit of ${ledgerBytesMax / 1024 / 1024} MiB of events.`;
-    return this.#quotas.fits(identity, bytes)
-      ? undefined
-      : `This tab has reached its limit of ${ledgerBytesPerIdentityMax / 1024 / 1024} MiB of events per identity.`;
+  /** Why this tab can make no room for `bytes` more of an author's events; undefined if it can. */
+  quotaError(log: JobLog, author: IdentityId, bytes: number): string | undefined {
+    const shortage = this.#quotas.forEvents(log.manifest.submitter, author, bytes);
+    return shortage && this.#victimFor(log, shortage) === undefined ? shortage.message : undefined;
+  }
+
+  #makeRoom(log: JobLog, author: IdentityId, bytes: number): void {
+    for (;;) {
+      const shortage = this.#quotas.forEvents(log.manifest.submitter, author, bytes);
+      const victim = shortage && this.#victimFor(log, shortage);
+      if (victim === undefined) return;
+      void this.#dropAll([victim], 'evicted');
+    }
+  }
+
+  #victimFor({ id, scope, manifest }: JobLog, { isEasedBy }: Shortage): HeldJob | undefined {
+    const others = this.select().filter((job) => job.id !== (scope?.job ?? id) && isEasedBy(job));
+    return nextVictim(others, this.platform.clock.wall(), manifest.submitter);
   }
 
   async #unsigned(event: VerifiedEvent['event'], signed: SignedEvent): Promise<string | undefined> {
@@ -605,9 +808,10 @@ export class LedgerStore {
 
   #purgeIfCancelled(log: JobLog): void {
     if (!log.fold.settings.cancelled) return;
-    for (const [identity, bytes] of log.bytesByIdentity()) this.#quotas.charge(identity, -bytes);
+    const isCounted = this.#logs.get(log.id) === log;
+    if (isCounted) this.#quotas.count(log, -1);
     const gone = this.#track(log, () => log.purgeCancelled());
-    for (const [identity, bytes] of log.bytesByIdentity()) this.#quotas.charge(identity, bytes);
+    if (isCounted) this.#quotas.count(log, 1);
     const keys = [...gone.map((id) => eventKey(log.id, id)), ...log.snapshots.splice(0)];
     if (keys.length > 0)
       void this.#delete(keys.map((key) => ({ table: 'events', key, delete: true })));
@@ -624,7 +828,17 @@ export class LedgerStore {
   }
 }
 
-const factsOf = ({
+export const isUnfinished = (job: HeldJob): boolean => job.scope !== undefined || !job.ended;
+
+/** Adds a job to a digest, or removes it. A denied job is hidden from peers. */
+function toggleIn(digest: Uint8Array, job: HeldJob): void {
+  if (job.denial !== undefined) return;
+  xorInto(digest, job.idBytes);
+  xorInto(digest, job.digestBytes);
+}
+
+const factsOf = ({ id, manifest: { codeHash, submitter } }: Pick<HeldJob, 'id' | 'manifest'>) => ({
   id,
-  manifest: { codeHash, submitter },
-}: Pick<VerifiedJob, 'id' | 'manifest'>) => ({ id, codeHash, submitter });
+  codeHash,
+  submitter,
+});

@@ -32,17 +32,33 @@ export interface StoredChunk {
   readonly events: readonly VerifiedEvent[];
 }
 
+export interface StoredJob {
+  readonly job: VerifiedJob;
+  readonly chunks: readonly StoredChunk[];
+}
+
 /**
- * Calls `onJob` for every job of `network` with its events, in id order. Each read costs a
- * millisecond or two, so events are read for a sixteenth of the jobs at a time, and the next
- * sixteenth is prefetched. Faults: 'storage'.
+ * Calls `onJob` for every job of `network` that is not `skipped`, with its events, in id order. Each
+ * read costs a millisecond or two, so if most jobs are wanted, events are read for a sixteenth of
+ * them at a time, and the next sixteenth is prefetched. Faults: 'storage'.
  */
 export async function loadLedger(
   platform: Platform,
   network: string,
-  onJob: (job: VerifiedJob, chunks: readonly StoredChunk[]) => void,
+  skipped: ReadonlySet<string>,
+  onJob: (stored: StoredJob) => void,
 ): Promise<Outcome<void>> {
   const { storage } = platform;
+  const keys = skipped.size === 0 ? success([]) : await storage.keys('jobs', '');
+  if (!keys.ok) return keys;
+  const wanted = keys.value.filter((key) => !skipped.has(key));
+  if (wanted.length < skipped.size) {
+    for (const read of await Promise.all(wanted.map((key) => loadJob(platform, network, key)))) {
+      if (!read.ok) return read;
+      if (read.value !== undefined) onJob(read.value);
+    }
+    return success(undefined);
+  }
   const jobs = await storage.entries('jobs', '');
   if (!jobs.ok) return jobs;
   const digits = [...new Set(jobs.value.map(([key]) => key.slice(0, 1)))];
@@ -54,16 +70,34 @@ export async function loadLedger(
     if (!events.ok) return events;
     nextRead = eventsOf(digits[at + 1]);
     const ofJob = new Map<string, Entry[]>(
-      jobs.value.flatMap(([key]) => (key.startsWith(digit) ? [[key, []]] : [])),
+      jobs.value.flatMap(([key]) =>
+        key.startsWith(digit) && !skipped.has(key) ? [[key, []]] : [],
+      ),
     );
     for (const entry of events.value) ofJob.get(jobOf(entry[0]))?.push(entry);
     const decoding = jobs.value
       .filter(([key]) => ofJob.has(key))
       .map(([key, value]) => decodeStoredJob(platform, network, key, value, ofJob.get(key)!));
-    for (const stored of await Promise.all(decoding))
-      if (stored !== undefined) onJob(stored.job, stored.chunks);
+    for (const stored of await Promise.all(decoding)) if (stored !== undefined) onJob(stored);
   }
   return success(undefined);
+}
+
+/** Undefined if the job is missing or damaged. Faults: 'storage'. */
+export async function loadJob(
+  platform: Platform,
+  network: string,
+  key: string,
+): Promise<Outcome<StoredJob | undefined>> {
+  const { storage } = platform;
+  const [job, events] = await Promise.all([
+    storage.get('jobs', key),
+    storage.entries('events', `${key}/`),
+  ]);
+  if (!job.ok) return job;
+  if (!events.ok) return events;
+  if (job.value === undefined) return success(undefined);
+  return success(await decodeStoredJob(platform, network, key, job.value, events.value));
 }
 
 /** The stored events of one log. Those that cannot be read are fetched from other members later. */

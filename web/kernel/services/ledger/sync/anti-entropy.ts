@@ -1,14 +1,19 @@
 // Anti-entropy within the group: brings this tab and another member to the same jobs and events,
-// whatever messages were lost (rule 9).
-import type { PeerId } from '../../../lib/ids.ts';
+// whatever messages were lost (rule 9). If either keeps no history, that covers only the unfinished
+// jobs, and the finished ones that it holds already.
+import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
-import { clockExchangeEveryMs } from '../../../limits.ts';
+import { clockExchangeEveryMs, groupPeersMax, recentJobsMax } from '../../../limits.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { Platform } from '../../../platform.ts';
-import { forkNumbersMax, ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import {
+  forkNumbersMax,
+  ledgerContract,
+  type JobSelection,
+} from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
-import type { LedgerStore } from '../storage/ledger-store.ts';
+import { isUnfinished, type LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import {
   missingChunks,
@@ -22,6 +27,8 @@ import type { LedgerMerkleTree } from './merkle-tree.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from './member-broadcaster.ts';
 import { decodeEvent } from '../../../formats/signed-event.ts';
+import type { HeldJob } from '../storage/archived-job.ts';
+import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 
 /**
  * Request budgets of an exchange with a new member, and of a periodic one. The next exchange
@@ -41,18 +48,37 @@ const descendedNodesMax = 8;
 /** Bounds the depth, because an attacker can grind ids with a common prefix. */
 const prefixDigitsMax = 8;
 const forkedActorsMax = 16;
+/** Later jobs arrive while they run, so finished ones are rarely worth fetching again. */
+const refetchAfterMs = 600_000;
+const fetchesRememberedMax = 64;
 
 /** One exchange with one member. */
 interface SyncRound {
   readonly peer: PeerId;
   readonly isFull: boolean;
+  /** Which of this tab's jobs are compared, and which others it wants. By default, all. */
+  readonly isNamed?: (job: HeldJob) => boolean;
+  readonly only?: JobSelection;
   requestsLeft: number;
+}
+
+interface SyncListener {
+  /** Called at the pace of the exchanges. */
+  tick(): void;
+  /** A member has dropped these jobs. */
+  over(jobs: readonly JobId[]): void;
 }
 
 export class AntiEntropy {
   #count = 0;
   #running = false;
   readonly #waiting = new Set<PeerId>();
+  /** In a tab without history: a donor that has this version of the job. */
+  readonly #handedOver = new Map<JobId, { readonly peer: PeerId; readonly digest: string }>();
+  readonly #fetchedAt = new Map<string, number>();
+  /** A member with one of these has nothing new on the finished jobs here. */
+  readonly #comparedDigests = new Set<string>();
+  #hasOwnJobs = false;
 
   constructor(
     private readonly platform: Platform,
@@ -66,6 +92,7 @@ export class AntiEntropy {
       log: JobLog,
       events: EventChunk,
     ) => Promise<Outcome<void>>,
+    private readonly listener: SyncListener,
   ) {}
 
   start(): void {
@@ -78,6 +105,7 @@ export class AntiEntropy {
 
   /** Queues a full exchange with a new member. */
   onJoin(peer: PeerId): void {
+    for (const key of this.#fetchedAt.keys()) if (key.startsWith(peer)) this.#fetchedAt.delete(key);
     this.#waiting.add(peer);
     void this.#run();
   }
@@ -87,9 +115,30 @@ export class AntiEntropy {
     this.#waiting.delete(peer);
   }
 
+  dropJob(job: JobId): void {
+    this.#handedOver.delete(job);
+  }
+
+  /** Fetches these jobs from a member, finished or not. Returns whether that succeeded. */
+  async fetch(peer: PeerId, only: JobSelection): Promise<boolean> {
+    const { clock } = this.platform;
+    const key = peer + JSON.stringify(only);
+    if (clock.now() - (this.#fetchedAt.get(key) ?? -Infinity) < refetchAfterMs) return true;
+    const probe = await this.#probe(peer);
+    if (probe === undefined || probe.same) return probe !== undefined;
+    const isNamed = (job: HeldJob) =>
+      (only.job ?? job.id) === job.id &&
+      (only.submitter ?? job.manifest.submitter) === job.manifest.submitter &&
+      !(only.unfinished && job.ended);
+    const isDone = await this.#exchangeSome(peer, isNamed, only);
+    if (isDone && only.job === undefined)
+      evictOldest(this.#fetchedAt.set(key, clock.now()), fetchesRememberedMax);
+    return isDone;
+  }
+
   #tick(): void {
-    void this.store.compact();
-    const alive = this.members.others.filter((member) => member.status === 'alive');
+    this.listener.tick();
+    const alive = this.members.alive();
     const member = alive[Math.floor(this.platform.random.fraction() * alive.length)];
     if (member !== undefined && !this.#running) void this.#run(member.peer);
   }
@@ -102,15 +151,11 @@ export class AntiEntropy {
     if (this.#running) return;
     this.#running = true;
     try {
-      if (periodic !== undefined) {
-        const forceTree = ++this.#count % treeCheckEvery === 0;
-        if (forceTree || !(await this.#isSame(periodic)))
-          await this.#exchange(periodic, forceTree ? 'tree' : 'quick');
-      }
+      if (periodic !== undefined)
+        await this.#exchange(periodic, ++this.#count % treeCheckEvery === 0 ? 'tree' : 'quick');
       for (const peer of this.#waiting) {
         this.#waiting.delete(peer);
-        if (this.members.has(peer) && !(await this.#isSame(peer)))
-          await this.#exchange(peer, 'full');
+        if (this.members.has(peer)) await this.#exchange(peer, 'full');
       }
     } catch (error) {
       this.platform.report('bug', 'ledger: an anti-entropy exchange threw', error);
@@ -119,10 +164,10 @@ export class AntiEntropy {
     }
   }
 
-  async #isSame(peer: PeerId): Promise<boolean> {
+  async #probe(peer: PeerId): Promise<ClocksReply | undefined> {
     const request = { jobsKnown: this.store.digest, window: null, clocks: [], over: [] };
     const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
-    return reply.ok && reply.value.body.same;
+    return reply.ok ? reply.value.body : undefined;
   }
 
   /**
@@ -130,12 +175,55 @@ export class AntiEntropy {
    * digests say.
    */
   async #exchange(peer: PeerId, how: 'quick' | 'tree' | 'full'): Promise<void> {
+    const probe = await this.#probe(peer);
+    if (probe === undefined || (probe.same && how !== 'tree')) return;
+    if (!probe.same && (probe.lazy || !this.members.keepsHistory))
+      return this.#exchangeLazily(peer, probe, how !== 'quick');
     const round: SyncRound = {
       peer,
       isFull: how === 'full',
       requestsLeft: how === 'full' ? fullSyncRequestsMax : periodicRequestsMax,
     };
     await this.#descend(round, '', how === 'tree');
+  }
+
+  /**
+   * A tab without history also compares the finished jobs that it has used last, and those that no
+   * donor is known to have: it may hold the only copy.
+   */
+  async #exchangeLazily(peer: PeerId, probe: ClocksReply, isThorough: boolean): Promise<void> {
+    const { store, members } = this;
+    const handsOver = !members.keepsHistory && !probe.lazy;
+    const owed = handsOver ? store.select().filter((job) => this.#isOwed(job)) : [];
+    const { all = '', unfinished } = probe.digests ?? {};
+    const isNews = !members.keepsHistory && !this.#comparedDigests.has(all);
+    const recent = isNews ? store.finishedLogs().slice(0, recentJobsMax) : [];
+    if (isThorough || owed.length + recent.length > 0 || unfinished !== store.unfinishedDigest) {
+      const named = new Set([...owed, ...recent].map(({ id }) => id));
+      // A job stays named if it ends during the exchange, because more events may follow.
+      const isNamed = (job: HeldJob) => (isUnfinished(job) ? named.add(job.id) : named).has(job.id);
+      if (await this.#exchangeSome(peer, isNamed, { unfinished: true }))
+        evictOldest(this.#comparedDigests.add(all), groupPeersMax);
+    }
+    // With a disk, the user's own jobs are downloaded only once.
+    if (handsOver && this.platform.storage.durable && !this.#hasOwnJobs)
+      this.#hasOwnJobs = await this.fetch(peer, { submitter: this.bus.self.identity });
+  }
+
+  #isOwed({ id, ended, denial, digest }: HeldJob): boolean {
+    const copy = this.#handedOver.get(id);
+    return (
+      ended && denial === undefined && !(copy?.digest === digest && this.members.has(copy.peer))
+    );
+  }
+
+  #exchangeSome(
+    peer: PeerId,
+    isNamed: (job: HeldJob) => boolean,
+    only: JobSelection,
+  ): Promise<boolean> {
+    const round = { peer, isFull: true, isNamed, only, requestsLeft: fullSyncRequestsMax };
+    return this.#exchangeRange(round, rangeOfPrefix(''));
   }
 
   /**
@@ -170,20 +258,29 @@ export class AntiEntropy {
   }
 
   async #exchangeRange(round: SyncRound, { after, until }: JobIdRange): Promise<boolean> {
-    const { peer } = round;
+    const { peer, only, isNamed = () => true } = round;
     while (this.#takeRequest(round)) {
-      const window = clockWindowOf(this.store, { after, until });
-      const { clocks, over } = window;
+      const window = clockWindowOf(this.store, { after, until }, isNamed);
+      const { clocks } = window;
+      // A selection spans all ids, so it would repeat every tombstone.
+      const over = only === undefined ? window.over : [];
       const request = {
         jobsKnown: this.store.digest,
         window: { after, until: window.until },
         clocks,
         over,
+        ...(only && { only }),
       };
       const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
       if (!reply.ok) return false;
       const response = reply.value.body;
-      void this.store.dropEarly(response.over);
+      this.listener.over(response.over);
+      if (!this.members.keepsHistory && !response.lazy) {
+        const differing = new Set([...response.over, ...response.clocks.map(({ job }) => job)]);
+        for (const { job, digest } of clocks)
+          if (!differing.has(job) && this.store.held(job)?.ended)
+            this.#handedOver.set(job, { peer, digest });
+      }
       const { fresh, failed } = await this.#storeReply(peer, response);
       if (failed || !(await this.#pushMissing(peer, response))) return false;
       if (response.more && fresh > 0) continue;
@@ -204,13 +301,13 @@ export class AntiEntropy {
   ): Promise<{ fresh: number; failed: boolean }> {
     let fresh = 0;
     for (const signed of response.jobs) {
-      const before = this.store.size;
+      const before = this.store.changes;
       const stored = await this.store.storeJob(signed);
       if (!stored.ok && stored.fault.code === 'storage') return { fresh, failed: true };
-      fresh += this.store.size - before;
+      if (stored.ok && this.store.changes > before) fresh++;
     }
     for (const { job, ...chunk } of response.events) {
-      const log = this.store.get(job);
+      const log = await this.store.open(job);
       if (log === undefined) continue;
       const stored = await this.store.storeChunk(log, chunk, peer);
       if (!stored.ok) return { fresh, failed: true };
@@ -222,9 +319,10 @@ export class AntiEntropy {
   /** Sends the events that the peer's clocks lack. False if it did not respond. */
   async #pushMissing(peer: PeerId, response: ClocksReply): Promise<boolean> {
     for (const { job, clock, digest } of response.clocks) {
-      const log = this.store.get(job);
-      if (log === undefined) continue;
       const theirs = IntervalClock.from(clock);
+      if (response.lazy && theirs.size === 0 && this.store.held(job)?.ended) continue;
+      const log = await this.store.peek(job);
+      if (log === undefined) continue;
       const batches =
         theirs.size === 0 && log.size === 0 ? [{ events: [] }] : missingChunks(log, theirs);
       for (const batch of batches) {
@@ -235,7 +333,7 @@ export class AntiEntropy {
         }
       }
       if (digest !== log.digest && log.clock.relation(theirs) === 'equal')
-        await this.findForks(peer, log);
+        await this.findForks(peer, (await this.store.open(job)) ?? log);
     }
     return true;
   }

@@ -1,4 +1,4 @@
-// Builds the messages of a vector clock exchange (rule 9). Pure: only reads the ledger store.
+// Builds the messages of a vector clock exchange (rule 9). Only reads the ledger store.
 import { jobId, type JobId, type PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { eventsPerExchangeMax, exchangeBytesMax } from '../../../limits.ts';
@@ -12,6 +12,7 @@ import type { SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import type { ExchangeEntry, JobLog } from '../storage/job-log.ts';
+import type { HeldJob } from '../storage/archived-job.ts';
 
 type L = typeof ledgerContract;
 export type ClocksRequest = RequestOf<L, 'clocks', 'query'>;
@@ -39,6 +40,9 @@ export interface ClockWindow extends JobIdRange {
 
 const digits = 64;
 
+/** Roughly how many bytes the entry takes in a message. */
+const bytesOf = ({ clock }: ExchangeEntry): number => 160 + 80 * Object.keys(clock).length;
+
 /** All ids that begin with `prefix`. */
 export function rangeOfPrefix(prefix: string): JobIdRange {
   if (prefix === '') return { after: null, until: null };
@@ -51,30 +55,41 @@ export function rangeOfPrefix(prefix: string): JobIdRange {
 }
 
 /** The first jobs of a range that fit one message. `until` is the range's own if no job is left. */
-export function clockWindowOf(store: LedgerStore, { after, until }: JobIdRange): ClockWindow {
+export function clockWindowOf(
+  store: LedgerStore,
+  { after, until }: JobIdRange,
+  isNamed: (job: HeldJob) => boolean,
+): ClockWindow {
   const clocks: ExchangeEntry[] = [];
   let bytes = 0;
   let end = until;
-  for (const log of store.between(after, until)) {
-    bytes += log.entryBytes;
+  for (const log of store.between(after, until).filter(isNamed)) {
+    const entry = log.exchangeEntry();
+    bytes += bytesOf(entry);
     if (clocks.length > 0 && (clocks.length >= clocksPerExchangeMax || bytes > clockBytesMax)) {
       end = clocks.at(-1)!.job;
       break;
     }
-    clocks.push(log.exchangeEntry());
+    clocks.push(entry);
   }
   return {
     after,
     until: end,
     clocks,
-    over: store.expiredBetween(after, end).slice(0, expiredJobsMax),
+    over: store.overBetween(after, end).slice(0, expiredJobsMax),
   };
 }
 
-export function replyToClocks(store: LedgerStore, request: ClocksRequest): ClocksReply {
+export async function replyToClocks(
+  store: LedgerStore,
+  request: ClocksRequest,
+): Promise<ClocksReply> {
   const same = request.jobsKnown === store.digest;
   const reply: ClocksReply = { same, more: false, clocks: [], events: [], jobs: [], over: [] };
-  if (request.window === null) return reply;
+  if (request.window === null)
+    return same
+      ? reply
+      : { ...reply, digests: { all: store.digest, unfinished: store.unfinishedDigest } };
   let bytes = 0;
   const addMissing = (log: JobLog, theirs: IntervalClock) => {
     const rows: number[] = [];
@@ -93,25 +108,33 @@ export function replyToClocks(store: LedgerStore, request: ClocksRequest): Clock
     if (rows.length > 0) reply.events.push({ job: log.id, ...log.chunk(rows) });
   };
   const named = new Set<JobId>(request.over);
-  const behind: [JobLog, IntervalClock][] = [];
+  const behind: [JobId, IntervalClock][] = [];
   for (const { job, clock, digest } of request.clocks) {
     named.add(job);
-    const log = store.get(job);
+    const log = store.held(job);
     if (log === undefined) {
-      if (store.isExpired(job)) reply.over.push(job);
+      if (store.isOver(job)) reply.over.push(job);
       else reply.clocks.push({ job, clock: {}, digest: zeroDigest });
       continue;
     }
     const theirs = IntervalClock.from(clock);
-    if (digest === log.digest && log.clock.relation(theirs) === 'equal') continue;
-    reply.clocks.push(log.exchangeEntry());
-    bytes += log.entryBytes;
-    behind.push([log, theirs]);
+    const ours = log.exchangeEntry();
+    if (digest === ours.digest && IntervalClock.from(ours.clock).relation(theirs) === 'equal')
+      continue;
+    reply.clocks.push(ours);
+    bytes += bytesOf(ours);
+    behind.push([job, theirs]);
   }
+  const wanted = request.only && new Set(store.select(request.only));
+  // A member learns of shards from the group's agent.
+  const unnamed = store
+    .between(request.window.after, request.window.until)
+    .filter((job) => !named.has(job.id) && job.scope === undefined && (wanted?.has(job) ?? true))
+    .slice(0, jobsPerReplyMax + 1);
+  const offered: JobLog[] = [];
   // Manifests first, because events are of no use without them.
-  for (const log of store.between(request.window.after, request.window.until)) {
-    // A member learns of shards from the group's agent.
-    if (named.has(log.id) || log.scope !== undefined) continue;
+  for (const log of await Promise.all(unnamed.map(({ id }) => store.peek(id)))) {
+    if (log === undefined) continue;
     bytes += log.signed.bytes.length + wrapBytes;
     if (
       reply.jobs.length > 0 &&
@@ -121,9 +144,14 @@ export function replyToClocks(store: LedgerStore, request: ClocksRequest): Clock
       break;
     }
     reply.jobs.push(log.signed);
-    behind.push([log, new IntervalClock()]);
+    offered.push(log);
   }
-  for (const [log, theirs] of behind) addMissing(log, theirs);
+  for (const [job, theirs] of behind) {
+    if (reply.more && bytes > exchangeBytesMax) break;
+    const log = await store.peek(job);
+    if (log !== undefined) addMissing(log, theirs);
+  }
+  for (const log of offered) addMissing(log, new IntervalClock());
   return reply;
 }
 

@@ -16,6 +16,8 @@ export class LedgerMembers {
   #others: readonly Member[] = [];
   /** Members that have agreed to store data, this tab among them. */
   keepers: ReadonlySet<PeerId> = new Set();
+  /** Whether this tab replicates finished jobs, as donors and store nodes do. */
+  keepsHistory = true;
 
   constructor(
     private readonly self: { readonly peer: PeerId; readonly identity: IdentityId },
@@ -34,6 +36,18 @@ export class LedgerMembers {
 
   get others(): readonly Member[] {
     return this.#others;
+  }
+
+  alive(): Member[] {
+    return this.#others.filter(({ status }) => status === 'alive');
+  }
+
+  /** The other members that keep the history, even if they are full or not computing. */
+  donors(): Member[] {
+    return this.alive().filter(
+      ({ store, offer }) =>
+        store !== null && offer !== null && (offer.storage.keeps || offer.state !== 'off'),
+    );
   }
 
   has(peer: PeerId): boolean {

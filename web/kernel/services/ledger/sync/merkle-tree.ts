@@ -8,7 +8,7 @@ import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Digest } from '../../../platform.ts';
 import { hashBytesOfNode, nodeChildren } from '../../../protocol/contracts/ledger.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
-import type { JobLog } from '../storage/job-log.ts';
+import type { HeldJob } from '../storage/archived-job.ts';
 
 interface Leaf {
   /** The log's digest and size when the hash was computed. */
@@ -20,7 +20,7 @@ interface Leaf {
 const cachedNodesMax = 512;
 
 export class LedgerMerkleTree {
-  readonly #leaves = new WeakMap<JobLog, Leaf>();
+  readonly #leaves = new WeakMap<HeldJob, Leaf>();
   /** As of `#changes`. */
   readonly #nodes = new Map<string, Promise<Uint8Array>>();
   #changes = -1;
@@ -73,11 +73,13 @@ export class LedgerMerkleTree {
    * Covers the clock and also the digest, because only that shows a fork, in which two events have
    * one number.
    */
-  async #leaf(log: JobLog): Promise<Uint8Array> {
+  async #leaf(log: HeldJob): Promise<Uint8Array> {
     const of = `${log.digest} ${log.size}`;
     const cached = this.#leaves.get(log);
     if (cached?.of === of) return cached.hash;
-    const hash = await this.digest.sha256(encodeWire([log.id, log.clock.toRecord(), log.digest]));
+    const hash = await this.digest.sha256(
+      encodeWire([log.id, log.exchangeEntry().clock, log.digest]),
+    );
     this.#leaves.set(log, { of, hash });
     return hash;
   }

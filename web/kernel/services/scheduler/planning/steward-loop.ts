@@ -150,7 +150,7 @@ export class Stewardship {
   async submit(job: JobId): Promise<number> {
     if (!this.#jobs.has(job)) {
       const summary = unwrap(
-        await this.context.ask(ledgerContract, 'jobs', 'query', {}),
+        await this.context.ask(ledgerContract, 'jobs', 'query', { job }),
       ).body.jobs.find(({ id }) => id === job);
       if (summary === undefined)
         throw new FaultError('not-found', 'The job was not found in this tab.');

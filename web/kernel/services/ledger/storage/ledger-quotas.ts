@@ -1,0 +1,105 @@
+// Counts the jobs and event bytes in this tab's ledger, so that no single identity can fill it, and
+// chooses the jobs that make room.
+import type { IdentityId } from '../../../lib/ids.ts';
+import {
+  jobsMax,
+  jobsPerIdentityMax,
+  ledgerBytesMax,
+  ledgerBytesPerIdentityMax,
+} from '../../../limits.ts';
+import { ledgerFullMessage, tooManyJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
+import { isEvictable, isReleased } from '../../../protocol/objects/release.ts';
+import type { HeldJob } from './archived-job.ts';
+
+const mebibyte = 1024 * 1024;
+/**
+ * One submitter's jobs can use up a donor's quota. So an author may always write this much for each
+ * submitter, from a reserve beyond the limits.
+ */
+const guaranteedBytes = mebibyte;
+const reserveBytes = 64 * mebibyte;
+
+export interface Shortage {
+  readonly message: string;
+  readonly isEasedBy: (job: HeldJob) => boolean;
+}
+
+export class LedgerQuotas {
+  readonly #jobsOf = new Map<string, number>();
+  /** By author, and by author and submitter. */
+  readonly #bytesOf = new Map<string, number>();
+  #jobs = 0;
+  #bytes = 0;
+
+  count(job: HeldJob, sign: 1 | -1): void {
+    const { submitter } = job.manifest;
+    for (const [author, bytes] of job.bytesByIdentity())
+      this.charge(submitter, author, sign * bytes);
+    if (job.scope !== undefined) return;
+    this.#jobs += sign;
+    addTo(this.#jobsOf, submitter, sign);
+  }
+
+  charge(submitter: IdentityId, author: IdentityId, bytes: number): void {
+    this.#bytes += bytes;
+    addTo(this.#bytesOf, author, bytes);
+    addTo(this.#bytesOf, author + submitter, bytes);
+  }
+
+  /** Undefined if another job of the submitter fits. */
+  forJob(submitter: IdentityId): Shortage | undefined {
+    if ((this.#jobsOf.get(submitter) ?? 0) >= jobsPerIdentityMax)
+      return {
+        message: tooManyJobsMessage,
+        isEasedBy: (job) => job.manifest.submitter === submitter,
+      };
+    return this.#jobs < jobsMax ? undefined : { message: ledgerFullMessage, isEasedBy: () => true };
+  }
+
+  /** Undefined if `bytes` more of the author's events fit. */
+  forEvents(submitter: IdentityId, author: IdentityId, bytes: number): Shortage | undefined {
+    const total = this.#bytes + bytes;
+    const isGuaranteed = (this.#bytesOf.get(author + submitter) ?? 0) + bytes <= guaranteedBytes;
+    if (isGuaranteed && total <= ledgerBytesMax + reserveBytes) return undefined;
+    if ((this.#bytesOf.get(author) ?? 0) + bytes > ledgerBytesPerIdentityMax)
+      return {
+        message: `This tab has reached its limit of ${ledgerBytesPerIdentityMax / mebibyte} MiB of events per identity.`,
+        isEasedBy: (job) => [...job.bytesByIdentity()].some(([identity]) => identity === author),
+      };
+    if (total <= ledgerBytesMax) return undefined;
+    return {
+      message: `This tab has reached its limit of ${ledgerBytesMax / mebibyte} MiB of events.`,
+      isEasedBy: () => true,
+    };
+  }
+}
+
+function addTo(sums: Map<string, number>, key: string, amount: number): void {
+  const sum = (sums.get(key) ?? 0) + amount;
+  if (sum > 0) sums.set(key, sum);
+  else sums.delete(key);
+}
+
+/** A job that is only being offered has no state yet. */
+type Candidate = Pick<HeldJob, 'id' | 'manifest' | 'release'> & Partial<Pick<HeldJob, 'state'>>;
+
+const hasNoResults = (job: Candidate) => isReleased(job.release) || job.state === 'cancelled';
+
+export const makesRoom = (job: Candidate, wallMs: number): boolean =>
+  hasNoResults(job) || isEvictable(job.release, wallMs);
+
+/** The job to evict next: those of `submitter` first, then cancelled ones, then the oldest. */
+export function nextVictim<Job extends Candidate>(
+  jobs: readonly Job[],
+  wallMs: number,
+  submitter?: IdentityId,
+): Job | undefined {
+  const rank = (job: Job) =>
+    (job.manifest.submitter === submitter ? 0 : 2) + (hasNoResults(job) ? 0 : 1);
+  const compare = (a: Job, b: Job) =>
+    rank(a) - rank(b) || a.manifest.createdAt - b.manifest.createdAt || (a.id < b.id ? -1 : 1);
+  let victim: Job | undefined;
+  for (const job of jobs)
+    if (makesRoom(job, wallMs) && (victim === undefined || compare(job, victim) < 0)) victim = job;
+  return victim;
+}
