@@ -20,7 +20,7 @@ export class VirtualClock implements Clock {
    * real storage, crypto or worker).
    */
   constructor(
-    private readonly wallAtStart = Date.UTC(2026, 0, 1),
+    private wallAtStart = Date.UTC(2026, 0, 1),
     drains: 'turn' | 'microtasks' = 'microtasks',
   ) {
     this.#drained = drains === 'turn' ? afterTurn : afterMicrotasks;
@@ -32,6 +32,11 @@ export class VirtualClock implements Clock {
 
   wall(): number {
     return this.wallAtStart + this.#now;
+  }
+
+  /** Moves only the wall clock, as when every machine is suspended. */
+  skip(ms: number): void {
+    this.wallAtStart += ms;
   }
 
   after(ms: number, run: () => void): Cancel {

@@ -192,3 +192,21 @@ test('lost results are computed again although the calls between them are releas
   await net.settle(read());
   expect(new Set(indices)).toEqual(new Set([0, 2]));
 });
+
+test("a peer's claim to have evicted a job removes nothing from a tab that has room", async () => {
+  const { net, mayGo } = await open('claim');
+  const job = await net.map(2);
+  await net.settle(job.values());
+  expect(await mayGo(job)).toBe(true);
+  const claim = { jobsKnown: '0'.repeat(64), window: null, clocks: [], over: [jobId(job.id)] };
+  for (const { kernel } of net.tabs)
+    unwrap(
+      await net.settle(
+        net.tabs[2]!.kernel.bus.ask(ledgerContract, 'clocks', 'query', claim, {
+          peer: kernel.self.peer,
+        }),
+      ),
+    );
+  const { lull } = await net.join('reader', false);
+  expect(await net.settle(lull.find(job.id).then((found) => found.values()))).toEqual(tripled(2));
+});

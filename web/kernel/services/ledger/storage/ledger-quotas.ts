@@ -18,6 +18,7 @@ const mebibyte = 1024 * 1024;
  */
 const guaranteedBytes = mebibyte;
 const reserveBytes = 64 * mebibyte;
+const nearlyFullShare = 0.75;
 
 export interface Shortage {
   readonly message: string;
@@ -44,6 +45,20 @@ export class LedgerQuotas {
     this.#bytes += bytes;
     addTo(this.#bytesOf, author, bytes);
     addTo(this.#bytesOf, author + submitter, bytes);
+  }
+
+  /** Whether a peer with about the same jobs could have had to evict this one. */
+  isTightFor(job: HeldJob): boolean {
+    const shares = [
+      (this.#jobsOf.get(job.manifest.submitter) ?? 0) / jobsPerIdentityMax,
+      this.#jobs / jobsMax,
+      this.#bytes / ledgerBytesMax,
+      ...Array.from(
+        job.bytesByIdentity(),
+        ([author]) => (this.#bytesOf.get(author) ?? 0) / ledgerBytesPerIdentityMax,
+      ),
+    ];
+    return shares.some((share) => share >= nearlyFullShare);
   }
 
   /** Undefined if another job of the submitter fits. */

@@ -278,7 +278,8 @@ export class LedgerStore {
     await Promise.all([
       this.#dropAll(held.filter((job) => this.#expiresSoon(job))),
       this.#dropAll(
-        held.filter((job) => makesRoom(job, wallMs)),
+        // A peer's word alone must not remove a job from a tab that has room.
+        held.filter((job) => makesRoom(job, wallMs) && this.#quotas.isTightFor(job)),
         'evicted',
       ),
     ]);
