@@ -1,0 +1,221 @@
+// Weeks of daily use, by several submitters on small stores that come and go. The hours in which
+// nothing happens are skipped. Checks S18 every evening: a newcomer reads all that its owners have
+// not released, and finds nothing that they have deleted.
+import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import { jobLifeMsDefault } from '../../kernel/limits.ts';
+import { tables } from '../../kernel/platform.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import type { ServiceCatalogue } from '../../kernel/service-catalogue.ts';
+import { seededRandom } from '../../kernel/testing/seeded-random.ts';
+import { TestNetwork, type Tab } from '../../sdk/testing/test-network.ts';
+import type { Job, JobSpec, Lull } from '../../sdk/types.ts';
+import { SeededRng } from '../seeded-rng.ts';
+
+const dayMs = 86_400_000;
+const storageMiB = 4;
+const submitters = 3;
+const idleMs = 60_000;
+const [smallBytes, largeBytes] = [2_000, 100_000];
+
+export interface WeeksPlan {
+  readonly days: number;
+  readonly donors: number;
+  readonly groupSize: number;
+  readonly services?: ServiceCatalogue;
+}
+
+/** Of the donor that never leaves, except for the traffic. */
+export interface DayReport {
+  readonly storedBytes: number;
+  readonly entriesOnDisk: number;
+  /** Jobs, objects and releases. */
+  readonly entriesInMemory: number;
+  readonly idleBytesPerSecond: number;
+}
+
+interface Expectation {
+  readonly what: string;
+  readonly until: number;
+  holdsFor(reader: Lull): Promise<boolean>;
+}
+
+export class WeeksRun {
+  readonly violations: string[] = [];
+  readonly days: DayReport[] = [];
+  readonly #draw: SeededRng;
+  readonly #expectations = new Set<Expectation>();
+  /** Yesterday's, so that a store that is away today has it. */
+  #doomed: { owner: string; id: string; expectation: Expectation } | undefined;
+  #net!: TestNetwork;
+  #donors: Tab[] = [];
+  #away: string | undefined;
+  #names = 0;
+  /** The job that is running, which determines what the sandboxes return. */
+  #current = { number: 0, bytes: 0 };
+
+  constructor(
+    private readonly seed: string,
+    private readonly plan: WeeksPlan,
+  ) {
+    this.#draw = new SeededRng(seed);
+  }
+
+  async run(): Promise<this> {
+    const script = (index: number) => ({ ms: 300, value: valueOf(this.#current, index) });
+    const net = (this.#net = await TestNetwork.open(this.seed, {
+      groups: 0,
+      size: this.plan.groupSize,
+      script,
+    }));
+    while (this.#donors.length < this.plan.donors) await this.#addDonor();
+    while (this.days.length < this.plan.days && this.violations.length === 0) {
+      await this.#changeDonors();
+      await this.#deleteDoomed();
+      await this.#visit(`submitter ${this.days.length % submitters}`, (tab) => this.#work(tab));
+      await this.#visit(`reader ${this.#names++}`, ({ lull }) => this.#check(lull));
+      this.days.push(await this.#measure());
+      net.clock.skip(dayMs - (net.clock.wall() % dayMs));
+    }
+    return this;
+  }
+
+  #join(name: string, donates: boolean): Promise<Tab> {
+    const { services } = this.plan;
+    return this.#net.join(name, donates, { ...(services && { services }) });
+  }
+
+  async #addDonor(name = `donor ${this.#names++}`): Promise<void> {
+    const tab = await this.#join(name, false);
+    await this.#net.setLimits([tab], { storageMiB });
+    await this.#net.donate(tab);
+    this.#donors.push(tab);
+  }
+
+  /** One donor leaves. A newcomer takes its place, or the one that left yesterday. */
+  async #changeDonors(): Promise<void> {
+    const [leaver] = this.#donors.splice(this.#draw.int(1, this.#donors.length - 1), 1);
+    await this.#net.kill([leaver!]);
+    await this.#addDonor(this.#draw.chance(0.5) ? this.#away : undefined);
+    this.#away = leaver!.name;
+    await this.#net.clock.advance(30_000);
+  }
+
+  async #visit(name: string, act: (tab: Tab) => Promise<void>): Promise<void> {
+    const tab = await this.#join(name, false);
+    await this.#net.clock.advance(7_000);
+    await act(tab);
+    await this.#net.clock.advance(10_000);
+    await this.#net.kill([tab]);
+  }
+
+  /** About half of a store a day, of which little is meant to stay. */
+  async #work(tab: Tab): Promise<void> {
+    const net = this.#net;
+    const finish = async (items: number, bytes: number, options?: Partial<JobSpec>) => {
+      this.#current = { number: this.#names++, bytes };
+      const job = tab.lull.map('export default (n) => n', { range: [0, items] }, options);
+      await net.settle(job.done);
+      return job;
+    };
+    const shown = await finish(2, smallBytes);
+    await net.settle(shown.peek(0, 2));
+    this.#expectReadable(shown, jobLifeMsDefault);
+
+    const retained = await finish(2, smallBytes, {
+      expiresAt: new Date(net.clock.wall() + 3 * dayMs),
+    });
+    await net.settle(retained.values());
+    this.#expectReadable(retained, 3 * dayMs);
+
+    const doomed = await finish(3, largeBytes);
+    this.#doomed = {
+      owner: tab.name,
+      id: doomed.id,
+      expectation: this.#expectReadable(doomed, jobLifeMsDefault),
+    };
+
+    await net.settle((await finish(12, largeBytes)).values());
+
+    this.#current = { number: this.#names++, bytes: largeBytes };
+    const call = tab.lull.wrap((n: number) => n);
+    for (let n = 0; n < 5; n++) await net.settle(call(n));
+    await net.settle(call.close());
+  }
+
+  #expectReadable({ id, progress: { items } }: Job, forMs: number): Expectation {
+    const job = this.#current;
+    return this.#expect(`job ${job.number} is readable`, forMs, async (reader) => {
+      const results = await (await reader.find(id)).peek(0, items);
+      return (
+        results.length === items &&
+        results.every(
+          (result) =>
+            'value' in result && equalBytes(result.value as Uint8Array, valueOf(job, result.index)),
+        )
+      );
+    });
+  }
+
+  #expect(what: string, forMs: number, holdsFor: Expectation['holdsFor']): Expectation {
+    const expectation = { what, until: this.#net.clock.wall() + forMs, holdsFor };
+    this.#expectations.add(expectation);
+    return expectation;
+  }
+
+  async #deleteDoomed(): Promise<void> {
+    if (this.#doomed === undefined) return;
+    const { owner, id, expectation } = this.#doomed;
+    await this.#visit(owner, ({ lull }) =>
+      this.#net.settle(lull.find(id).then((job) => job.delete())),
+    );
+    this.#expectations.delete(expectation);
+    this.#expect(`job ${id} stays deleted`, 3 * dayMs, (reader) =>
+      reader.find(id).then(
+        () => false,
+        (error: Error) => error.message.includes('deleted'),
+      ),
+    );
+  }
+
+  async #check(reader: Lull): Promise<void> {
+    const due = [...this.#expectations].filter(({ until }) => until > this.#net.clock.wall());
+    const outcomes = await this.#net.settle(
+      Promise.all(due.map((each) => each.holdsFor(reader).catch(String))),
+    );
+    for (const [at, outcome] of outcomes.entries())
+      if (outcome !== true)
+        this.violations.push(`day ${this.days.length}: ${due[at]!.what}: ${outcome}`);
+  }
+
+  async #measure(): Promise<DayReport> {
+    const net = this.#net;
+    await net.clock.advance(idleMs);
+    const traffic = net.countTraffic();
+    await net.clock.advance(idleMs);
+    const {
+      storage,
+      kernel: { bus },
+    } = this.#donors[0]!;
+    const keysIn = async (table: (typeof tables)[number]) => unwrap(await storage.keys(table, ''));
+    const { jobs } = unwrap(await bus.ask(ledgerContract, 'jobs', 'query', {})).body;
+    const { releases } = unwrap(await bus.ask(blocksContract, 'releases', 'query', {})).body;
+    // Usage statements are meant to last for 400 days.
+    const keys = (await Promise.all(tables.map(keysIn)))
+      .flat()
+      .filter((key) => !key.startsWith('usage/'));
+    return {
+      storedBytes: (await storage.estimate()).usedBytes,
+      entriesOnDisk: keys.length,
+      entriesInMemory: jobs.length + releases.length + (await keysIn('objects')).length,
+      idleBytesPerSecond: Math.round((1_000 * traffic.bytes) / idleMs),
+    };
+  }
+}
+
+function valueOf({ number, bytes }: { number: number; bytes: number }, index: number): Uint8Array {
+  const value = new Uint8Array(bytes);
+  value.set(seededRandom(`${number} ${index}`).bytes(32));
+  return value;
+}

@@ -1,0 +1,54 @@
+import { expect, test, vi } from 'vitest';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
+import { WeeksRun, type DayReport } from './run.ts';
+
+const isSoak = process.env['SOAK'] === '1';
+vi.setConfig({ testTimeout: isSoak ? 1_800_000 : 300_000 });
+
+const oneGroup = { donors: 3, groupSize: 24 };
+const plans = isSoak
+  ? [
+      { ...oneGroup, days: 60 },
+      { donors: 9, groupSize: 4, days: 28 },
+    ]
+  : [{ ...oneGroup, days: 5 }];
+
+test.each(plans)(
+  '$days days on $donors donors lose nothing, and in the soak their cost levels off',
+  async (plan) => {
+    const { violations, days } = await new WeeksRun('weeks', plan).run();
+    expect(violations).toEqual([]);
+    if (!isSoak) return;
+    // By then the first jobs have expired, and their releases too.
+    const [early, late] = [days.slice(17, 22), days.slice(-5)];
+    for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
+      const peakOf = (period: DayReport[]) => Math.max(...period.map((day) => day[figure]));
+      expect(peakOf(late), figure).toBeLessThan(1.2 * peakOf(early));
+    }
+  },
+);
+
+test('S18 catches a job that makes room although nobody has received its results', async () => {
+  const services = new Map(serviceCatalogue).set('usage', (context) => {
+    const seen = new Set<string>();
+    context.watch(ledgerContract, 'jobs', ({ jobs }) => {
+      for (const {
+        id,
+        manifest: { nonce, expires, submitter },
+      } of jobs) {
+        if (submitter !== context.self.identity || seen.has(id)) continue;
+        seen.add(id);
+        void context.ask(blocksContract, 'releases', 'update', {
+          subject: nonce,
+          expires,
+          evictableAt: 0,
+        });
+      }
+    });
+    return serviceCatalogue.get('usage')!(context);
+  });
+  const { violations } = await new WeeksRun('planted', { ...oneGroup, days: 14, services }).run();
+  expect(violations[0]).toContain('is readable');
+});
