@@ -12,13 +12,15 @@ const openConnections = (page: Page) =>
 async function leaveAlone(page: Page): Promise<void> {
   const skipAhead = async () => {
     if (await page.getByText('so that your machine can sleep').isVisible()) return true;
+    // A skip can time out the server's socket, and a tab without it stays online.
+    if ((await page.locator('.whereabouts .dot.tide').count()) === 0) return false;
     await page.evaluate(() => {
       const now = performance.now.bind(performance);
       performance.now = () => now() + 5_000;
     });
     return false;
   };
-  await expect.poll(skipAhead, { intervals: [200] }).toBe(true);
+  await expect.poll(skipAhead, { intervals: [200], timeout: test.info().timeout }).toBe(true);
   await expect.poll(() => openConnections(page)).toBe(0);
 }
 
