@@ -109,6 +109,18 @@ test('results and files are read from holders that are all dormant', async () =>
   expect(net.runs).toBe(10);
 });
 
+test('a deletion reaches dormant holders before its author leaves', async () => {
+  const { net, tabs, untilDormant, pause } = await open('delete', { size: 2 });
+  const job = await net.map(1);
+  await net.settle(job.done);
+  await pause([tabs[1]]);
+  await untilDormant(tabs);
+  await net.settle(job.delete());
+  await net.kill([tabs[0]]);
+  const { lull } = await net.join('reader', false, inBrowser);
+  await expect(net.settle(lull.find(job.id))).rejects.toThrow(/deleted/);
+});
+
 test('a job that only dormant tabs know reaches the next donor', async () => {
   const { net, tabs, untilDormant, pause } = await open('stranded');
   await pause(tabs.slice(1));
