@@ -50,6 +50,10 @@ async function expectFileAndJobs(page: Page, dump: Dump): Promise<void> {
   expect(
     await page.evaluate(async (id) => (await globalThis.lull.find(id)).progress, dump.unfinished),
   ).toMatchObject({ items: 20, committed: 10 });
+  if (dump.deleted !== undefined)
+    await expect(page.evaluate((id) => globalThis.lull.find(id), dump.deleted)).rejects.toThrow(
+      'deleted',
+    );
   await donate(page);
   await expectDoubles(page, dump.unfinished, 20);
 }
@@ -140,3 +144,18 @@ for (const format of formats.keys()) {
       await expectFileAndJobs(page, dump);
     });
 }
+
+test('jobs and files from before releases can be deleted', async ({ site }) => {
+  const dump = loadDump(since.releases - 1);
+  const page = await site.openTab(dump.browser);
+  const [doomed, other] = Object.keys(dump.finished) as [string, string];
+  const storage = () => page.evaluate(() => globalThis.lull.storage());
+  const before = await storage();
+  expect(before.jobs[doomed]).toBeGreaterThan(0);
+  await page.evaluate(async (id) => (await globalThis.lull.find(id)).delete(), doomed);
+  await page.evaluate((file) => globalThis.lull.deleteFile(file), dump.file);
+  await expect
+    .poll(async () => (await storage()).bytes)
+    .toBeLessThanOrEqual(before.bytes - before.jobs[doomed]! - fileText.length);
+  expect(await readJob(page, other)).toEqual(dump.finished[other]);
+});

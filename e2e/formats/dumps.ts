@@ -18,6 +18,7 @@ export const formats = new Map([
   [8, 'cb7bf849'],
   [9, '2f1f28e9'],
   [10, '6634567b'],
+  [11, 'ef48a945'],
 ]);
 
 /** The first format that has each of these. */
@@ -33,6 +34,7 @@ export const since = {
   forks: 6,
   packs: 8,
   transientJobs: 9,
+  releases: 11,
 } as const;
 
 /** Longer than one segment. */
@@ -49,6 +51,7 @@ export interface Dump {
   readonly finished: Readonly<Record<string, JobContents>>;
   /** `calls`: the number of items in its final statement. */
   readonly cancelled: { readonly id: string; readonly calls?: number };
+  readonly deleted?: string;
   /** Doubles the range [0, 20), of which it has computed the first half. */
   readonly unfinished: string;
   /** Paused, open jobs. Each has a result for its first item, 1, and a checkpoint of its second. */

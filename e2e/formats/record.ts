@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
+import { recentJobsMax } from '../../web/kernel/limits.ts';
 import type { JobSpec } from '../../web/sdk/types.ts';
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { appMembersOf, callApp } from '../harness/app-load.ts';
@@ -77,6 +78,7 @@ async function record(): Promise<Dump> {
   const cancelled = await cancelJob(page);
   const finished = await finishJobs(page);
   for (const id of Object.keys(finished)) await store?.prints(`${id} is stored in full`);
+  const deleted = has('releases') && { deleted: await ageJobs(page) };
   // Before Raft logs, an app's state was safe only once the app slept.
   if (has('apps'))
     await page.waitForFunction(
@@ -96,6 +98,7 @@ async function record(): Promise<Dump> {
     finished,
     cancelled,
     unfinished,
+    ...deleted,
     ...apps,
     ...checkpoints,
   };
@@ -149,6 +152,18 @@ async function cancelJob(page: Page): Promise<Dump['cancelled']> {
     id,
     calls: (await page.evaluate((of) => globalThis.lull.usage({ of }), id)).total.calls!,
   };
+}
+
+/** Runs so many jobs that the earlier ones are archived. Deletes one more, and returns its id. */
+function ageJobs(page: Page): Promise<string> {
+  return page.evaluate(async (count) => {
+    const jobs = Array.from({ length: count + 1 }, () =>
+      globalThis.lull.map('export default (n) => n;', { range: [0, 1] }),
+    );
+    await Promise.all(jobs.map((job) => job.values()));
+    await jobs[0]!.delete();
+    return jobs[0]!.id;
+  }, recentJobsMax);
 }
 
 async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
@@ -213,10 +228,11 @@ async function callFromPython(page: Page): Promise<string> {
   const [[, seed]] = databases.find(({ name }) => name === 'lull-identity')!.tables['seeds'] as [
     [string, Uint8Array],
   ];
+  // Without one, the calls would be released.
+  const expiry = await page.evaluate(() => new Date(Date.now() + 14 * 86_400_000).toISOString());
   await shell.write({
     identity: hexOf(seed),
-    'calls.py':
-      'import lull\nwith lull.Executor(name="Calls") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))',
+    'calls.py': `import lull\nwith lull.Executor(name="Calls", expiresAt="${expiry}") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))`,
   });
   const env = { LULL_IDENTITY: join(shell.folder, 'identity') };
   const gateway = shell.start(lull('gateway'), env);
