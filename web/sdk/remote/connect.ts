@@ -152,6 +152,7 @@ function connectThroughFrame(
         }
         const { port1, port2 } = new MessageChannel();
         const connection = createPortConnection(port1, site, {
+          onClose: onEnd,
           runReduce,
           onEnd: () => {
             frame.remove();

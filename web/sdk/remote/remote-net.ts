@@ -54,6 +54,8 @@ export interface Connection {
 export interface ConnectionHooks {
   /** Called once when either side has ended the connection. */
   readonly onEnd: () => void;
+  /** Called by `close`, after which the connection may take a moment to end. */
+  readonly onClose?: () => void;
   readonly runReduce: ReduceRunner;
   readonly outerNamesOf?: OuterNames;
   /** Awaited before a job is sent. */
@@ -299,10 +301,12 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await up;
       return (await calls.call('exportIdentity', [])) as string;
     },
-    close: () =>
+    close() {
+      hooks.onClose?.();
       calls.close(
         new LullError('aborted', 'The connection was closed by close(). Call connect() again.'),
-      ),
+      );
+    },
   };
   return { net, up, end };
 }
