@@ -27,6 +27,7 @@ def printable(text: str) -> str:
 class Display:
     def __init__(self, job_id: str, status: Callable[[], Any], progress: bool) -> None:
         self.job_id = job_id
+        self.logs_caveat = ""
         self.meter = DownloadMeter()
         self._status = status
         self._bar = progress_bar() if progress else None
@@ -50,7 +51,8 @@ class Display:
             if len(self._shown) <= _LOG_LINES_MAX:
                 self._print(f"item {index}: {line}")
             else:
-                self._print(f'for the rest of the output, call lull.job("{self.job_id}").logs()')
+                call = f'lull.job("{self.job_id}").logs()'
+                self._print(f"for the rest of the output, call {call}{self.logs_caveat}")
 
     def write_output(self, data: bytes) -> None:
         """Passes on what a call printed: unchanged, unless a terminal would obey it."""

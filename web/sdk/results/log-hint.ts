@@ -7,10 +7,12 @@ const hinted = new WeakSet<object>();
  * Callers that receive bare values would never learn of an item's warnings, so the console points
  * to them, once per job.
  */
-export function hintAtLogs(job: { readonly id: string }, { index, logs }: Result): void {
+export function hintAtLogs(
+  job: { readonly id: string },
+  { index, logs }: Result,
+  remedy = `See "logs" in job.results(), or the job's page.`,
+): void {
   if (logs === undefined || hinted.has(job)) return;
   hinted.add(job);
-  console.warn(
-    `Lull: item ${index} of job ${job.id} wrote warnings or other output. See "logs" in job.results(), or the job's page.`,
-  );
+  console.warn(`Lull: item ${index} of job ${job.id} wrote warnings or other output. ${remedy}`);
 }

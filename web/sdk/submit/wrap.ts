@@ -204,7 +204,7 @@ class CallBatcher {
     let reason: unknown;
     try {
       for await (const result of job.asCompleted()) {
-        hintAtLogs(job, result);
+        hintAtLogs(job, result, "The job's page shows it if wrap() has autoRelease: false.");
         const call = calls.get(result.index);
         calls.delete(result.index);
         if (call === undefined) early.set(result.index, result);

@@ -29,6 +29,7 @@ class Activity:
         self._describe_upload = describe_upload
         self._began_at = time.monotonic()
         self.display = Display("", self._status, has_bar)
+        self.display.logs_caveat = "; a pool keeps it only with expiresAt="
 
     def log(self, index: int, lines: list[str]) -> None:
         if lines and self.current is not None:
