@@ -121,8 +121,10 @@ test('a store node reports refused results, which return with their donor or are
   await shell.write({
     'large.mjs': "export default (n) => (n === 0 ? 'x' : String(n).repeat(1_000_000));",
   });
+  // Otherwise the full store would evict the job once it has been read.
+  const kept = ['--expires', new Date(Date.now() + 86_400_000).toISOString()];
   const id = (
-    await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach'))
+    await shell.run(cli('map', 'large.mjs', '--range', '0..3', '--detach', ...kept))
   ).stdout.trim();
   const expected = ['x', '1'.repeat(1_000_000), '2'.repeat(1_000_000)]
     .map((text) => `"${text}"\n`)

@@ -1,4 +1,5 @@
 // Implements `lull retry --unreadable`: recomputes the items whose results no online peer has.
+import { LullError } from '../../sdk/errors.ts';
 import type { Job } from '../../sdk/types.ts';
 
 const pageItems = 10_000;
@@ -17,7 +18,12 @@ export async function retryUnreadable(
       const indices = new Set(
         Array.from({ length: Math.min(pageItems, end - from) }, (_, at) => from + at),
       );
-      for (const { index } of await job.peek(from, indices.size)) indices.delete(index);
+      const readable = await job.peek(from, indices.size).catch((error: unknown) => {
+        // Results that may have been removed can be computed again too, if their input is left.
+        if (error instanceof LullError && error.code === 'not-found') return [];
+        throw error;
+      });
+      for (const { index } of readable) indices.delete(index);
       if (indices.size > 0) await job.retry([...indices]);
       count += indices.size;
     }
