@@ -22,22 +22,21 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const expires = useSnapshot(
     (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null,
   );
-  const isReceived = useSnapshot(
-    (snapshot) =>
-      snapshot.jobs?.find(({ id }) => id === job.id)?.release?.evictableAt !== undefined,
+  const release = useSnapshot(
+    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.release,
   );
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, error } = usePolled(fetchHealth, 6_000);
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
-  if (isReceived)
+  if (release?.received?.length)
     return (
       <section className="card stack" aria-label="Result storage">
         <h2>Delivered to a program</h2>
         <p className="sm mute">
-          Results that a program has received may be removed at any time. To keep a job’s results,
-          submit it with an expiry date.
+          Each result is removed when its caller has it. To keep a job’s results, submit it with an
+          expiry date.
         </p>
       </section>
     );
@@ -52,6 +51,11 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
             ? 'The results have expired and will be deleted everywhere within a day.'
             : `The results expire ${formatExpiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}
         </p>
+        {release?.evictableAt === undefined ? null : (
+          <p className="sm mute">
+            A program has received them, so they may be removed sooner to make room.
+          </p>
+        )}
         {mine ? <IdentityHint /> : null}
       </div>
       <div>
