@@ -75,14 +75,14 @@ test('a job is paused, resumed and given a priority', async () => {
   expect(await net.summary(net.tabs[1]!, jobId(job.id))).toMatchObject({ priority: 10 });
 });
 
-test('cancelling warns that the results last only as long as the tab, and they are gone afterwards', async () => {
+test('cancelling says that its data is deleted, also after a reload', async () => {
   const net = await openGroup('cancel');
   const submitter = net.tabs[0]!;
   const job = await net.map(1_000);
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.eventually(() => expect(job.progress.committed).toBeGreaterThan(5));
   await page.click('Cancel');
-  await page.shows('Download them before you leave or reload the page.');
+  await page.shows('Its code and input are deleted too.');
   await net.eventually(async () => unwrap(await submitter.storage.keys('events', '')).length === 1);
 
   await net.kill([submitter]);

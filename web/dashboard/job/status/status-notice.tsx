@@ -66,12 +66,8 @@ export function StatusNotice({
   if (job.state === 'cancelled')
     return (
       <Notice tone="dusk">
-        {/* The group deletes a cancelled job's results; only a tab that already received them still has them. */}
-        The job is cancelled: nothing more is computed,{' '}
-        {committed + failed > 0
-          ? 'and the finished results exist only in this tab. Download them before you leave or reload the page.'
-          : 'and no results are kept.'}{' '}
-        <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
+        The job is cancelled: nothing more is computed, and no results are kept. Its code and input
+        are deleted too.
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;
