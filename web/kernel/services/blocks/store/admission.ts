@@ -234,6 +234,8 @@ export function createAdmission(
       manifest,
       isEvictable ? 'spare' : urgencyOf(manifest),
     );
+    // It could be evicted the next moment anyway, and must not fail the objects that come with it.
+    if (!headroom.ok && isEvictable) return;
     if (!headroom.ok && missingBytes > 0) throw overShare('storage', headroom.fault.message);
     await withinManifestShare(payer, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),
