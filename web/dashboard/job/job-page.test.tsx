@@ -82,7 +82,7 @@ test('cancelling says that its data is deleted, also after a reload', async () =
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.eventually(() => expect(job.progress.committed).toBeGreaterThan(5));
   await page.click('Cancel');
-  await page.shows('Its code and input are deleted too.');
+  await page.shows('Its input is deleted too.');
   await net.eventually(async () => unwrap(await submitter.storage.keys('events', '')).length === 1);
 
   await net.kill([submitter]);

@@ -210,3 +210,16 @@ test("a peer's claim to have evicted a job removes nothing from a tab that has r
   const { lull } = await net.join('reader', false);
   expect(await net.settle(lull.find(job.id).then((found) => found.values()))).toEqual(tripled(2));
 });
+
+test('a program reads what had finished when it cancelled, and then only the code stays', async () => {
+  const { net, lull } = await open('partial', large);
+  const job = lull.map('export default (n) => n', { range: [0, 8] }, { open: true });
+  await net.eventually(() => job.progress.committed === 8);
+  await net.settle(job.cancel());
+  expect(await net.settle(job.results())).toHaveLength(8);
+  await net.clock.advance(91_000);
+  expect((await net.tabs[1]!.storage.estimate()).usedBytes).toBeLessThan(50_000);
+  const { lull: reader } = await net.join('reader', false);
+  const source = await net.settle(reader.find(job.id).then((found) => found.source()));
+  expect(source.code).toBe('export default (n) => n');
+});

@@ -3,6 +3,7 @@ import { encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
 import { modulePathsOf } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import { argsBytesMax, codeBytesMax } from '../../kernel/limits.ts';
 import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
+import { codeType } from '../../kernel/protocol/objects/object-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
 import { checkingFields } from './checking-manifest-fields.ts';
 import { badInput, LullError } from '../errors.ts';
@@ -100,7 +101,7 @@ async function uploadCode(
   if (bytes.length > codeBytesMax)
     throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
   const { expires, signal, put } = storage;
-  const options = { name, type: 'text/javascript', expiresAt: new Date(expires), signal };
+  const options = { name, type: codeType, expiresAt: new Date(expires), signal };
   return putObject(host.bus(), bytes, host.clock.wall(), options, put);
 }
 

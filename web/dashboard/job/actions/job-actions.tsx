@@ -59,7 +59,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
             type="button"
             className="btn ghost"
             disabled={busy || !isSubmitted}
-            title="Ends the job permanently and deletes its code, input and results. Download them first, or pause the job instead."
+            title="Ends the job permanently and deletes its input and results. Download them first, or pause the job instead."
             onClick={() => run(() => job.cancel())}
           >
             Cancel
@@ -198,7 +198,6 @@ function MoreMenu({
         <button
           type="button"
           className="menu-item"
-          disabled={job.state === 'cancelled'}
           onClick={() => navigate(`/jobs/new?from=${job.id}`)}
         >
           Clone and edit

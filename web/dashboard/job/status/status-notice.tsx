@@ -66,8 +66,9 @@ export function StatusNotice({
   if (job.state === 'cancelled')
     return (
       <Notice tone="dusk">
-        The job is cancelled: nothing more is computed, and no results are kept. Its code and input
-        are deleted too.
+        The job is cancelled: nothing more is computed, and no results are kept. Its input is
+        deleted too. <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without
+        changes.
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;

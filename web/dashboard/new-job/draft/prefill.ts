@@ -115,6 +115,11 @@ export async function draftOfJob(
   const { args } = job;
   const manifest = summary?.manifest;
   const runtime = manifest?.runtime ?? defaultRuntime;
+  const isCancelled = job.state === 'cancelled';
+  const shared = manifest?.shared ?? [];
+  const files = isCancelled
+    ? []
+    : shared.filter(({ role }) => role !== 'pack' && role !== 'listing');
   const draft: Draft = {
     ...emptyDraft,
     name: job.name,
@@ -122,7 +127,7 @@ export async function draftOfJob(
     purposeLink: manifest?.purpose?.link ?? '',
     runtime,
     code: { ...emptyDraft.code, [runtime]: code },
-    files: (manifest?.shared ?? []).map(({ object, ...file }) => ({ ...file, from: object })),
+    files: files.map(({ object, ...file }) => ({ ...file, from: object })),
     reduce: reduce ?? '',
     args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
     open: job.open,
@@ -137,6 +142,12 @@ export async function draftOfJob(
     seed: manifest?.seed ?? '',
     keepDays: manifest === undefined ? '' : daysOf(manifest.expires - manifest.createdAt),
   };
+  if (isCancelled && (shared.length > 0 || manifest?.input.kind !== 'range'))
+    return {
+      draft,
+      message:
+        'The code and arguments were copied. The input and files were deleted when the job was cancelled, so choose them again.',
+    };
   const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
   return cloned === null
     ? {
@@ -144,7 +155,13 @@ export async function draftOfJob(
         message:
           'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.',
       }
-    : { draft: { ...draft, ...cloned }, message: '' };
+    : {
+        draft: { ...draft, ...cloned },
+        message:
+          files.length < shared.length
+            ? 'The shared folder is too large to copy. Add it again.'
+            : '',
+      };
 }
 
 /** '' for the default retention; otherwise at least one day. */

@@ -89,9 +89,9 @@ export const releaseResources = {
   },
   jobs: {
     /**
-     * Drops this store's objects of a job, if its release makes it evictable. `untagged` are those
-     * that the ledger of a discarded or deleted job names, with their authors: before format 11,
-     * objects had no tag.
+     * Drops this store's objects of a job, if its release makes it evictable. With `untagged`, drops
+     * those instead: the objects from before format 11 that the ledger of a discarded or deleted job
+     * names, with their authors.
      */
     delete: operation(
       'local',

@@ -23,6 +23,8 @@ import { jobTagSchema } from './release.ts';
 
 /** The media type of a job's input items. */
 export const itemsType = 'application/x-lull-items';
+/** That of a job's code, in any language. */
+export const codeType = 'text/javascript';
 
 /**
  * 32 bytes for each slice, in order; empty for k = 1, because then every slice is the segment

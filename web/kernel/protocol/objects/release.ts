@@ -35,7 +35,7 @@ export const jobTagOf = (
  * In ascending order. A subject never returns to an earlier one.
  *
  *   kept       only `received` and `evictableAt` apply
- *   discarded  the job's objects are dropped, and its ledger counts against no quota
+ *   discarded  the job's input and results are dropped, and the rest is evictable
  *   deleted    the job or file is dropped altogether
  */
 export const releaseStates = ['kept', 'discarded', 'deleted'] as const;

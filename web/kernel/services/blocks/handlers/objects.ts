@@ -100,7 +100,7 @@ export function createObjectHandlers(
         const objects = [];
         for (const id of store.objects(after)) {
           const facts = store.facts(id);
-          if (facts === undefined || store.emptied.has(id) || (named === true && facts.name === ''))
+          if (facts === undefined || store.isReleased(id) || (named === true && facts.name === ''))
             continue;
           const { name, type, size, expires, by, job } = facts;
           const mine = by === self.identity;

@@ -55,10 +55,12 @@ export function createReleaseHandlers(
       },
     },
     jobs: {
-      delete: async ({ job, untagged = [] }) => {
+      delete: async ({ job, untagged }) => {
         await state.loaded;
         const release = table.get(jobKey(job));
-        await Promise.all([reclaimer.evict(release), reclaimer.dropUntagged(release, untagged)]);
+        await (untagged === undefined
+          ? reclaimer.evict(release)
+          : reclaimer.dropUntagged(release, untagged));
         return {};
       },
     },

@@ -232,7 +232,7 @@ export class ObjectReader {
     index: number,
     remote: boolean,
   ): Promise<BufferList> {
-    if (manifest.job !== undefined && this.store.releases.isReleased(manifest.job))
+    if (this.store.emptied.has(id))
       throw new FaultError('not-found', 'The data has been released by its owner.');
     await this.holdings.follow();
     const tried = new Set<number>();

@@ -5,7 +5,7 @@ import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../lib/
 import { expiryGraceMs } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
-import { isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
+import { codeType, isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
 import {
   isEvictable,
   isReleased,
@@ -20,6 +20,9 @@ import type { ObjectOrigin, ReleasePolicy } from '../store/release-policy.ts';
 import { inWriteBatches } from '../store/slice-persistence.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import { keyOf, type ReleaseTable } from './release-table.ts';
+
+/** A program may read the finished results right after it has cancelled its job. */
+const discardedResultsMs = 30_000;
 
 /**
  * The expiry of the job for which an object from before format 11 was stored. Undefined if it cannot
@@ -70,14 +73,23 @@ export class Reclaimer implements ReleasePolicy {
         const facts = store.facts(id);
         if (facts === undefined) continue;
         if (state === 'deleted' && this.isDeleted(id, facts)) dropped.push(id);
-        else if (!store.emptied.has(id) && facts.job !== undefined && this.isReleased(facts.job))
+        else if (!store.emptied.has(id) && this.#isDue(release, facts))
           (isResultType(facts.type) ? emptied : dropped).push(id);
       }
     }
     await Promise.all([store.emptyObjects(emptied), store.dropObjects(dropped)]);
   }
 
-  /** Catches what was being written when its release arrived, or was left by a crash. */
+  #isDue(release: Release, { job, type }: ManifestSummary): boolean {
+    if (job === undefined || !this.isReleased(job)) return false;
+    if (release.state !== 'discarded') return true;
+    // A cancelled job is often corrected and submitted again.
+    if (type === codeType) return false;
+    const isResult = isResultType(type) || type === bundleType;
+    return !isResult || this.clock.wall() - release.at >= discardedResultsMs;
+  }
+
+  /** Catches what was not due or still being written when its release arrived, or a crash has left. */
   sweep(): Promise<void> {
     return this.apply(this.table.entries().map(({ release }) => release));
   }

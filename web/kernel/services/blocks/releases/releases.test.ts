@@ -119,7 +119,7 @@ describe('a release', () => {
     await release(ada, nonce(1), { received: [[0, 1]] });
     expect(await heldBy(donor, ...objects)).toEqual([true, false, false]);
     expect((await world.manifest(ada, objects[2]!.id)).size).toBe(3);
-    await expect(world.get(ada, objects[2]!.id)).rejects.toThrow('released by its owner');
+    await expect(world.get(donor, objects[2]!.id)).rejects.toThrow('released by its owner');
   });
 
   test('reaches a returning store through donors that came later, but no visitor', async () => {
@@ -187,6 +187,24 @@ describe('a full store', () => {
     for (let n = 0; n < 29; n++) await result(ada, n);
     await expect(result(ada, 30)).rejects.toThrow('Storage is full');
     await expect(result(bob, 31)).resolves.toMatchObject({ size: 30 * KiB });
+  });
+
+  test('takes a handover although it has no room for the evictable part', async () => {
+    const { world, clock, ada, donor, store, release, heldBy } = await open();
+    world.kill(donor);
+    const received = await store(ada, bytesOf(600 * KiB), { job: jobOf(ada, 1) });
+    const unread = await store(ada, bytesOf(KiB), { job: jobOf(ada, 2) });
+    const next = await world.add('next', { storageMiB: 1 });
+    await release(ada, nonce(1), { evictableAt: 0 });
+    const request = { ids: [received.id, unread.id], groups: [] };
+    unwrap(
+      await clock.finish(
+        ada.tab.bus.ask(blocksContract, 'backups', 'create', request, {
+          peer: next.tab.bus.self.peer,
+        }),
+      ),
+    );
+    expect(await heldBy(next, received, unread)).toEqual([false, true]);
   });
 
   test('leaves half for the results of calls, and keeps nothing of a refused upload', async () => {

@@ -273,7 +273,7 @@ export class RepairScheduler {
 
   /** Whether this tab holds part of the object, and so shares responsibility for its repair. */
   #holds(id: ObjectId): boolean {
-    if (isLocalState(this.store.facts(id))) return false;
+    if (isLocalState(this.store.facts(id)) || this.store.isReleased(id)) return false;
     return (
       this.holdings.ownSlots(id).length > 0 ||
       (this.store.hasAllSegments(id) && !this.isForeign(id))

@@ -165,6 +165,12 @@ export class SliceStore {
       if (this.isRetained(hash)) yield { size: this.#slices.get(hash)!.size, referrers };
   }
 
+  /** Such an object may still be read for a while, but no other store would accept it. */
+  isReleased(id: ObjectId): boolean {
+    const job = this.#catalog.facts(id)?.job;
+    return this.emptied.has(id) || (job !== undefined && this.releases.isReleased(job));
+  }
+
   hasSlot({ object, k, index }: Slot): boolean {
     return this.#catalog.slots(object).some((slot) => slot.k === k && slot.index === index);
   }
@@ -335,7 +341,7 @@ export class SliceStore {
     const id = named?.[0] ?? options.object;
     const origin = parsed ?? (id && this.#catalog.facts(id));
     const payer = origin ?? { job: options.job, by: options.by ?? this.platform.signer.identity };
-    if (this.#isReleased(payer, id, origin)) return released;
+    if (this.#refuses(payer, id, origin)) return released;
     if (options.urgency !== undefined && (held?.pinned !== false || parsed !== undefined)) {
       const headroom = this.checkHeadroom(
         held?.pinned === false ? 0 : bytes.length,
@@ -390,7 +396,7 @@ export class SliceStore {
     bytes: Uint8Array,
     manifest: ObjectManifest,
   ): Promise<Outcome<void>> {
-    if (this.#isReleased(manifest, id, manifest)) return released;
+    if (this.#refuses(manifest, id, manifest)) return released;
     if (!this.#catalog.has(id)) {
       if (!(await this.#evictManifestsFor(bytes.length, manifest)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
@@ -588,7 +594,7 @@ export class SliceStore {
     if (id !== undefined) this.#charge(hash, id);
   }
 
-  #isReleased({ job }: Payer, id: ObjectId | undefined, origin: ObjectOrigin | undefined): boolean {
+  #refuses({ job }: Payer, id: ObjectId | undefined, origin: ObjectOrigin | undefined): boolean {
     if (job !== undefined && this.releases.isReleased(job)) return true;
     return (
       id !== undefined &&
