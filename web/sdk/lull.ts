@@ -20,7 +20,7 @@ import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
 import { appsContract, type AppView } from '../kernel/protocol/contracts/apps.ts';
 import { discardCancelledJobs } from './release/discard-cancelled.ts';
-import { deleteFile } from './storage/delete-file.ts';
+import { deleteFile, explainMissingFile } from './storage/delete-file.ts';
 import { storageUseOf } from './storage/inventory.ts';
 import { getObject, objectIdOf } from './storage/put-get-objects.ts';
 import { uploadFile } from './storage/upload-file.ts';
@@ -177,7 +177,11 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     },
     async get(ref, options) {
       await waitForMembers();
-      return gets.run(() => kernel.retryOnRestart(() => getObject(bus(), ref, options)));
+      return gets.run(() =>
+        kernel
+          .retryOnRestart(() => getObject(bus(), ref, options))
+          .catch((error: unknown) => explainMissingFile(bus(), ref, error)),
+      );
     },
     async deleteFile(ref) {
       const id = objectIdOf(ref);

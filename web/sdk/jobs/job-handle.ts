@@ -194,7 +194,7 @@ export class JobHandle extends JobResults implements Job {
       (this.#hasStopped ? '' : this.#uploadStatus) ||
       (this.#hasStopped && this.state !== 'done' ? '' : this.#downloadStatus) ||
       this.#summary?.reason ||
-      (this.#awaitsHolders ? unreadableReason : this.#statusMessage)
+      (this.#awaitsHolders && this.state !== 'cancelled' ? unreadableReason : this.#statusMessage)
     );
   }
 

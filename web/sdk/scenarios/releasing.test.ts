@@ -63,7 +63,7 @@ test('a file can be deleted by its owner, once no job uses it', async () => {
   const other = net.tabs[1]!.lull;
   await expect(net.settle(other.deleteFile(file))).rejects.toMatchObject({ code: 'refused' });
   await net.settle(lull.deleteFile(file));
-  await expect(net.settle(other.get(file))).rejects.toMatchObject({ code: 'not-found' });
+  await expect(net.settle(other.get(file))).rejects.toMatchObject(error('not-found', 'deleted by'));
 });
 
 test('a job may make room only between its last result being received and a retry', async () => {

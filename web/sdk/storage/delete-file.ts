@@ -3,13 +3,14 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { loadHistory } from '../../kernel/load-history.ts';
+import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf, type JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { isFile } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { updateRelease } from '../release/releases.ts';
-import { fetchObjectManifest } from './put-get-objects.ts';
+import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
 
 /** @throws LullError 'refused' unless it is an own file; 'conflict' if it is in use */
 export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[]): Promise<void> {
@@ -35,6 +36,19 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
     );
   }
   await updateRelease(bus, { subject: id, expires: file.expires, state: 'deleted' });
+}
+
+/** Rethrows the error of a read, with the cause if the file was deleted. */
+export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
+  if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
+  const id = objectIdOf(ref);
+  const found = await bus.ask(blocksContract, 'releases', 'lookup', { id });
+  const release = found.ok
+    ? found.value.body.releases.find(({ subject }) => subject === id)
+    : undefined;
+  if (release?.state !== 'deleted') throw error;
+  // Without the file's manifest, its owner cannot be checked.
+  throw new LullError('not-found', `The file was deleted by ${nameOf(release.owner)}.`);
 }
 
 async function usesObject(bus: Bus, job: JobSummary, id: ObjectId): Promise<boolean> {

@@ -1,10 +1,13 @@
 // Implements `lull storage` and `lull delete`.
 import { deleteEach } from '../../api/delete-each.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { LullError } from '../../sdk/errors.ts';
 import { bytes as formatBytes, plural } from '../../text/format.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
 import type { DeleteCommand, StorageCommand } from '../commands/storage.ts';
 import { formatColumns } from '../output/text-table.ts';
+
+const isNotFound = (error: unknown) => error instanceof LullError && error.code === 'not-found';
 
 export function listStorage(command: StorageCommand, context: CommandContext): Promise<number> {
   return withNet(command, context, async (net) => {
@@ -57,11 +60,21 @@ export function deleteData(command: DeleteCommand, context: CommandContext): Pro
       ids.filter((id) => !files.has(id)),
       ids.filter((id) => files.has(id)),
     ];
+    const deleteJob = async (id: string) => {
+      try {
+        await (net.job(id) ?? (await net.find(id))).delete();
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+        // It may be a file in a distant group, or somebody else's.
+        await net.deleteFile(id).catch((cause: unknown) => {
+          throw isNotFound(cause) ? error : cause;
+        });
+      }
+    };
     // Jobs go first, because they may use the files.
     const failures =
-      (await deleteAll(jobIds, 'job', async (id) =>
-        (net.job(id) ?? (await net.find(id))).delete(),
-      )) + (await deleteAll(fileIds, 'file', (id) => net.deleteFile(id)));
+      (await deleteAll(jobIds, 'job', deleteJob)) +
+      (await deleteAll(fileIds, 'file', (id) => net.deleteFile(id)));
     return failures === 0 ? exitCodes.success : exitCodes.failed;
   });
 }

@@ -86,7 +86,10 @@ export class InventoryTaker {
           { peer, timeoutMs: memberTimeoutMs },
         ),
       );
-    return sum([this.ofStore(owner), ...(await bodiesOf(requests))]);
+    const own = this.ofStore(owner);
+    // Input that waits in a script's temporary store takes nobody's room.
+    if (this.members.own()?.store === null) own.jobs = [];
+    return sum([own, ...(await bodiesOf(requests))]);
   }
 
   /** For this identity, in this group, `groups`, and those of the store nodes. */
