@@ -155,7 +155,7 @@ export function planRepair(
 }
 
 /** Whether a copy is worth sending. Only the store knows who may use its reserve for new data. */
-function offersRoom(
+export function offersRoom(
   { offer }: Member,
   urgency: Urgency,
   bytes: number,

@@ -12,9 +12,10 @@ import type { EncodedManifest } from '../coding/manifest-codec.ts';
 import { hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import { indexesOf, type Coding } from '../coding/layout.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import type { RepairTask, SlotPlacement } from '../repair/repair-plan.ts';
+import { offersRoom, type RepairTask, type SlotPlacement } from '../repair/repair-plan.ts';
 import type { SliceRebuilder } from '../repair/slice-rebuilder.ts';
 import { shareOfOne } from '../store/admission.ts';
+import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import { hasStore, type StoreMember } from '../write/placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
@@ -93,11 +94,13 @@ export class Seeding {
     const own = members.own();
     const candidates = [
       ...(storesLocally && own !== undefined && hasStore(own) ? [own] : []),
-      ...order.filter(
-        ({ peer, offer }) =>
-          !this.#dropped.has(peer) &&
-          manifest.size / k <= shareOfOne * (offer?.storage.allowedMiB ?? Infinity) * 2 ** 20,
-      ),
+      ...order
+        .filter((member) => offersRoom(member, urgencyOf(manifest), manifest.size / k))
+        .filter(
+          ({ peer, offer }) =>
+            !this.#dropped.has(peer) &&
+            manifest.size / k <= shareOfOne * (offer?.storage.allowedMiB ?? Infinity) * 2 ** 20,
+        ),
     ];
     const fresh = {
       k,
