@@ -690,7 +690,7 @@ export class JobHandle extends JobResults implements Job {
     // A lease may have lapsed while this machine slept, but its caller still wants the results.
     const wallMs = this.#autoRelease.isLeased ? 0 : this.host.wall();
     await throwIfRemoved(this.host.bus(), this.#summary!, missing, wallMs, () =>
-      this.#lost.areGone(this.#summary!, unreadable),
+      this.#lost.areGone(unreadable),
     );
     const before = this.#awaitsHolders;
     this.#awaitsHolders = unreadable.length > 0;

@@ -42,7 +42,7 @@ export async function throwIfRemoved(
   missing: readonly Span[],
   wallMs: number,
   /** Whether the data of an evictable job is missing for good. */
-  isGone: () => Promise<boolean> = () => Promise.resolve(true),
+  isGone: () => boolean | Promise<boolean> = () => true,
 ): Promise<void> {
   if (missing.length === 0 || !job.manifest.autoRelease) return;
   const release = await findRelease(bus, job);

@@ -70,12 +70,9 @@ export class LostResults {
       this.#giveUpEventually(lost[0]!, 'The ledger did not accept a request to compute it again.');
   }
 
-  /** Whether the holders have had time to reload, and this reader cannot compute the results again. */
-  async areGone(job: JobSummary, unreadable: readonly DecidedSpan[]): Promise<boolean> {
-    const bus = this.bus();
-    if (!unreadable.some((span) => this.#recordFailure(span) >= goneAfterMs)) return false;
-    const ranges = union(unreadable.map(({ range }) => range));
-    return job.manifest.submitter !== bus.self.identity || !(await hasInputs(bus, job, ranges));
+  /** Whether the holders of these results have had time to reload. */
+  areGone(unreadable: readonly DecidedSpan[]): boolean {
+    return unreadable.some((span) => this.#recordFailure(span) >= goneAfterMs);
   }
 
   #giveUpEventually({ result, range }: DecidedSpan, obstacle: string): void {
