@@ -25,7 +25,7 @@ test.each(plans)(
     const [early, late] = [days.slice(17, 22), days.slice(-5)];
     for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
       const peakOf = (period: DayReport[]) => Math.max(...period.map((day) => day[figure]));
-      expect(peakOf(late), figure).toBeLessThan(1.2 * peakOf(early));
+      expect(peakOf(late), `the peak of ${figure}`).toBeLessThan(1.2 * peakOf(early));
     }
   },
 );
