@@ -142,6 +142,24 @@ test('on a full site a reader gets the remedy, and its job continues once there 
   expect(await net.settle(job.values())).toHaveLength(60);
 });
 
+test("results that wait for storage do not hold up another submitter's small job", async () => {
+  let isLarge = true;
+  let runs = 0;
+  const { net } = await open('neighbours', (index) =>
+    isLarge ? { ms: 100, value: `${runs++}`.padEnd(100_000) } : { ms: 1, value: 3 * index },
+  );
+  await net.setLimits(net.tabs, { storageMiB: 2 });
+  const jobs: Job[] = [];
+  for (let n = 0; n < 10; n++) jobs.push(await net.map(40));
+  await net.eventually(() => jobs.every(({ reason }) => reason.includes('lull delete')));
+  isLarge = false;
+  const other = await net.join('other', false, {
+    storage: () => memoryStorage(seededRandom('other')),
+  });
+  await net.clock.advance(3_000);
+  expect(await net.settle((await net.map(3, {}, other)).values(), 10_000)).toEqual(tripled(3));
+});
+
 test('a received job outlasts a reload of its holders, and once evicted says so', async () => {
   const { net, lull, mayGo } = await open('evicted');
   const job = lull.map('export default (n) => 3 * n', [0, 1]);

@@ -50,6 +50,9 @@ const blockedClaimDelayMs = 1_000;
  * claimed.
  */
 const commitsMax = (workers: number) => 2 * workers + 4;
+/** The results of this many submitters may wait for storage, each with `commitsMax` parts. */
+const stalledSubmittersMax = 4;
+
 export class DonorLoop {
   readonly contribution = new ContributionCounter();
   readonly receipts: ReceiptStore;
@@ -260,18 +263,33 @@ export class DonorLoop {
   #refusalOf(job: JobSummary, hasWork = isJobActive(job)): Refusal | undefined {
     const { self, scope } = this.context;
     const { resources, workers } = this.#view;
+    const stalled = this.#awaitingStorage();
+    const own = stalled.filter((part) => part.job.manifest.submitter === job.manifest.submitter);
+    const lacksStorage =
+      own.length > commitsMax(workers) ||
+      stalled.length > stalledSubmittersMax * commitsMax(workers);
     return refusalOf({
       self: self.identity,
       job,
       resources: scope.isClosed ? undefined : resources,
       hasWork,
-      backoff: this.#backoff.get(job.id)?.code,
+      backoff: this.#backoff.get(job.id)?.code ?? (lacksStorage ? 'no-storage' : undefined),
       hasMemory: this.#memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0),
       hasCommitBacklog: this.#memory.hasCommitBacklog(job.id, workers, scope.now()),
       isSaturated: this.#preemptor.isSaturated(job.manifest.submitter),
       isAllocated: this.advice.allocated(job.id) !== false,
-      claimed: this.#parts.size,
+      claimed: this.#parts.size - stalled.length,
     });
+  }
+
+  /** These may wait for days, so they must not keep the tab from other submitters' jobs. */
+  #awaitingStorage(): ClaimedPart[] {
+    return this.#parts
+      .all()
+      .filter(
+        ({ job, state }) =>
+          state.kind === 'committing' && this.#backoff.get(job.id)?.code === 'no-storage',
+      );
   }
 
   /** Whether this tab would take a part of the job that it was given. */
@@ -310,7 +328,7 @@ export class DonorLoop {
     const workers = this.#view.workers;
     if (workers === 0 || !this.#pacer.ready()) return;
     const committing = this.#parts.all().filter(({ state }) => state.kind === 'committing').length;
-    if (committing > commitsMax(workers)) return;
+    if (committing - this.#awaitingStorage().length > commitsMax(workers)) return;
     const running = this.#parts.size - committing;
     for (
       let slots = this.#claimsMax() - running - this.#claimsInFlight;
