@@ -30,7 +30,9 @@ class Receipts:
             if self._timer is None:
                 self._timer = threading.Timer(_BATCH_SECONDS, self.flush)
                 self._timer.daemon = True
-                self._timer.start()
+                # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
+                with contextlib.suppress(RuntimeError):
+                    self._timer.start()
 
     def flush(self) -> None:
         """A failure needs no retry, because each batch repeats the earlier ones."""
