@@ -95,10 +95,15 @@ export class WeeksRun {
 
   /** One donor leaves. A newcomer takes its place, or the one that left yesterday. */
   async #changeDonors(): Promise<void> {
-    const [leaver] = this.#donors.splice(this.#draw.int(1, this.#donors.length - 1), 1);
-    await this.#net.kill([leaver!]);
+    // The results of a group's only donor would be offline, which is not what S18 is about.
+    const candidates = this.#donors
+      .slice(1)
+      .filter(({ kernel }) => this.#net.inGroups(kernel.self.group()).length > 1);
+    const leaver = this.#draw.pick(candidates);
+    this.#donors = this.#donors.filter((donor) => donor !== leaver);
+    await this.#net.kill([leaver]);
     await this.#addDonor(this.#draw.chance(0.5) ? this.#away : undefined);
-    this.#away = leaver!.name;
+    this.#away = leaver.name;
     await this.#net.clock.advance(30_000);
   }
 

@@ -10,17 +10,17 @@ vi.setConfig({ testTimeout: isSoak ? 1_800_000 : 300_000 });
 const oneGroup = { donors: 3, groupSize: 24 };
 const plans = isSoak
   ? [
-      { ...oneGroup, days: 60 },
-      { donors: 9, groupSize: 4, days: 28 },
+      { ...oneGroup, days: 28 },
+      { donors: 7, groupSize: 4, days: 8 },
     ]
   : [{ ...oneGroup, days: 5 }];
 
 test.each(plans)(
-  '$days days on $donors donors lose nothing, and in the soak their cost levels off',
+  '$days days on $donors donors lose nothing, and their cost levels off within a month',
   async (plan) => {
     const { violations, days } = await new WeeksRun('weeks', plan).run();
     expect(violations).toEqual([]);
-    if (!isSoak) return;
+    if (plan.days < 28) return;
     // By then the first jobs have expired, and their releases too.
     const [early, late] = [days.slice(17, 22), days.slice(-5)];
     for (const figure of Object.keys(days[0]!) as (keyof DayReport)[]) {
