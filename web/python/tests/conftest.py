@@ -48,6 +48,7 @@ class Network:
     """Stands in for the gateway, and deals the items out to `workers` fresh interpreters."""
 
     reads_encoded_values = True
+    releases_data = False
     takes_attached_files = takes_attached_items = False
 
     def __init__(self, donor):
