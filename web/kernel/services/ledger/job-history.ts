@@ -33,7 +33,7 @@ export class JobHistory {
     this.#loading++;
     try {
       await this.#fetch(selection);
-      await forEachConcurrently(store.select(selection), concurrentReadsMax, ({ id }) =>
+      await forEachConcurrently(store.index.select(selection), concurrentReadsMax, ({ id }) =>
         store.open(id),
       );
     } finally {
@@ -43,7 +43,7 @@ export class JobHistory {
 
   /** Any member answers for its group, so one without the history fetches what others ask for. */
   async readThrough(job: JobId): Promise<void> {
-    if (!this.members.keepsHistory && this.store.held(job) === undefined)
+    if (!this.members.keepsHistory && this.store.index.held(job) === undefined)
       await waitAtMost(this.bus.scope, relayMsMax, this.#fetch({ job }));
   }
 
@@ -60,7 +60,7 @@ export class JobHistory {
     const { members, store } = this;
     const sources = new Set([...members.donors(), ...members.alive()]);
     for (const { peer } of [...sources].slice(0, membersAsked))
-      if (selection.job === undefined || store.held(selection.job) === undefined)
+      if (selection.job === undefined || store.index.held(selection.job) === undefined)
         await this.antiEntropy.fetch(peer, selection);
   }
 }

@@ -79,7 +79,7 @@ export class JobPublisher {
 
   /** The jobs in memory, newest first. */
   jobs(): JobSummary[] {
-    for (const log of this.store.logs()) {
+    for (const log of this.store.index.logs()) {
       const cached = this.#summaries.get(log.id);
       if (
         cached === undefined ||

@@ -61,7 +61,7 @@ export class ReleaseFollower {
 
   /** Asks other stores, because a tab that stores no data knows only the recent releases. */
   async lookUp(job: JobId): Promise<void> {
-    if (this.store.held(job) === undefined) return;
+    if (this.store.index.held(job) === undefined) return;
     await this.#lookups.attempt(job, async () => {
       const found = await this.bus.ask(blocksContract, 'releases', 'lookup', { id: job });
       const releases = found.ok ? found.value.body.releases : [];

@@ -53,7 +53,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const store: LedgerStore = new LedgerStore(platform, self.network, {
     changed: (log, decided, endedNow) => {
       if (log.scope !== undefined) {
-        const root = store.get(log.scope.job);
+        const root = store.index.get(log.scope.job);
         return root && publisher.changed(root, decided, false);
       }
       publisher.changed(log, decided, endedNow);
@@ -123,7 +123,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     const placement = router.describe(log);
     if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
       return { ...placement, reason: "Waiting for a group that has the job's ledger." };
-    const noMemory = log.ended ? undefined : store.quotaError(log, self.identity, eventBytesMax);
+    const noMemory = log.ended
+      ? undefined
+      : store.events.quotaError(log, self.identity, eventBytesMax);
     if (noMemory !== undefined)
       return {
         ...placement,
@@ -230,7 +232,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       const hasMoved = view.answersFor.join() !== roles.view?.answersFor.join();
       roles.view = view;
       shards.sweep();
-      if (hasMoved) for (const log of store.logs()) roleChanged(log);
+      if (hasMoved) for (const log of store.index.logs()) roleChanged(log);
     });
   }
 

@@ -7,7 +7,8 @@ import { batchesInFlightMax, eventsPerBatchMax, exchangeBytesMax } from '../../.
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import type { Self } from '../../../service.ts';
-import { jobDroppedReason, type LedgerStore } from '../storage/ledger-store.ts';
+import { jobDroppedReason } from '../storage/event-store.ts';
+import type { LedgerStore } from '../storage/ledger-store.ts';
 import { validateEvent } from './validation.ts';
 import type { EventChunk } from './event-table.ts';
 import type { JobLog } from '../storage/job-log.ts';
@@ -158,7 +159,7 @@ export class EventWriter {
     }
     if (signed.length === 0) return;
     const events = signed.map(({ event }) => event);
-    const stored = await this.store.storeVerifiedEvents(log, events);
+    const stored = await this.store.events.storeVerifiedEvents(log, events);
     if (!stored.ok) {
       for (const { settle } of signed) settle(stored);
       return;

@@ -82,7 +82,7 @@ export function decisionHandlers(
       query: async () => {
         await whenLoaded();
         const contributions: TeamContribution[] = [];
-        for (const { id: job, fold } of store.logs())
+        for (const { id: job, fold } of store.index.logs())
           for (const contribution of fold.teamContributions())
             if (contributions.length < teamContributionsMax)
               contributions.push({ job, ...contribution });

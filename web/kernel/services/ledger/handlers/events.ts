@@ -41,7 +41,7 @@ export function eventHandlers(
       insert: async ({ job, ...chunk }, call) => {
         const log = await logOf(job, call);
         const { held, fresh, freshIds, refused } = unwrap(
-          await store.storeChunk(log, chunk, call.from),
+          await store.events.storeChunk(log, chunk, call.from),
         );
         if (fresh > 0 && (isOutsider(call) || (call.local && roles.isPartial(log)))) {
           for (const forwarded of chunksOf(log, log.rowsOf(freshIds)))

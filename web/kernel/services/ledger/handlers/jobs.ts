@@ -83,7 +83,7 @@ export function jobHandlers(
       insert: async (signed, call) => {
         await whenLoaded(call);
         const opened = unwrap(await verifyJob(platform, signed));
-        const isNew = store.held(opened.id) === undefined;
+        const isNew = store.index.held(opened.id) === undefined;
         // The limit applies only to jobs from their submitter. A forwarded job was accepted
         // elsewhere, so every member should have it.
         const tooMany = call.identity === opened.manifest.submitter && isNew;
@@ -149,7 +149,7 @@ export function jobHandlers(
       },
       query: async () => {
         await whenLoaded();
-        const full = store
+        const full = store.index
           .select()
           .filter((job) => !(job instanceof JobLog && roles.isPartial(job)));
         return { jobs: full.map(({ id, state, size }) => ({ id, state, events: size })) };

@@ -31,7 +31,7 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
       },
       lookup: async () => {
         await whenLoaded();
-        const own = [...store.logs()].filter(
+        const own = [...store.index.logs()].filter(
           ({ manifest }) => manifest.submitter === self.identity,
         );
         const convicted = new Set(own.flatMap((log) => bundles.convictedIn(log)));

@@ -81,7 +81,7 @@ export class GroupSync {
       const ours = log.exchangeEntry();
       // The empty window keeps other jobs out of the reply.
       const query = {
-        jobsKnown: this.store.digest,
+        jobsKnown: this.store.index.digest,
         window: { after: log.id, until: log.id },
         clocks: [ours],
         over: [],
@@ -97,7 +97,7 @@ export class GroupSync {
       const theirs = IntervalClock.from((entry ?? ours).clock);
       this.relations.record(group, log, theirs);
       if (entry === undefined) return success(undefined);
-      const stored = await this.store.storeChunk(log, events[0] ?? { events: [] }, peer);
+      const stored = await this.store.events.storeChunk(log, events[0] ?? { events: [] }, peer);
       if (!stored.ok) return stored;
       this.relations.record(group, log, theirs, stored.value.fresh);
       if (more && stored.value.fresh > 0) continue;

@@ -65,7 +65,7 @@ export class JobFinder {
         keys: [storeNodeKey],
         shared: false,
       });
-    for (const log of this.store.logs()) this.changed(log);
+    for (const log of this.store.index.logs()) this.changed(log);
   }
 
   changed(log: JobLog): void {
@@ -77,7 +77,9 @@ export class JobFinder {
   /** Call when a job has ended or was removed. */
   historyChanged(): void {
     if (this.#announcesHistory)
-      this.#historyTimer.start(Math.min(archiveAfterMs, announceDelayMs + 20 * this.store.size));
+      this.#historyTimer.start(
+        Math.min(archiveAfterMs, announceDelayMs + 20 * this.store.index.size),
+      );
   }
 
   /**
@@ -104,7 +106,7 @@ export class JobFinder {
   }
 
   #announce(): void {
-    const logs = this.#served([...this.store.logs()]);
+    const logs = this.#served([...this.store.index.logs()]);
     this.#announced = new Set(logs.map(({ id }) => id));
     const keys = keysOf(logs);
     // A store node serves jobs that the rest of its group does not.
@@ -148,7 +150,8 @@ export class JobFinder {
     const started = new Set<JobId>();
     const fetchFrom = async (group: GroupId) => {
       const missing = (await this.#list(selection, group)).filter(
-        (job) => this.store.held(job) === undefined && !this.store.isOver(job) && !started.has(job),
+        (job) =>
+          this.store.index.held(job) === undefined && !this.store.isOver(job) && !started.has(job),
       );
       for (const job of missing) started.add(job);
       const fetchNext = async () => {
@@ -162,12 +165,12 @@ export class JobFinder {
 
   /** The newest first. */
   jobsOf(selection: JobSelection): HeldJob[] {
-    return this.#served(this.store.select(selection));
+    return this.#served(this.store.index.select(selection));
   }
 
   latestOf(submitter: IdentityId): SignedJob[] {
     return this.jobsOf({ submitter })
-      .flatMap(({ id }) => this.store.get(id) ?? [])
+      .flatMap(({ id }) => this.store.index.get(id) ?? [])
       .slice(0, foundJobsMax)
       .map(({ signed }) => signed);
   }

@@ -34,7 +34,7 @@ export class ReplicationManager {
   start(): void {
     this.#isLoaded = true;
     // A store node may have been stopped before it had all events of an ended job.
-    for (const log of this.store.logs())
+    for (const log of this.store.index.logs())
       if (!log.ended || this.host.roles.isStoreNode) this.changed(log);
   }
 
@@ -78,7 +78,7 @@ export class ReplicationManager {
   #tick(): void {
     const replicas = [...this.#active.values()].filter((replica) => replica !== undefined).length;
     for (const [log, previous] of this.#active) {
-      const isStored = this.store.get(log.id) === log && log.denial === undefined;
+      const isStored = this.store.index.get(log.id) === log && log.denial === undefined;
       const replica =
         isStored && !this.isDormant && this.#isResponsible(log)
           ? (previous ?? new JobReplica(this.host, log))

@@ -61,10 +61,10 @@ export class LocalShards {
     const entries = await this.platform.storage.entries('meta', prefix);
     for (const [, value] of entries.ok ? entries.value : []) {
       const stored = value instanceof Uint8Array ? decodeStoredShard(value) : undefined;
-      const root = stored && this.store.get(stored.job);
+      const root = stored && this.store.index.get(stored.job);
       if (stored === undefined || root === undefined) continue;
       const { log } = this.#open(root, stored.shard, stored.homes);
-      this.store.restore(log, await loadEvents(this.platform, log.id));
+      this.store.events.restore(log, await loadEvents(this.platform, log.id));
     }
   }
 
@@ -129,7 +129,7 @@ export class LocalShards {
       const isForeign =
         !this.roles.answersFor(shard.to) &&
         this.platform.clock.now() - confirmedAt > foreignGraceMs;
-      if (isForeign || root.ended || this.store.get(root.id) !== root) this.#close(local);
+      if (isForeign || root.ended || this.store.index.get(root.id) !== root) this.#close(local);
     }
   }
 
@@ -180,6 +180,6 @@ export class LocalShards {
 
   #changed(root: JobLog): void {
     this.#versions.set(root, this.versionOf(root) + 1);
-    if (this.store.get(root.id) === root) this.onChange(root);
+    if (this.store.index.get(root.id) === root) this.onChange(root);
   }
 }

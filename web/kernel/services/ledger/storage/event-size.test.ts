@@ -134,7 +134,7 @@ describe('a committed part', () => {
     });
     const log = unwrap(await book.storeVerifiedJob(job));
     const events = await written();
-    unwrap(await book.storeVerifiedEvents(log, await Promise.all(events.map(arrived))));
+    unwrap(await book.events.storeVerifiedEvents(log, await Promise.all(events.map(arrived))));
     const loose = (await diskBytes(platform.storage)) / parts;
     await book.compact();
     const packed = (await diskBytes(platform.storage)) / parts;

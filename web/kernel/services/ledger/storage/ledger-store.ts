@@ -1,84 +1,43 @@
-// Stores the logs of all jobs that this tab knows, in memory and on disk. Nothing is held, folded
-// or acknowledged before it is durable, except the work of transient jobs. Finished jobs that
-// nobody uses are archived: their logs leave memory, and `open` reads them again.
-import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { countItems } from '../../../lib/collections/range-list.ts';
+// The life of a job in this tab's ledger: admission, archiving, release and expiry. Finished jobs
+// that nobody uses are archived: their logs leave memory, and `open` reads them again.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { type EventId, type IdentityId, type JobId, type PeerId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import {
   archiveAfterMs,
-  eventsPerExchangeMax,
-  eventsPerLastSnapshotMin,
-  eventsPerSnapshotMax,
   jobsMax,
   jobsInFlightPerIdentityMax,
   recentJobsMax,
 } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
-import { isTransientEvent, type SignedEvent } from '../../../protocol/jobs/ledger-event.ts';
 import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import { tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
 import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
-import type { Range } from '../../../protocol/schemas.ts';
 import {
   jobDeletedReason,
   jobExpiredReason,
   isPastRetention,
-  validateEvent,
   validateJob,
 } from '../events/validation.ts';
-import type { EventChunk } from '../events/event-table.ts';
-import { JobLog, xorInto } from './job-log.ts';
-import { unpackEvents } from '../events/packed-events.ts';
-import { LedgerQuotas, makesRoom, nextVictim, type Shortage } from './ledger-quotas.ts';
-import {
-  eventKey,
-  loadJob,
-  loadLedger,
-  snapshotKey,
-  type StoredChunk,
-  type StoredJob,
-} from './load-ledger.ts';
-import {
-  verifyEventSignature,
-  idOfEvent,
-  verifyJob,
-  type VerifiedEvent,
-  type VerifiedJob,
-} from '../events/signatures.ts';
-import { decodeEvent } from '../../../formats/signed-event.ts';
+import { JobLog } from './job-log.ts';
+import { makesRoom, nextVictim } from './ledger-quotas.ts';
+import { eventKey, loadJob, loadLedger, type StoredJob } from './load-ledger.ts';
+import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
 import { isEvictable, type Release } from '../../../protocol/objects/release.ts';
+import { deleteObsolete } from './delete-obsolete.ts';
+import { JobIndex } from './job-index.ts';
+import { EventStore, type ChangeListener } from './event-store.ts';
+import { SnapshotWriter, type SnapshotSizes } from './snapshot-writer.ts';
 import { ReleaseIndex } from './release-index.ts';
 import { ArchivedJob, type HeldJob } from './archived-job.ts';
-import type { JobSelection } from '../../../protocol/contracts/ledger.ts';
 
 type DropCause = 'archived' | 'evicted' | 'removed';
 
-export interface LedgerStoreListener {
-  /** `decided` lists the newly decided ranges; `endedNow` is true if this change ended the job. */
-  changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void;
+export interface LedgerStoreListener extends ChangeListener {
   /** The job has left memory and, unless it was archived, this tab. */
   dropped(job: HeldJob, cause: DropCause): void;
-}
-
-/**
- * The number of events in a full snapshot, and the minimum for the last snapshot of an ended job.
- */
-export interface SnapshotSizes {
-  readonly whole: number;
-  readonly last: number;
-}
-
-export interface StoredEvents {
-  /** Events that are durable here, including duplicates. */
-  readonly held: number;
-  /** How many of them are new. */
-  readonly fresh: number;
-  readonly freshIds: readonly EventId[];
-  readonly refused: readonly { readonly at: number; readonly why: string }[];
 }
 
 /**
@@ -86,31 +45,20 @@ export interface StoredEvents {
  * tab has dropped it.
  */
 const clockSkewMsMax = 3_600_000;
-/** Bounds the work of one compaction, so that it does not block the tab. */
-const snapshotsPerPassMax = 8;
 
 const jobEvictedReason = 'The job was removed to make room for other work.';
-const unsignedReason = 'The event is not signed by its author.';
-
-/** Why an event that was accepted is not here after all. */
-export const jobDroppedReason = 'The job was removed while the event was being stored.';
 
 export class LedgerStore {
-  readonly #held = new Map<JobId, HeldJob>();
-  /** Those that are in memory. */
-  readonly #logs = new Map<JobId, JobLog>();
+  readonly index = new JobIndex();
+  readonly events: EventStore;
+  readonly #snapshots: SnapshotWriter;
   readonly #opening = new Map<JobId, Promise<void>>();
-  /** XOR of the ids of all jobs and events. */
-  readonly #digest = new Uint8Array(32);
-  readonly #quotas = new LedgerQuotas();
   /**
    * Jobs that were dropped or rejected as (nearly) expired, deleted or evicted, with the wall time.
    * They are not accepted again, and peers are notified.
    */
   readonly #tombstones = new Map<JobId, number>();
   readonly #releases = new ReleaseIndex();
-  #sorted: JobId[] | undefined;
-  #changes = 0;
   #denied: Denied = nothingDenied;
   #restrictions = noRestrictions;
   #compacting = false;
@@ -119,24 +67,20 @@ export class LedgerStore {
     private readonly platform: Platform,
     private readonly network: string,
     private readonly listener: LedgerStoreListener,
-    private readonly snapshots: SnapshotSizes = {
-      whole: eventsPerSnapshotMax,
-      last: eventsPerLastSnapshotMin,
-    },
-  ) {}
-
-  /** The job's log, if it is in memory. */
-  get(job: JobId): JobLog | undefined {
-    return this.#logs.get(job);
-  }
-
-  held(job: JobId): HeldJob | undefined {
-    return this.#held.get(job);
+    snapshotSizes?: SnapshotSizes,
+  ) {
+    this.events = new EventStore(
+      platform,
+      this.index,
+      listener,
+      (job) => void this.#dropAll([job], 'evicted'),
+    );
+    this.#snapshots = new SnapshotWriter(platform, this.index, snapshotSizes);
   }
 
   /** The job's log, from the archive if necessary. It stays in memory for a while. */
   async open(job: JobId): Promise<JobLog | undefined> {
-    const held = this.#held.get(job);
+    const held = this.index.held(job);
     if (held instanceof ArchivedJob) {
       if (!this.#opening.has(job))
         this.#opening.set(
@@ -145,112 +89,26 @@ export class LedgerStore {
         );
       await this.#opening.get(job);
     }
-    const log = this.#logs.get(job);
+    const log = this.index.get(job);
     if (log !== undefined) log.usedAt = this.platform.clock.now();
     return log;
   }
 
   /** Like `open`, but only for reading: an archived job stays archived. */
   async peek(job: JobId): Promise<JobLog | undefined> {
-    const held = this.#held.get(job);
+    const held = this.index.held(job);
     if (!(held instanceof ArchivedJob)) return held;
     const log = await this.#read(held);
     // If events are damaged, the record must stop claiming them.
     return log === undefined || log.digest === held.digest ? log : this.open(job);
   }
 
-  get size(): number {
-    return this.#held.size;
-  }
-
-  /** The jobs in memory, without the logs of their shards. */
-  *logs(): Iterable<JobLog> {
-    for (const log of this.#logs.values()) if (log.scope === undefined) yield log;
-  }
-
-  /** Jobs, whether archived or not. */
-  select({ job, submitter, unfinished }: JobSelection = {}): HeldJob[] {
-    const among: HeldJob[] =
-      job === undefined
-        ? [...(unfinished ? this.#logs : this.#held).values()]
-        : [this.#held.get(job) ?? []].flat();
-    return among.filter(
-      (held) =>
-        held.scope === undefined &&
-        (submitter === undefined || held.manifest.submitter === submitter) &&
-        !(unfinished && held.ended),
-    );
-  }
-
-  /** The finished jobs in memory, the most recently used first. */
-  finishedLogs(): JobLog[] {
-    return [...this.logs()]
-      .filter(({ ended, denial }) => ended && denial === undefined)
-      .toSorted((a, b) => b.usedAt - a.usedAt || b.latestAt - a.latestAt);
-  }
-
   addShard(log: JobLog): void {
-    this.#put(log.id, log);
+    this.#put(log);
   }
 
   dropShard(log: JobLog): Promise<void> {
     return this.#dropAll([log]);
-  }
-
-  /** A digest of all jobs and events: equal stores have equal digests. */
-  get digest(): string {
-    return hexOf(this.#digest);
-  }
-
-  /** The same for the unfinished jobs and their shards. */
-  get unfinishedDigest(): string {
-    const digest = new Uint8Array(32);
-    for (const log of this.#logs.values()) if (isUnfinished(log)) toggleIn(digest, log);
-    return hexOf(digest);
-  }
-
-  /** Increases with every change. */
-  get changes(): number {
-    return this.#changes;
-  }
-
-  /** Jobs whose ids come after `after` and up to `until` (null: no limit), in ascending order. */
-  between(after: JobId | null, until: JobId | null): HeldJob[] {
-    return this.#scan(
-      (id) => after === null || id > after,
-      (id) => until === null || id <= until,
-    );
-  }
-
-  /** Jobs whose ids begin with `prefix`, in ascending order. */
-  withPrefix(prefix: string): HeldJob[] {
-    return this.#scan(
-      (id) => id >= prefix,
-      (id) => id.startsWith(prefix),
-    );
-  }
-
-  /**
-   * Jobs from the first id that satisfies `hasStarted`, while ids are `within`. Denied jobs are
-   * hidden from peers, so they are skipped.
-   */
-  #scan(hasStarted: (id: JobId) => boolean, within: (id: JobId) => boolean): HeldJob[] {
-    this.#sorted ??= [...this.#held.keys()].toSorted();
-    let low = 0;
-    let high = this.#sorted.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (hasStarted(this.#sorted[middle]!)) high = middle;
-      else low = middle + 1;
-    }
-    const logs: HeldJob[] = [];
-    for (let i = low; i < this.#sorted.length; i++) {
-      const id = this.#sorted[i]!;
-      if (!within(id)) break;
-      const log = this.#held.get(id)!;
-      if (log.denial === undefined) logs.push(log);
-    }
-    return logs;
   }
 
   /** Whether the job was recently dropped for good. */
@@ -273,13 +131,13 @@ export class LedgerStore {
    * quotas differ, and anti-entropy would not converge while only one tab has a job.
    */
   async dropEarly(jobs: readonly JobId[]): Promise<void> {
-    const held = jobs.flatMap((id) => this.#held.get(id) ?? []);
+    const held = jobs.flatMap((id) => this.index.held(id) ?? []);
     const wallMs = this.platform.clock.wall();
     await Promise.all([
       this.#dropAll(held.filter((job) => this.#expiresSoon(job))),
       this.#dropAll(
         // A peer's word alone must not remove a job from a tab that has room.
-        held.filter((job) => makesRoom(job, wallMs) && this.#quotas.isTightFor(job)),
+        held.filter((job) => makesRoom(job, wallMs) && this.index.quotas.isTightFor(job)),
         'evicted',
       ),
     ]);
@@ -289,27 +147,22 @@ export class LedgerStore {
   async load(isWanted: (job: ArchivedJob) => boolean = () => false): Promise<Outcome<void>> {
     const archive = await ArchivedJob.loadAll(this.platform.storage, this.network);
     const archived = new Set(archive.map(({ id }) => id));
-    for (const job of archive) if (!isWanted(job)) this.#put(job.id, job);
-    return loadLedger(this.platform, this.network, new Set(this.#held.keys()), (stored) => {
-      const log = this.#fold(stored);
-      log.isArchived = archived.has(log.id);
-      this.#put(log.id, log);
-    });
-  }
-
-  /** Folds events that were read from disk. */
-  restore(log: JobLog, chunks: readonly StoredChunk[]): void {
-    for (const { key, loose, events } of chunks) {
-      if (!loose) log.snapshots.push(key);
-      for (const event of events) this.#add(log, event, loose);
-    }
-    if (log.ended) log.endedAt = log.latestAt;
-    this.#purgeIfCancelled(log);
+    for (const job of archive) if (!isWanted(job)) this.#put(job);
+    return loadLedger(
+      this.platform,
+      this.network,
+      new Set(this.index.all().map(({ id }) => id)),
+      (stored) => {
+        const log = this.#fold(stored);
+        log.isArchived = archived.has(log.id);
+        this.#put(log);
+      },
+    );
   }
 
   #fold({ job, chunks }: StoredJob): JobLog {
     const log = this.#createLog(job);
-    this.restore(log, chunks);
+    this.events.restore(log, chunks);
     return log;
   }
 
@@ -323,9 +176,9 @@ export class LedgerStore {
 
   async #unarchive(job: ArchivedJob): Promise<void> {
     const log = await this.#read(job);
-    if (log === undefined || this.#held.get(job.id) !== job) return;
+    if (log === undefined || this.index.held(job.id) !== job) return;
     log.isArchived = true;
-    this.#put(log.id, log);
+    this.#put(log);
     this.listener.changed(log, [], false);
   }
 
@@ -333,13 +186,14 @@ export class LedgerStore {
   async archive(isNeeded: (log: JobLog) => boolean): Promise<void> {
     const { clock, storage } = this.platform;
     const isIdle = (log: JobLog) =>
-      this.#logs.get(log.id) === log &&
+      this.index.isCurrent(log) &&
       clock.now() - log.usedAt >= archiveAfterMs &&
       log.pendingWrites === 0 &&
       log.denial === undefined &&
-      !this.#needsSnapshot(log) &&
+      !this.#snapshots.isDue(log) &&
       !isNeeded(log);
-    const due = this.finishedLogs()
+    const due = this.index
+      .finishedLogs()
       .slice(recentJobsMax)
       .filter(isIdle)
       .map((log) => ({ log, job: ArchivedJob.of(log) }));
@@ -350,7 +204,7 @@ export class LedgerStore {
     if (ops.length > 0) await storage.write(ops);
     for (const { log, job } of due) {
       if (!isIdle(log) || log.digest !== job.digest) continue;
-      this.#put(job.id, job);
+      this.#put(job);
       this.listener.dropped(log, 'archived');
     }
   }
@@ -370,16 +224,16 @@ export class LedgerStore {
    */
   submitLimitError(submitter: IdentityId): string | undefined {
     const wallMs = this.platform.clock.wall();
-    const inFlight = this.select({ submitter, unfinished: true }).filter(
-      (job) => !makesRoom(job, wallMs),
-    );
+    const inFlight = this.index
+      .select({ submitter, unfinished: true })
+      .filter((job) => !makesRoom(job, wallMs));
     return inFlight.length < jobsInFlightPerIdentityMax ? undefined : tooManyActiveJobsMessage;
   }
 
   /** The jobs of which one must go before the submitter can have another; none if it fits. */
   rivalsOf(submitter: IdentityId): HeldJob[] {
-    const shortage = this.#quotas.forJob(submitter);
-    return shortage === undefined ? [] : this.select().filter(shortage.isEasedBy);
+    const shortage = this.index.quotas.forJob(submitter);
+    return shortage === undefined ? [] : this.index.select().filter(shortage.isEasedBy);
   }
 
   /** Decides whether a new job may be stored, and makes room for it. */
@@ -401,17 +255,17 @@ export class LedgerStore {
     // An evictable job competes with the others in one order, so that all members keep the same.
     const preferred = makesRoom(offered, wallMs) ? undefined : manifest.submitter;
     for (;;) {
-      const shortage = this.#quotas.forJob(manifest.submitter);
+      const shortage = this.index.quotas.forJob(manifest.submitter);
       if (shortage === undefined) return success(undefined);
       const victim = nextVictim([offered, ...this.rivalsOf(manifest.submitter)], wallMs, preferred);
       if (victim === undefined) return failure('overloaded', shortage.message);
       if (victim === offered) return refuseForGood(jobEvictedReason);
-      void this.#dropAll([this.#held.get(victim.id)!], 'evicted');
+      void this.#dropAll([this.index.held(victim.id)!], 'evicted');
     }
   }
 
   async storeVerifiedJob(job: VerifiedJob): Promise<Outcome<JobLog>> {
-    if (this.#held.has(job.id)) {
+    if (this.index.held(job.id)) {
       const existing = await this.open(job.id);
       return existing === undefined
         ? failure('storage', 'The stored job could not be read.')
@@ -424,144 +278,17 @@ export class LedgerStore {
     ]);
     if (!written.ok) return written;
     // Meanwhile another member may have sent it, or a release, or a job that took its place.
-    if (this.#held.has(job.id)) return this.storeVerifiedJob(job);
+    if (this.index.held(job.id)) return this.storeVerifiedJob(job);
     const confirmed = this.#admit(job);
     if (!confirmed.ok) {
-      await this.#delete([{ table: 'jobs', key: job.id, delete: true }]);
+      await deleteObsolete(this.platform, [{ table: 'jobs', key: job.id, delete: true }]);
       return confirmed;
     }
     const log = this.#createLog(job);
-    this.#put(log.id, log);
+    this.#put(log);
     if (log.fold.ended) log.endedAt = this.platform.clock.wall();
     this.listener.changed(log, [], log.fold.ended);
     return success(log);
-  }
-
-  /**
-   * Stores the events that `from` has sent, the packed ones last. Logs a warning if it sent
-   * unsigned events. Faults: 'malformed', 'storage'.
-   */
-  async storeChunk(
-    log: JobLog,
-    { events, packed }: EventChunk,
-    from: PeerId,
-  ): Promise<Outcome<StoredEvents>> {
-    const opened =
-      packed === undefined ? [] : unpackEvents(log.id, packed)?.map(({ signed }) => signed);
-    if (opened === undefined || events.length + opened.length > eventsPerExchangeMax) {
-      this.platform.report('warning', `${from} sent malformed packed events.`, log.id);
-      return failure('malformed', 'The packed events are malformed.');
-    }
-    const stored = await this.storeEvents(log, [...events, ...opened]);
-    const forged = stored.ok
-      ? stored.value.refused.filter(({ why }) => why === unsignedReason).length
-      : 0;
-    if (forged > 0)
-      this.platform.report(
-        'warning',
-        `${from} sent events with invalid signatures: ${forged}.`,
-        log.id,
-      );
-    return stored;
-  }
-
-  /**
-   * Parses and validates events from a member, verifies each signature once, writes them in one
-   * batch and folds them. Faults: 'storage'.
-   */
-  async storeEvents(log: JobLog, list: readonly SignedEvent[]): Promise<Outcome<StoredEvents>> {
-    const refused: { at: number; why: string }[] = [];
-    const fresh = new Map<EventId, VerifiedEvent & { at: number }>();
-    let held = 0;
-    await Promise.all(
-      list.map(async (signed, at) => {
-        const id = await idOfEvent(this.platform, signed);
-        if (log.has(id)) {
-          held++;
-          return;
-        }
-        const event = decodeEvent(signed);
-        const reason =
-          event === undefined
-            ? 'The event is malformed.'
-            : (validateEvent(event, log.id, log.manifest) ??
-              log.rejectionOf(event) ??
-              this.quotaError(log, event.identity, signed.bytes.length) ??
-              (await this.#unsigned(event, signed)));
-        if (reason !== undefined) refused.push({ at, why: reason });
-        else fresh.set(id, { id, event: event!, signed, at });
-      }),
-    );
-    if (fresh.size === 0) return success({ held, fresh: 0, freshIds: [], refused });
-    const stored = await this.storeVerifiedEvents(log, [...fresh.values()]);
-    for (const [id, { at, event }] of fresh) {
-      if (!stored.ok || log.has(id)) continue;
-      // The job was cancelled meanwhile. The sender must not count the event as stored.
-      refused.push({ at, why: log.rejectionOf(event) ?? jobDroppedReason });
-      fresh.delete(id);
-    }
-    return stored.ok
-      ? success({
-          held: held + stored.value,
-          fresh: stored.value,
-          freshIds: [...fresh.keys()],
-          refused,
-        })
-      : stored;
-  }
-
-  /**
-   * Writes verified events in one batch, then folds them. Returns their number. Faults: 'storage'.
-   */
-  async storeVerifiedEvents(
-    log: JobLog,
-    events: readonly VerifiedEvent[],
-  ): Promise<Outcome<number>> {
-    if (this.#logs.get(log.id) !== log) return failure('not-found', jobDroppedReason);
-    for (const { event, signed } of events)
-      this.#makeRoom(log, event.identity, signed.bytes.length);
-    const ops = events.map(({ id, signed }): WriteOp => ({
-      table: 'events',
-      key: eventKey(log.id, id),
-      value: encodeWire(signed),
-    }));
-    const transient = events.every(({ event }) => isTransientEvent(log.manifest, event.body));
-    const outdated = log.isArchived ? [ArchivedJob.deletion(log.id)] : [];
-    log.pendingWrites++;
-    const written = await this.platform.storage.write([...ops, ...outdated], { transient });
-    log.pendingWrites--;
-    if (!written.ok) return written;
-    log.isArchived = false;
-    log.usedAt = this.platform.clock.now();
-    if (!this.#held.has(log.id))
-      void this.#delete(ops.map(({ table, key }) => ({ table, key, delete: true })));
-    if (this.#logs.get(log.id) !== log) return failure('not-found', jobDroppedReason);
-    if (log.fold.settings.cancelled) {
-      // The job was cancelled while these were being written.
-      const late = events.filter(({ event }) => event.body.kind !== 'setting');
-      if (late.length > 0)
-        void this.#delete(
-          late.map(({ id }) => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
-        );
-      events = events.filter(({ event }) => event.body.kind === 'setting');
-    }
-    const decided: Range[] = [];
-    const wasEnded = log.ended;
-    for (const event of events) {
-      const ranges = this.#add(log, event)?.decided ?? [];
-      decided.push(...ranges);
-      const { at, body } = event.event;
-      // Events from before this tab learned of the job say nothing about its current rate.
-      if (at < log.knownSince || ranges.length === 0) continue;
-      const tookMs = body.kind === 'computed' ? body.tookMs : 0;
-      const isSharded = log.fold.leases.version > 0;
-      log.rate.add(this.platform.clock.now(), countItems(ranges), isSharded ? undefined : tookMs);
-    }
-    const ended = log.ended;
-    if (ended !== wasEnded) log.endedAt = ended ? log.latestAt : null;
-    this.#purgeIfCancelled(log);
-    this.listener.changed(log, decided, ended && !wasEnded);
-    return success(events.length);
   }
 
   /**
@@ -573,45 +300,10 @@ export class LedgerStore {
     this.#compacting = true;
     try {
       await this.#dropExpired();
-      await this.#takeSnapshots();
+      await this.#snapshots.takeDue();
     } finally {
       this.#compacting = false;
     }
-  }
-
-  /**
-   * Takes a snapshot when there are enough events for a full one, and of the remainder when a job
-   * has ended. A snapshot replaces its events in one write, so a crash leaves one or the other.
-   */
-  async #takeSnapshots(): Promise<void> {
-    let left = snapshotsPerPassMax;
-    for (const log of [...this.#logs.values()]) {
-      while (left > 0 && this.#needsSnapshot(log)) {
-        left--;
-        if (!(await this.#takeSnapshot(log))) return;
-      }
-    }
-  }
-
-  #needsSnapshot(log: JobLog): boolean {
-    return log.looseCount >= (log.fold.ended ? this.snapshots.last : this.snapshots.whole);
-  }
-
-  async #takeSnapshot(log: JobLog): Promise<boolean> {
-    const { ids, chunk } = log.snapshot(this.snapshots.whole);
-    const key = snapshotKey(log.id, hexOf(await this.platform.digest.sha256(chunk)));
-    const written = await this.platform.storage.write([
-      { table: 'events', key, value: chunk },
-      ...ids.map((id): WriteOp => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
-    ]);
-    if (!written.ok) return false;
-    if (this.#logs.get(log.id) === log && !log.fold.settings.cancelled) {
-      log.markPacked(ids.length);
-      log.snapshots.push(key);
-    }
-    // The job was dropped in the meantime.
-    else await this.#delete([{ table: 'events', key, delete: true }]);
-    return true;
   }
 
   /** Drops jobs whose retention period after expiry has passed. */
@@ -620,9 +312,7 @@ export class LedgerStore {
     this.#releases.dropExpired(wallMs);
     for (const [id, atMs] of this.#tombstones)
       if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#tombstones.delete(id);
-    return this.#dropAll(
-      [...this.#held.values()].filter((job) => isPastRetention(job.manifest, wallMs)),
-    );
+    return this.#dropAll(this.index.all().filter((job) => isPastRetention(job.manifest, wallMs)));
   }
 
   /**
@@ -632,14 +322,14 @@ export class LedgerStore {
    */
   async deny(denied: Denied, own: IdentityId): Promise<readonly JobLog[]> {
     this.#denied = denied;
-    for (const job of this.select())
+    for (const job of this.index.select())
       if (job instanceof ArchivedJob && denied.jobDenial(factsOf(job)) !== undefined)
         await this.open(job.id);
     const gone: JobLog[] = [];
-    for (const log of this.logs()) {
+    for (const log of this.index.logs()) {
       const reason = this.#denied.jobDenial(factsOf(log));
       if (reason === log.denial) continue;
-      this.#track(log, () => (log.denial = reason));
+      this.index.track(log, () => (log.denial = reason));
       if (reason !== undefined && log.manifest.submitter !== own) gone.push(log);
       log.endedAt = log.ended ? (log.endedAt ?? this.platform.clock.wall()) : null;
       // Report the end before the job disappears, so that running parts stop.
@@ -658,12 +348,12 @@ export class LedgerStore {
         this.#tombstones.delete(release.job);
     const subjects = new Set(news.map(({ subject }) => subject));
     const changed: JobLog[] = [];
-    for (const { id, manifest } of this.select().filter((job) =>
-      subjects.has(job.manifest.nonce),
-    )) {
+    for (const { id, manifest } of this.index
+      .select()
+      .filter((job) => subjects.has(job.manifest.nonce))) {
       // Its log names the objects to delete, and the donors to credit.
       if (this.#releases.of(manifest)?.state === 'deleted') await this.open(id);
-      const job = this.#held.get(id);
+      const job = this.index.held(id);
       if (job === undefined) continue;
       const wasEnded = job.ended;
       job.release = this.#releases.of(manifest);
@@ -684,10 +374,10 @@ export class LedgerStore {
   /** Suspends the jobs that these restrictions hold back, and resumes the others. */
   restrict(restrictions: Restrictions): void {
     this.#restrictions = restrictions;
-    for (const log of this.logs()) {
+    for (const log of this.index.logs()) {
       const reason = restrictions.suspensionReason('submit', log.manifest.submitter, log.manifest);
       if (reason === log.suspension) continue;
-      this.#track(log, () => (log.suspension = reason));
+      this.index.track(log, () => (log.suspension = reason));
       this.listener.changed(log, [], false);
     }
   }
@@ -697,23 +387,23 @@ export class LedgerStore {
    * disk.
    */
   async #dropAll(which: readonly HeldJob[], cause: DropCause = 'removed'): Promise<void> {
-    const gone = [...new Set(which)].filter((job) => this.#held.get(job.id) === job);
+    const gone = [...new Set(which)].filter((job) => this.index.held(job.id) === job);
     for (const job of gone) {
-      this.#put(job.id, undefined);
+      this.index.put(job.id, undefined);
       if (cause === 'evicted' || job.release?.state === 'deleted' || this.#expiresSoon(job))
         this.#addTombstone(job.id);
       this.listener.dropped(job, cause);
     }
     for (const { id } of gone) {
       // The operator has allowed it again in the meantime.
-      if (this.#held.has(id)) continue;
+      if (this.index.held(id)) continue;
       const keys = await this.platform.storage.keys('events', eventKey(id, ''));
       const ops: WriteOp[] = (keys.ok ? keys.value : []).map((key) => ({
         table: 'events',
         key,
         delete: true,
       }));
-      await this.#delete([
+      await deleteObsolete(this.platform, [
         ...ops,
         { table: 'jobs', key: id, delete: true },
         ArchivedJob.deletion(id),
@@ -721,24 +411,9 @@ export class LedgerStore {
     }
   }
 
-  /** Adds, replaces or removes a job, and keeps the digest and the quotas in step. */
-  #put(id: JobId, job: HeldJob | undefined): void {
-    const before = this.#held.get(id);
-    if (before !== undefined) {
-      toggleIn(this.#digest, before);
-      this.#quotas.count(before, -1);
-    }
-    if (job === undefined) this.#held.delete(id);
-    else {
-      if (job.scope === undefined) job.release = this.#releases.of(job.manifest);
-      this.#held.set(id, job);
-      toggleIn(this.#digest, job);
-      this.#quotas.count(job, 1);
-    }
-    if (job instanceof JobLog) this.#logs.set(id, job);
-    else this.#logs.delete(id);
-    if (before === undefined || job === undefined) this.#sorted = undefined;
-    this.#changes++;
+  #put(job: HeldJob): void {
+    if (job.scope === undefined) job.release = this.#releases.of(job.manifest);
+    this.index.put(job.id, job);
   }
 
   #expiresSoon({ manifest }: Pick<HeldJob, 'manifest'>): boolean {
@@ -762,80 +437,6 @@ export class LedgerStore {
     );
     return log;
   }
-
-  /** Runs `change` and updates the digest. */
-  #track<T>(log: JobLog, change: () => T): T {
-    if (this.#logs.get(log.id) !== log) return change();
-    toggleIn(this.#digest, log);
-    const result = change();
-    toggleIn(this.#digest, log);
-    this.#changes++;
-    return result;
-  }
-
-  #add(log: JobLog, event: VerifiedEvent, loose = true) {
-    const before = log.bytes;
-    // A returning submitter may accept results long after they were computed.
-    if (event.event.body.kind !== 'accepted') log.latestAt = Math.max(log.latestAt, event.event.at);
-    const added = this.#track(log, () => log.add(event, loose));
-    if (this.#logs.get(log.id) === log)
-      this.#quotas.charge(log.manifest.submitter, event.event.identity, log.bytes - before);
-    return added;
-  }
-
-  /** Why this tab can make no room for `bytes` more of an author's events; undefined if it can. */
-  quotaError(log: JobLog, author: IdentityId, bytes: number): string | undefined {
-    const shortage = this.#quotas.forEvents(log.manifest.submitter, author, bytes);
-    return shortage && this.#victimFor(log, shortage) === undefined ? shortage.message : undefined;
-  }
-
-  #makeRoom(log: JobLog, author: IdentityId, bytes: number): void {
-    for (;;) {
-      const shortage = this.#quotas.forEvents(log.manifest.submitter, author, bytes);
-      const victim = shortage && this.#victimFor(log, shortage);
-      if (victim === undefined) return;
-      void this.#dropAll([victim], 'evicted');
-    }
-  }
-
-  #victimFor({ id, scope, manifest }: JobLog, { isEasedBy }: Shortage): HeldJob | undefined {
-    const others = this.select().filter((job) => job.id !== (scope?.job ?? id) && isEasedBy(job));
-    return nextVictim(others, this.platform.clock.wall(), manifest.submitter);
-  }
-
-  async #unsigned(event: VerifiedEvent['event'], signed: SignedEvent): Promise<string | undefined> {
-    return (await verifyEventSignature(this.platform, event, signed)) ? undefined : unsignedReason;
-  }
-
-  #purgeIfCancelled(log: JobLog): void {
-    if (!log.fold.settings.cancelled) return;
-    const isCounted = this.#logs.get(log.id) === log;
-    if (isCounted) this.#quotas.count(log, -1);
-    const gone = this.#track(log, () => log.purgeCancelled());
-    if (isCounted) this.#quotas.count(log, 1);
-    const keys = [...gone.map((id) => eventKey(log.id, id)), ...log.snapshots.splice(0)];
-    if (keys.length > 0)
-      void this.#delete(keys.map((key) => ({ table: 'events', key, delete: true })));
-  }
-
-  async #delete(ops: readonly WriteOp[]): Promise<void> {
-    const written = await this.platform.storage.write(ops);
-    if (!written.ok)
-      this.platform.report(
-        'warning',
-        'Obsolete ledger events could not be deleted.',
-        written.fault,
-      );
-  }
-}
-
-export const isUnfinished = (job: HeldJob): boolean => job.scope !== undefined || !job.ended;
-
-/** Adds a job to a digest, or removes it. A denied job is hidden from peers. */
-function toggleIn(digest: Uint8Array, job: HeldJob): void {
-  if (job.denial !== undefined) return;
-  xorInto(digest, job.idBytes);
-  xorInto(digest, job.digestBytes);
 }
 
 const factsOf = ({ id, manifest: { codeHash, submitter } }: Pick<HeldJob, 'id' | 'manifest'>) => ({

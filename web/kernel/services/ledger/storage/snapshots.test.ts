@@ -67,7 +67,7 @@ async function signed(by: number, n: number, body: EventBody): Promise<VerifiedE
 async function reloaded(profile: Profile): Promise<JobLog> {
   const book = bookOf(profile);
   unwrap(await book.load());
-  return book.get((await job()).id)!;
+  return book.index.get((await job()).id)!;
 }
 
 const pictureOf = (log: JobLog) => ({
@@ -158,17 +158,17 @@ describe('snapshots', () => {
           const all = unwrap(await bookOf(loose).storeVerifiedJob(await job()));
           const looseBook = bookOf(loose);
           unwrap(await looseBook.load());
-          unwrap(await looseBook.storeVerifiedEvents(looseBook.get(all.id)!, events));
+          unwrap(await looseBook.events.storeVerifiedEvents(looseBook.index.get(all.id)!, events));
           const book = bookOf(packed, whole);
           const log = unwrap(await book.storeVerifiedJob(await job()));
           const shuffled = events
             .map((event, i) => [order[i]!, event] as const)
             .toSorted(([a], [b]) => a - b);
           for (const [i, [, event]] of shuffled.entries()) {
-            unwrap(await book.storeVerifiedEvents(log, [event]));
+            unwrap(await book.events.storeVerifiedEvents(log, [event]));
             if (packs[i]) await book.compact();
           }
-          const expected = pictureOf(looseBook.get(all.id)!);
+          const expected = pictureOf(looseBook.index.get(all.id)!);
           expect(pictureOf(log)).toEqual(expected);
           expect(pictureOf(await reloaded(packed))).toEqual(expected);
           expect(pictureOf(await reloaded(loose))).toEqual(expected);
@@ -185,7 +185,9 @@ describe('snapshots', () => {
     const book = bookOf(profile);
     const log = unwrap(await book.storeVerifiedJob(await job()));
     for (let n = 1; n <= count; n++)
-      unwrap(await book.storeVerifiedEvents(log, [await signed(1, n, computed([n - 1, n]))]));
+      unwrap(
+        await book.events.storeVerifiedEvents(log, [await signed(1, n, computed([n - 1, n]))]),
+      );
     return { book, log };
   }
 
@@ -193,7 +195,7 @@ describe('snapshots', () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     unwrap(
-      await book.storeVerifiedEvents(log, [
+      await book.events.storeVerifiedEvents(log, [
         await signed(0, 1, { kind: 'setting', version: 1, priority: 3 }),
       ]),
     );
@@ -254,7 +256,7 @@ describe('snapshots', () => {
       if (!cancelled && ops.some(({ key }) => key.includes('snapshot'))) {
         cancelled = true;
         unwrap(
-          await book.storeVerifiedEvents(log, [
+          await book.events.storeVerifiedEvents(log, [
             await signed(0, 1, { kind: 'setting', version: 1, cancelled: true }),
           ]),
         );
@@ -274,6 +276,6 @@ describe('snapshots', () => {
     await book.compact();
     await clock.advance(manifest.expires - manifest.createdAt + expiryGraceMs + 1_000);
     await book.compact();
-    expect([book.size, await keysOf(profile)]).toEqual([0, []]);
+    expect([book.index.size, await keysOf(profile)]).toEqual([0, []]);
   });
 });

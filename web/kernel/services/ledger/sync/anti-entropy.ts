@@ -13,7 +13,8 @@ import {
   type JobSelection,
 } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
-import { isUnfinished, type LedgerStore } from '../storage/ledger-store.ts';
+import { isUnfinished } from '../storage/job-index.ts';
+import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { EventChunk } from '../events/event-table.ts';
 import {
   missingChunks,
@@ -165,7 +166,7 @@ export class AntiEntropy {
   }
 
   async #probe(peer: PeerId): Promise<ClocksReply | undefined> {
-    const request = { jobsKnown: this.store.digest, window: null, clocks: [], over: [] };
+    const request = { jobsKnown: this.store.index.digest, window: null, clocks: [], over: [] };
     const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
     return reply.ok ? reply.value.body : undefined;
   }
@@ -194,11 +195,15 @@ export class AntiEntropy {
   async #exchangeLazily(peer: PeerId, probe: ClocksReply, isThorough: boolean): Promise<void> {
     const { store, members } = this;
     const handsOver = !members.keepsHistory && !probe.lazy;
-    const owed = handsOver ? store.select().filter((job) => this.#isOwed(job)) : [];
+    const owed = handsOver ? store.index.select().filter((job) => this.#isOwed(job)) : [];
     const { all = '', unfinished } = probe.digests ?? {};
     const isNews = !members.keepsHistory && !this.#comparedDigests.has(all);
-    const recent = isNews ? store.finishedLogs().slice(0, recentJobsMax) : [];
-    if (isThorough || owed.length + recent.length > 0 || unfinished !== store.unfinishedDigest) {
+    const recent = isNews ? store.index.finishedLogs().slice(0, recentJobsMax) : [];
+    if (
+      isThorough ||
+      owed.length + recent.length > 0 ||
+      unfinished !== store.index.unfinishedDigest
+    ) {
       const named = new Set([...owed, ...recent].map(({ id }) => id));
       // A job stays named if it ends during the exchange, because more events may follow.
       const isNamed = (job: HeldJob) => (isUnfinished(job) ? named.add(job.id) : named).has(job.id);
@@ -232,7 +237,8 @@ export class AntiEntropy {
    */
   async #descend(round: SyncRound, prefix: string, forceTree = false): Promise<boolean> {
     const few =
-      this.store.withPrefix(prefix).length <= directJobsMax || prefix.length >= prefixDigitsMax;
+      this.store.index.withPrefix(prefix).length <= directJobsMax ||
+      prefix.length >= prefixDigitsMax;
     if (few && !forceTree) return this.#exchangeRange(round, rangeOfPrefix(prefix));
     if (!this.#takeRequest(round)) return false;
     const children = await this.tree.children(prefix);
@@ -265,7 +271,7 @@ export class AntiEntropy {
       // A selection spans all ids, so it would repeat every tombstone.
       const over = only === undefined ? window.over : [];
       const request = {
-        jobsKnown: this.store.digest,
+        jobsKnown: this.store.index.digest,
         window: { after, until: window.until },
         clocks,
         over,
@@ -278,7 +284,7 @@ export class AntiEntropy {
       if (!this.members.keepsHistory && !response.lazy) {
         const differing = new Set([...response.over, ...response.clocks.map(({ job }) => job)]);
         for (const { job, digest } of clocks)
-          if (!differing.has(job) && this.store.held(job)?.ended)
+          if (!differing.has(job) && this.store.index.held(job)?.ended)
             this.#handedOver.set(job, { peer, digest });
       }
       const { fresh, failed } = await this.#storeReply(peer, response);
@@ -301,15 +307,15 @@ export class AntiEntropy {
   ): Promise<{ fresh: number; failed: boolean }> {
     let fresh = 0;
     for (const signed of response.jobs) {
-      const before = this.store.changes;
+      const before = this.store.index.changes;
       const stored = await this.store.storeJob(signed);
       if (!stored.ok && stored.fault.code === 'storage') return { fresh, failed: true };
-      if (stored.ok && this.store.changes > before) fresh++;
+      if (stored.ok && this.store.index.changes > before) fresh++;
     }
     for (const { job, ...chunk } of response.events) {
       const log = await this.store.open(job);
       if (log === undefined) continue;
-      const stored = await this.store.storeChunk(log, chunk, peer);
+      const stored = await this.store.events.storeChunk(log, chunk, peer);
       if (!stored.ok) return { fresh, failed: true };
       fresh += stored.value.fresh;
     }
@@ -320,7 +326,7 @@ export class AntiEntropy {
   async #pushMissing(peer: PeerId, response: ClocksReply): Promise<boolean> {
     for (const { job, clock, digest } of response.clocks) {
       const theirs = IntervalClock.from(clock);
-      if (response.lazy && theirs.size === 0 && this.store.held(job)?.ended) continue;
+      if (response.lazy && theirs.size === 0 && this.store.index.held(job)?.ended) continue;
       const log = await this.store.peek(job);
       if (log === undefined) continue;
       const batches =
@@ -375,7 +381,7 @@ export class AntiEntropy {
           found.value.body.events.map((signed) => decodeEvent(signed)?.n ?? 0),
         );
         const ours = [...numbers].flatMap((n) => [...log.eventsOf(actor, n, n + 1)]);
-        const stored = await this.store.storeEvents(log, found.value.body.events);
+        const stored = await this.store.events.storeEvents(log, found.value.body.events);
         if (!stored.ok) return;
         for (const events of batchSignedEvents(ours))
           if (!(await this.send(peer, log, { events })).ok) return;

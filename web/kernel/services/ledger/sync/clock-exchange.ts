@@ -63,7 +63,7 @@ export function clockWindowOf(
   const clocks: ExchangeEntry[] = [];
   let bytes = 0;
   let end = until;
-  for (const log of store.between(after, until).filter(isNamed)) {
+  for (const log of store.index.between(after, until).filter(isNamed)) {
     const entry = log.exchangeEntry();
     bytes += bytesOf(entry);
     if (clocks.length > 0 && (clocks.length >= clocksPerExchangeMax || bytes > clockBytesMax)) {
@@ -84,12 +84,15 @@ export async function replyToClocks(
   store: LedgerStore,
   request: ClocksRequest,
 ): Promise<ClocksReply> {
-  const same = request.jobsKnown === store.digest;
+  const same = request.jobsKnown === store.index.digest;
   const reply: ClocksReply = { same, more: false, clocks: [], events: [], jobs: [], over: [] };
   if (request.window === null)
     return same
       ? reply
-      : { ...reply, digests: { all: store.digest, unfinished: store.unfinishedDigest } };
+      : {
+          ...reply,
+          digests: { all: store.index.digest, unfinished: store.index.unfinishedDigest },
+        };
   let bytes = 0;
   const addMissing = (log: JobLog, theirs: IntervalClock) => {
     const rows: number[] = [];
@@ -111,7 +114,7 @@ export async function replyToClocks(
   const behind: [JobId, IntervalClock][] = [];
   for (const { job, clock, digest } of request.clocks) {
     named.add(job);
-    const log = store.held(job);
+    const log = store.index.held(job);
     if (log === undefined) {
       if (store.isOver(job)) reply.over.push(job);
       else reply.clocks.push({ job, clock: {}, digest: zeroDigest });
@@ -125,9 +128,9 @@ export async function replyToClocks(
     bytes += bytesOf(ours);
     behind.push([job, theirs]);
   }
-  const wanted = request.only && new Set(store.select(request.only));
+  const wanted = request.only && new Set(store.index.select(request.only));
   // A member learns of shards from the group's agent.
-  const unnamed = store
+  const unnamed = store.index
     .between(request.window.after, request.window.until)
     .filter((job) => !named.has(job.id) && job.scope === undefined && (wanted?.has(job) ?? true))
     .slice(0, jobsPerReplyMax + 1);

@@ -35,9 +35,9 @@ export class LedgerMerkleTree {
    * begin with `prefix` and that digit; zeros if there are none.
    */
   children(prefix: string): Promise<Uint8Array> {
-    if (this.#changes !== this.store.changes || this.#nodes.size >= cachedNodesMax)
+    if (this.#changes !== this.store.index.changes || this.#nodes.size >= cachedNodesMax)
       this.#nodes.clear();
-    this.#changes = this.store.changes;
+    this.#changes = this.store.index.changes;
     let node = this.#nodes.get(prefix);
     if (node === undefined) this.#nodes.set(prefix, (node = this.#childrenOf(prefix)));
     return node;
@@ -59,7 +59,7 @@ export class LedgerMerkleTree {
     const children = new Uint8Array(hashBytesOfNode * nodeChildren);
     await Promise.all(
       Array.from({ length: nodeChildren }, async (_, digit) => {
-        const logs = this.store.withPrefix(prefix + digit.toString(nodeChildren));
+        const logs = this.store.index.withPrefix(prefix + digit.toString(nodeChildren));
         if (logs.length === 0) return;
         const leaves = await Promise.all(logs.map((log) => this.#leaf(log)));
         const node = await this.digest.sha256(concatBytes(leaves));
