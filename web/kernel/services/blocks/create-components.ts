@@ -66,7 +66,6 @@ export function createBlocksComponents(
     releaseSync.onChanged();
     context.publish('releases', { releases: added });
     await reclaimer.apply(added);
-    await admission.dropReleased();
     // Without its release, a job would no longer make room.
     for (const release of displaced) await reclaimer.evict(release);
     onUsageChanged();

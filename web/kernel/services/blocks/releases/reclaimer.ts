@@ -77,7 +77,11 @@ export class Reclaimer implements ReleasePolicy {
           (isResultType(facts.type) ? emptied : dropped).push(id);
       }
     }
-    await Promise.all([store.emptyObjects(emptied), store.dropObjects(dropped)]);
+    await Promise.all([
+      store.emptyObjects(emptied),
+      store.dropObjects(dropped),
+      store.dropReleasedOrphans(),
+    ]);
   }
 
   #isDue(release: Release, { job, type }: ManifestSummary): boolean {

@@ -196,11 +196,11 @@ export function createAdmission(
 
   /** Stores a slice that a member has sent. Unless transient, it is durable when this resolves. */
   const admitSlice = (slice: SliceInsert, call: Call, isRepair = false): Promise<void> => {
-    const { upload, job, hash } = slice;
+    const { upload, hash } = slice;
     const write = () => storeSlice(slice, call, isRepair);
     return upload === undefined
       ? write()
-      : incoming.receive(`${call.identity} ${upload}`, job, hash, write);
+      : incoming.receive(`${call.identity} ${upload}`, hash, write);
   };
 
   const admitRecoding = (call: Call, signed: SignedRecoding, parsed: Recoding) =>
@@ -267,7 +267,6 @@ export function createAdmission(
     deny: blocklist.deny.bind(blocklist),
     ban: blocklist.ban.bind(blocklist),
     dropBundled: blocklist.dropBundled.bind(blocklist),
-    dropReleased: () => incoming.dropReleased(),
     checkExpiry,
     checkDenied: blocklist.checkDenied.bind(blocklist),
     admitManifest,

@@ -28,13 +28,15 @@ export interface StoreContents {
 }
 
 /**
- * Evictable slices in order: expired ones, cached copies, surplus slots, then local states. A slice
- * may come twice. Slices that are needed are never included, nor cached ones of `isSpared` objects.
+ * Evictable slices in order: expired ones, cached copies, surplus slots, abandoned uploads, then
+ * local states. A slice may come twice. Slices that are needed are never included, nor cached ones
+ * of `isSpared` objects.
  */
 export function* evictableSlices(
   { slices, referrers, catalog, identity }: StoreContents,
   policy: EvictionPolicy,
   wall: number,
+  isAbandoned: (hash: string) => boolean,
   isSpared: (id: ObjectId) => boolean = () => false,
 ): Iterable<string> {
   for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
@@ -64,6 +66,7 @@ export function* evictableSlices(
       }
     }
   }
+  for (const hash of slices.keys()) if (isAbandoned(hash)) yield hash;
   yield* cached((id) => isLocalState(catalog.facts(id)) || isCopy(id));
 }
 

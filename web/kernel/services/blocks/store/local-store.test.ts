@@ -15,7 +15,9 @@ import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { createAdmission } from './admission.ts';
-import { orphanMs, SliceStore } from './slice-store.ts';
+import { abandonAfterMs, orphanMs } from './orphan-slices.ts';
+import { nothingReleased } from './release-policy.ts';
+import { SliceStore } from './slice-store.ts';
 
 const size = 10_000;
 
@@ -113,6 +115,20 @@ describe('a stored slice', () => {
     expect(store.usage().usedBytes).toBe(0);
   });
 
+  it('without a manifest is dropped when its items are released', async () => {
+    const { store, objectOf } = setUp();
+    const slices = [await objectOf('a'), await objectOf('b')];
+    for (const [at, { hash, data, expires, manifest }] of slices.entries())
+      await store.storeSlice(hash, data, {
+        expires,
+        orphan: true,
+        job: { owner: manifest.by, nonce: '0'.repeat(32), items: [at, at + 1] },
+      });
+    store.releases = { ...nothingReleased, isReleased: ({ items }) => items?.[0] === 0 };
+    await store.dropReleasedOrphans();
+    expect(slices.map(({ hash }) => store.has(hash))).toEqual([false, true]);
+  });
+
   it('lasts as long as a manifest that arrives later, and for the grace period after it', async () => {
     const { clock, store, objectOf } = setUp();
     const { id, hash, data, bytes, manifest } = await objectOf('a', {
@@ -162,6 +178,21 @@ describe('a stored slice', () => {
 });
 
 describe('a full store', () => {
+  it.each(['a reload', 'a silence'])('evicts a half-stored upload only after %s', async (cause) => {
+    const { clock, store, objectOf, reload } = setUp();
+    const [orphan, { hash, data, expires }] = [await objectOf('a'), await objectOf('b')];
+    await store.storeSlice(orphan.hash, orphan.data, { expires, orphan: true });
+    const fitsIn = async (each: SliceStore) => {
+      each.limit(1.5 * data.length);
+      await each.sweep();
+      return (await each.storeSlice(hash, data, { expires })).ok;
+    };
+    await clock.advance(abandonAfterMs - 1);
+    expect(await fitsIn(store)).toBe(false);
+    if (cause === 'a silence') await clock.advance(1);
+    expect(await fitsIn(cause === 'a reload' ? await reload() : store)).toBe(true);
+  });
+
   it("evicts the user's own cached data only once it can be read elsewhere", async () => {
     const { me, store, put, fits } = setUp();
     const { id, hash } = await put('a', { by: me });

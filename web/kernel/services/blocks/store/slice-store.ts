@@ -15,6 +15,7 @@ import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
 import { Occupancy, type Payer } from './occupancy.ts';
 import { nothingReleased, type ObjectOrigin } from './release-policy.ts';
+import { orphanMs, OrphanSlices } from './orphan-slices.ts';
 import { SliceDatabase } from './slice-database.ts';
 import { SliceIndex, type SlotsListener } from './slice-index.ts';
 import { SpaceAllocator } from './space-allocator.ts';
@@ -37,8 +38,6 @@ export const slicesMax = 200_000;
  * requested again.
  */
 export const cacheBytesMax = 64 * 1024 * 1024;
-/** How long slices are stored without a manifest, after the last of their upload has arrived. */
-export const orphanMs = 3_600_000;
 const released = failure('refused', 'The data has been released by its owner.');
 
 /** A manifest and the id that is its hash. */
@@ -48,6 +47,7 @@ export class SliceStore {
   readonly #index: SliceIndex;
   readonly #catalog: ObjectCatalog;
   readonly #database: SliceDatabase;
+  readonly #orphans: OrphanSlices;
   readonly #space: SpaceAllocator;
   readonly #writing = new Map<string, Promise<Outcome<void>>>();
   readonly #reading = new Map<string, Promise<BufferList | undefined>>();
@@ -73,7 +73,14 @@ export class SliceStore {
     this.#catalog = this.#index.catalog;
     this.emptied = this.#index.emptied;
     this.#database = new SliceDatabase(platform, this.#index, this.#cache, changed);
-    this.#space = new SpaceAllocator(platform.clock, this.#index, this.#database, this);
+    this.#orphans = new OrphanSlices(platform.clock, this.#index, (hash) => this.isInUse(hash));
+    this.#space = new SpaceAllocator(
+      platform.clock,
+      this.#index,
+      this.#database,
+      this.#orphans,
+      this,
+    );
   }
 
   async load(): Promise<void> {
@@ -91,8 +98,9 @@ export class SliceStore {
     return { ...this.#quota.usage(), objects: this.#catalog.size };
   }
 
-  /** Whether this slice or object would make room for new data, like all of its job. */
-  isEvictable = (entry: string): boolean => this.#occupancy.belongsToEvictableJob(entry);
+  /** Whether this slice or object would make room for new data. */
+  isEvictable = (entry: string): boolean =>
+    this.#occupancy.belongsToEvictableJob(entry) || this.#orphans.isAbandoned(entry);
 
   jobs = (): Iterable<string> => this.#catalog.jobs();
   objectsOf = (job: string): ObjectId[] => this.#catalog.objectsOf(job);
@@ -279,6 +287,7 @@ export class SliceStore {
       this.#index.link(hash, options.object);
     if (named !== undefined) this.#index.adopt(named[0]);
     else this.#index.recomputeSlots(this.#index.referrers.get(hash) ?? []);
+    this.#orphans.onStored(hash, options.expires, payer.job);
     this.changed();
     return written;
   }
@@ -395,6 +404,10 @@ export class SliceStore {
       );
   }
 
+  dropReleasedOrphans(): Promise<void> {
+    return this.dropUnreferenced(this.#orphans.ofJobs((job) => this.releases.isReleased(job)));
+  }
+
   /** Drops the slices that only these objects reference, and keeps their manifests. */
   async emptyObjects(ids: readonly ObjectId[]): Promise<void> {
     const existing = ids.filter((id) => this.#catalog.has(id));
@@ -418,18 +431,10 @@ export class SliceStore {
     await this.#quota.refresh();
     const wall = this.platform.clock.wall();
     const over = (expires: number) => expires + expiryGraceMs <= wall;
-    // An upload may take hours. Its slices are recognised by their common expiry.
-    const uploading = new Set<number>();
-    for (const { expires, orphanUntil } of this.#index.slices.values())
-      if (orphanUntil !== null && orphanUntil > wall) uploading.add(expires);
-    await this.#database.dropSlices(
-      [...this.#index.slices]
-        .filter(
-          ([, { expires, orphanUntil }]) =>
-            over(expires) || (orphanUntil !== null && !uploading.has(expires)),
-        )
-        .map(([hash]) => hash),
+    const expired = [...this.#index.slices].flatMap(([hash, { expires }]) =>
+      over(expires) ? [hash] : [],
     );
+    await this.#database.dropSlices([...expired, ...this.#orphans.sweep()]);
     await this.dropObjects(
       this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)),
     );

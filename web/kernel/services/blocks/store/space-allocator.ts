@@ -15,6 +15,7 @@ import {
 import { hasHeadroom, type Amount } from './headroom.ts';
 import { ownerOf, type Payer } from './occupancy.ts';
 import type { ReleasePolicy } from './release-policy.ts';
+import type { OrphanSlices } from './orphan-slices.ts';
 import type { SliceDatabase } from './slice-database.ts';
 import type { SliceIndex } from './slice-index.ts';
 
@@ -31,6 +32,7 @@ export class SpaceAllocator {
     private readonly clock: Clock,
     private readonly index: SliceIndex,
     private readonly database: SliceDatabase,
+    private readonly orphans: OrphanSlices,
     private readonly policies: StorePolicies,
   ) {}
 
@@ -43,7 +45,7 @@ export class SpaceAllocator {
     });
   }
 
-  /** Cached copies, and the data of evictable jobs. */
+  /** Cached copies, abandoned uploads, and the data of evictable jobs. */
   evictableBytes(): number {
     const committed = this.index.occupancy.committed().bytes + this.index.quota.reservedBytes;
     return Math.max(0, this.index.quota.usage().usedBytes - committed);
@@ -156,6 +158,7 @@ export class SpaceAllocator {
       this.index,
       this.policies.evictionPolicy,
       this.clock.wall(),
+      (each) => this.orphans.isAbandoned(each),
       isSpared,
     )) {
       if (freed >= lacking) break;
