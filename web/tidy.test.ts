@@ -484,18 +484,18 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 6,
+  version: 7,
   hashes: {
-    apps: '42885221fd6396d4',
+    apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',
-    blocks: 'e70a9c28feccdcf6',
-    directory: '9f531739621ba245',
+    blocks: '43c01e41ad68c902',
+    directory: 'd9f24b4c6192a3e7',
     executor: '2481257760d17ba8',
     frame: '8c93e7250dfad2cb',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: '2b3c6db15eb065bf',
+    ledger: '9d929c8205aa5d68',
     shards: 'fdad735982e5a5c6',
     membership: '3b99bcf55cd34bd1',
     names: '8d30799f801779e3',

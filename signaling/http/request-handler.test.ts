@@ -238,7 +238,7 @@ describe('the status endpoints', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
-      protocol: '6.4',
+      protocol: '7.4',
       operator: null,
       stunPort: null,
       turn: false,

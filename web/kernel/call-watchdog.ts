@@ -22,7 +22,7 @@ export function whileResponsive<T>(
     const probe = async () => {
       const reply = await bus.ask(
         ledgerContract,
-        'aliases',
+        'representedGroups',
         'query',
         {},
         { peer, timeoutMs: heartbeatTimeoutMs },

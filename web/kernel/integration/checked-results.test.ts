@@ -29,8 +29,9 @@ async function groupOf(
 }
 
 const donorRecordsOf = async (group: TestGroup, peer: TestPeer, job: JobId) =>
-  unwrap(await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'people', 'query', { job })))
-    .body.donors;
+  unwrap(
+    await group.clock.finish(peer.kernel.bus.ask(ledgerContract, 'reputations', 'query', { job })),
+  ).body.donors;
 
 async function values(group: TestGroup, peer: TestPeer, job: JobId) {
   return (await group.results(peer, job)).map((result) =>
@@ -153,7 +154,7 @@ describe('a long item of a stoppable program', () => {
       await group.ended(submitter, job, 300_000);
       expect(await values(group, submitter, job)).toEqual([chainResultOf(work)]);
       const { donors: records, findings } = unwrap(
-        await submitter.kernel.bus.ask(ledgerContract, 'people', 'query', { job }),
+        await submitter.kernel.bus.ask(ledgerContract, 'reputations', 'query', { job }),
       ).body;
       return {
         ...findings!,

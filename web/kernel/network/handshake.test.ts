@@ -70,8 +70,8 @@ async function hello(
   to: PeerId = link.remote,
 ) {
   const bytes = encodeWire({
-    v: 6,
-    vMin: 5,
+    v: 7,
+    vMin: 6,
     network: self.network,
     peer: self.peer,
     identity: self.identity,
@@ -94,15 +94,15 @@ test('both sides authenticate each other, and agree on version and binding', asy
   const [a, b] = await both(
     clock,
     shake(near, ada, { bindings: ['soap', 'msgpack'] }),
-    shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 7, vMin: 6 } }),
+    shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 8, vMin: 7 } }),
   );
   expect(a).toMatchObject({
     ok: true,
-    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 6 },
+    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 7 },
   });
   expect(b).toMatchObject({
     ok: true,
-    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 6 },
+    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 7 },
   });
 });
 
@@ -140,13 +140,13 @@ test('without a common version, both sides report a readable reason', async () =
   const [a, b] = await both(
     clock,
     shake(near, ada),
-    shake(far, bob, { versions: { v: 8, vMin: 7 } }),
+    shake(far, bob, { versions: { v: 9, vMin: 8 } }),
   );
   expect(faultOf(a!)).toBe(
-    'refused: The other tab speaks another protocol version (7 to 8; this one speaks 6). Reload this page to get the newer version.',
+    'refused: The other tab speaks another protocol version (8 to 9; this one speaks 7). Reload this page to get the newer version.',
   );
   expect(faultOf(b!)).toBe(
-    'refused: The other tab speaks another protocol version (6; this one speaks 7 to 8). The other tab is older: it should be reloaded.',
+    'refused: The other tab speaks another protocol version (7; this one speaks 8 to 9). The other tab is older: it should be reloaded.',
   );
 });
 
@@ -230,7 +230,7 @@ test.each<[string, Uint8Array]>([
     'a hello with fields of its own',
     sent({
       t: 'hello',
-      hello: encodeWire({ v: 6, vMin: 6, admin: true }),
+      hello: encodeWire({ v: 7, vMin: 7, admin: true }),
       proof: new Uint8Array(64),
     }),
   ],

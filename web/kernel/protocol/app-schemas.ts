@@ -214,23 +214,33 @@ const term = natural;
 /** services/apps/raft/raft-types.ts */
 export const logMessageSchema = v.variant('t', [
   v.strictObject({
-    t: v.literal('ask'),
+    t: v.literal('request-vote'),
     term,
     last: positionSchema,
-    trial: v.boolean(),
-    handed: v.boolean(),
+    isPreVote: v.boolean(),
+    isTransfer: v.boolean(),
   }),
-  v.strictObject({ t: v.literal('vote'), term, trial: v.boolean(), yes: v.boolean() }),
   v.strictObject({
-    t: v.literal('append'),
+    t: v.literal('vote-response'),
+    term,
+    isPreVote: v.boolean(),
+    voteGranted: v.boolean(),
+  }),
+  v.strictObject({
+    t: v.literal('append-entries'),
     term,
     after: positionSchema,
     entries: listOf(entrySchema, 64),
-    committed: natural,
+    leaderCommit: natural,
   }),
-  v.strictObject({ t: v.literal('base'), term, base: snapshotSchema }),
-  v.strictObject({ t: v.literal('appended'), term, yes: v.boolean(), upTo: natural }),
-  v.strictObject({ t: v.literal('lead'), term }),
+  v.strictObject({ t: v.literal('install-snapshot'), term, snapshot: snapshotSchema }),
+  v.strictObject({
+    t: v.literal('append-response'),
+    term,
+    success: v.boolean(),
+    matchIndex: natural,
+  }),
+  v.strictObject({ t: v.literal('timeout-now'), term }),
 ]);
 
 /** An app's response to one call. */

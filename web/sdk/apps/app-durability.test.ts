@@ -152,9 +152,9 @@ test('a stranger cannot make a returning member discard its log', async () => {
       ),
     );
   const message = {
-    t: 'base',
+    t: 'install-snapshot',
     term: 99,
-    base: { term: 99, index: 99, members: status.members, state: null },
+    snapshot: { term: 99, index: 99, members: status.members, state: null },
   } as const;
   stranger.bus.tell(
     appsContract,

@@ -151,7 +151,7 @@ test('a replica that was removed while it campaigned in a higher term becomes a 
     appsContract,
     'log',
     'update',
-    { app: app.id, history: 1, message: { t: 'lead', term } },
+    { app: app.id, history: 1, message: { t: 'timeout-now', term } },
     stalled.peer,
   );
   const spare = await start('donor 4');
@@ -245,7 +245,11 @@ test('a stranger can neither pose as the primary nor write to the log', async ()
         ),
       ),
     );
-  const message = { t: 'base', term, base: { term, index: 99, members, state: null } } as const;
+  const message = {
+    t: 'install-snapshot',
+    term,
+    snapshot: { term, index: 99, members, state: null },
+  } as const;
   stranger.bus.tell(appsContract, 'log', 'update', { app: app.id, history: 1, message }, peer);
   await clock.advance(500);
   expect(app.info!.members).toEqual([peer]);

@@ -26,7 +26,9 @@ export async function checkingFields(
   // Donors with a good record in the submitter's earlier jobs are trusted from the start.
   if (redundancy === 'adaptive') await loadHistory(bus, { submitter: bus.self.identity });
   const reply =
-    redundancy === 'adaptive' ? await bus.ask(ledgerContract, 'people', 'lookup', {}) : undefined;
+    redundancy === 'adaptive'
+      ? await bus.ask(ledgerContract, 'reputations', 'lookup', {})
+      : undefined;
   const trusted = reply?.ok ? reply.value.body.known : [];
   return {
     votes: 2,

@@ -54,10 +54,13 @@ export const appPlants: Readonly<Record<string, ServiceFactory<Apps>>> = {
 
   'an entry that was sent counts as stored': (context) => {
     const acknowledge = ({ message, ...about }: RequestOf<Apps, 'log', 'update'>, from: PeerId) => {
-      if (message.t !== 'append') return;
-      const upTo = message.after.index + message.entries.length;
+      if (message.t !== 'append-entries') return;
+      const matchIndex = message.after.index + message.entries.length;
       void service.handlers.log.update(
-        { ...about, message: { t: 'appended', term: message.term, yes: true, upTo } },
+        {
+          ...about,
+          message: { t: 'append-response', term: message.term, success: true, matchIndex },
+        },
         { from } as Call,
       );
     };

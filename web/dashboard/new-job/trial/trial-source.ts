@@ -119,7 +119,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     };
   },
   async trusted() {
-    const reply = await bus().ask(ledgerContract, 'people', 'lookup', {});
+    const reply = await bus().ask(ledgerContract, 'reputations', 'lookup', {});
     return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
   },
   async generate(body, args) {

@@ -383,7 +383,7 @@ export const blocksContract = contract({
       ),
     },
     /** For members of other groups. Reads in this group only. */
-    abroad: {
+    proxy: {
       lookup: operation(
         'member',
         v.strictObject({ id: objectIdSchema }),

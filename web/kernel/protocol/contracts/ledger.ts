@@ -387,7 +387,7 @@ export const ledgerContract = contract({
       ),
     },
     /** Only for jobs whose results are checked by voting; empty for others. */
-    people: {
+    reputations: {
       /** The donors that have taken part. */
       query: operation(
         'local',
@@ -442,7 +442,7 @@ export const ledgerContract = contract({
      * Picks a part that was decided by a single donor other than this one. `share` (0 to 1) selects
      * which.
      */
-    lone: {
+    spotChecks: {
       get: operation(
         'local',
         v.strictObject({ job: jobIdSchema, share: amount }),
@@ -673,7 +673,7 @@ export const ledgerContract = contract({
       ),
     },
     /** The groups that this tab represents. */
-    aliases: {
+    representedGroups: {
       query: operation(
         'member',
         empty,

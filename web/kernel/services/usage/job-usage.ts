@@ -100,7 +100,7 @@ export class JobUsage {
       await bus.ask(ledgerContract, 'decisions', 'get', { job }),
     ).body;
     const { donors, evidence, findings } = unwrap(
-      await bus.ask(ledgerContract, 'people', 'query', { job }),
+      await bus.ask(ledgerContract, 'reputations', 'query', { job }),
     ).body;
     const convicted = donors
       .filter((person) => person.convicted)

@@ -102,7 +102,7 @@ export function createAppReplicationHandlers(
     log: {
       update: async ({ app: id, history, message, sender, recipient }, { from }) => {
         if (!keepers.expects(id)) return {};
-        if (message.t === 'append')
+        if (message.t === 'append-entries')
           await Promise.all(
             message.entries.flatMap(({ body }) =>
               body?.kind === 'calls' ? [verifyCalls(signer, id, body.calls)] : [],
@@ -110,7 +110,11 @@ export function createAppReplicationHandlers(
           );
         const app = registry.get(id);
         if (app?.signed.history.number !== history) return {};
-        if (message.t === 'append' && recipient === undefined && appMembersOf(app).includes(from))
+        if (
+          message.t === 'append-entries' &&
+          recipient === undefined &&
+          appMembersOf(app).includes(from)
+        )
           keepers.join(app, true);
         running.get(id)?.receive(from, message, sender, recipient);
         return {};

@@ -234,7 +234,7 @@ export class Keeper {
     const { raft } = this.replica;
     // Responses count only from replication targets, which include the learner.
     const isReply =
-      message.t === 'appended' && message.term <= raft.term && raft.replicatesTo(sender);
+      message.t === 'append-response' && message.term <= raft.term && raft.replicatesTo(sender);
     const named = raft.joining ? appMembersOf(this.app) : (this.#trustedStatus?.members ?? []);
     const isKnown =
       isReply ||
@@ -249,7 +249,8 @@ export class Keeper {
       return;
     // A removed replica with a higher term rejects every append, and the primary ignores it. It
     // must time out to rejoin as a new one.
-    if (message.t === 'append' && message.term >= raft.term) this.#lastContactAt = this.#now();
+    if (message.t === 'append-entries' && message.term >= raft.term)
+      this.#lastContactAt = this.#now();
     raft.receive(sender, message);
   }
 
@@ -307,7 +308,7 @@ export class Keeper {
    */
   #isSuccessor(peer: PeerId, { t }: AppMessage): boolean {
     const { certificates } = this.deps.registry;
-    if (t === 'vote' || t === 'appended') return false;
+    if (t === 'vote-response' || t === 'append-response') return false;
     void certificates.verify(this.app, peer);
     return certificates.isTrusted(this.app, peer);
   }

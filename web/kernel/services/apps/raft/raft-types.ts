@@ -45,46 +45,46 @@ export interface PersistentState<T, S> {
   readonly entries: readonly RaftEntry<T>[];
 }
 
-/** `trial`: a pre-vote. `handed`: the election is a leadership transfer. */
 export interface RequestVote {
-  readonly t: 'ask';
+  readonly t: 'request-vote';
   readonly term: number;
   readonly last: LogPosition;
-  readonly trial: boolean;
-  readonly handed: boolean;
+  readonly isPreVote: boolean;
+  /** The election is a leadership transfer. */
+  readonly isTransfer: boolean;
 }
 
 export interface VoteResponse {
-  readonly t: 'vote';
+  readonly t: 'vote-response';
   readonly term: number;
-  readonly trial: boolean;
-  readonly yes: boolean;
+  readonly isPreVote: boolean;
+  readonly voteGranted: boolean;
 }
 
 export interface AppendEntries<T> {
-  readonly t: 'append';
+  readonly t: 'append-entries';
   readonly term: number;
   readonly after: LogPosition;
   readonly entries: readonly RaftEntry<T>[];
-  readonly committed: number;
+  readonly leaderCommit: number;
 }
 
 export interface InstallSnapshot<S> {
-  readonly t: 'base';
+  readonly t: 'install-snapshot';
   readonly term: number;
-  readonly base: RaftSnapshot<S>;
+  readonly snapshot: RaftSnapshot<S>;
 }
 
-/** `upTo`: the match index, or after a rejection the index to retry from. */
+/** After a rejection, `matchIndex` is the index to retry from. */
 export interface AppendResponse {
-  readonly t: 'appended';
+  readonly t: 'append-response';
   readonly term: number;
-  readonly yes: boolean;
-  readonly upTo: number;
+  readonly success: boolean;
+  readonly matchIndex: number;
 }
 
 export interface TimeoutNow {
-  readonly t: 'lead';
+  readonly t: 'timeout-now';
   readonly term: number;
 }
 

@@ -259,7 +259,7 @@ test('stays linearizable under crashes, partitions and delays', async () => {
 
 test('the checker catches a leader that was elected without all acknowledged entries', async () => {
   const isBlind = (message: Message): Message =>
-    message.t === 'ask' ? { ...message, last: { term: 1e6, index: 1e6 } } : message;
+    message.t === 'request-vote' ? { ...message, last: { term: 1e6, index: 1e6 } } : message;
   const found = await Promise.all(seeds.map((seed) => judged(seed, { tamper: isBlind })));
   expect(found.filter((what) => what !== '').length).toBeGreaterThan(0);
 });
@@ -305,11 +305,11 @@ test('a vote is sent only once it is on disk, and binds the member after a resta
   const start = () =>
     new Raft<string, null>({ ...deps, send: (_, message) => void sent.push(message) }, disk);
   const request = {
-    t: 'ask',
+    t: 'request-vote',
     term: 1,
     last: { term: 0, index: 0 },
-    trial: false,
-    handed: false,
+    isPreVote: false,
+    isTransfer: false,
   } as const;
   const before = start();
   before.receive(first, request);
@@ -319,7 +319,7 @@ test('a vote is sent only once it is on disk, and binds the member after a resta
   before.stop();
   start().receive(second, request);
   await clock.advance(200);
-  expect(sent).toMatchObject([{ yes: true }, { yes: false }]);
+  expect(sent).toMatchObject([{ voteGranted: true }, { voteGranted: false }]);
 });
 
 test('replaces a killed primary within two seconds, and does not respond without a majority', async () => {

@@ -228,7 +228,7 @@ export class Raft<T, S> {
     if (!this.isLeader) return;
     const hasAll = this.#followers.get(member)?.matchIndex === this.last.index;
     this.#transferTarget = hasAll ? undefined : member;
-    if (hasAll) this.deps.send(member, { t: 'lead', term: this.#term });
+    if (hasAll) this.deps.send(member, { t: 'timeout-now', term: this.#term });
   }
 
   /** Replaces the entries up to `index` with `state`. */
@@ -245,18 +245,18 @@ export class Raft<T, S> {
 
   receive(from: MemberId, message: RaftMessage<T, S>): void {
     if (this.#timer === undefined) return;
-    if (message.t === 'ask') return this.#onRequestVote(from, message);
-    const isFutureTerm = message.t === 'vote' && message.trial && message.yes;
+    if (message.t === 'request-vote') return this.#onRequestVote(from, message);
+    const isFutureTerm = message.t === 'vote-response' && message.isPreVote && message.voteGranted;
     if (message.term > this.#term && !isFutureTerm) this.#stepDown(message.term);
     switch (message.t) {
-      case 'vote':
+      case 'vote-response':
         return this.#onVote(from, message);
-      case 'append':
-      case 'base':
+      case 'append-entries':
+      case 'install-snapshot':
         return this.#onAppend(from, message);
-      case 'appended':
+      case 'append-response':
         return this.#onAppendResponse(from, message);
-      case 'lead':
+      case 'timeout-now':
         if (message.term === this.#term && this.#mayCampaign()) this.#campaign('candidate', true);
     }
   }
@@ -319,27 +319,29 @@ export class Raft<T, S> {
     this.#stable.writingIndex = Math.min(this.#stable.writingIndex, index);
   }
 
-  #onRequestVote(
-    from: MemberId,
-    { term, last, trial: isPreVote, handed: isTransfer }: RequestVote,
-  ): void {
+  #onRequestVote(from: MemberId, { term, last, isPreVote, isTransfer }: RequestVote): void {
     const { send } = this.deps;
     // A member that cannot hear the leader must not depose it for those who can.
     if (this.#joining || (this.hasLeader && !isTransfer))
-      return send(from, { t: 'vote', term: this.#term, trial: isPreVote, yes: false });
+      return send(from, { t: 'vote-response', term: this.#term, isPreVote, voteGranted: false });
     const isUpToDate = comparePositions(last, this.last) >= 0;
     if (isPreVote) {
-      const yes = isUpToDate && term > this.#term;
-      return send(from, { t: 'vote', term: yes ? term : this.#term, trial: isPreVote, yes });
+      const voteGranted = isUpToDate && term > this.#term;
+      return send(from, {
+        t: 'vote-response',
+        term: voteGranted ? term : this.#term,
+        isPreVote,
+        voteGranted,
+      });
     }
     if (term > this.#term) this.#stepDown(term);
-    const yes = isUpToDate && term === this.#term && (this.#votedFor ?? from) === from;
-    if (yes) {
+    const voteGranted = isUpToDate && term === this.#term && (this.#votedFor ?? from) === from;
+    if (voteGranted) {
       this.#votedFor = from;
       this.#persist();
       this.#resetElectionTimer();
     }
-    const response = { t: 'vote', term: this.#term, trial: isPreVote, yes } as const;
+    const response = { t: 'vote-response', term: this.#term, isPreVote, voteGranted } as const;
     return this.#whenStable(() => send(from, response));
   }
 
@@ -358,15 +360,15 @@ export class Raft<T, S> {
       if (this.#role !== role) return;
       this.#resetElectionTimer();
       for (const member of this.#otherMembers())
-        send(member, { t: 'ask', term, last: this.last, trial: isPreVote, handed: isTransfer });
-      this.#onVote(self, { t: 'vote', term, trial: isPreVote, yes: true });
+        send(member, { t: 'request-vote', term, last: this.last, isPreVote, isTransfer });
+      this.#onVote(self, { t: 'vote-response', term, isPreVote, voteGranted: true });
     });
   }
 
-  #onVote(from: MemberId, { term, trial: isPreVote, yes }: VoteResponse): void {
+  #onVote(from: MemberId, { term, isPreVote, voteGranted }: VoteResponse): void {
     if (
       this.#role !== (isPreVote ? 'pre-candidate' : 'candidate') ||
-      !yes ||
+      !voteGranted ||
       term !== this.#term + (isPreVote ? 1 : 0)
     )
       return;
@@ -430,22 +432,26 @@ export class Raft<T, S> {
     progress.inFlight = true;
     progress.isProbed = previous >= this.last.index;
     if (previous < this.snapshot.index)
-      return this.deps.send(member, { t: 'base', term: this.#term, base: this.snapshot });
+      return this.deps.send(member, {
+        t: 'install-snapshot',
+        term: this.#term,
+        snapshot: this.snapshot,
+      });
     const entries = this.#log.slice(previous, previous + entriesPerMessageMax);
     const after = { index: previous, term: this.#log.termAt(previous)! };
     return this.deps.send(member, {
-      t: 'append',
+      t: 'append-entries',
       term: this.#term,
       after,
       entries,
-      committed: this.#commitIndex,
+      leaderCommit: this.#commitIndex,
     });
   }
 
   #onAppend(from: MemberId, message: AppendEntries<T> | InstallSnapshot<S>): void {
     const term = this.#term;
-    const respond = (yes: boolean, upTo: number) =>
-      this.deps.send(from, { t: 'appended', term, yes, upTo });
+    const respond = (success: boolean, matchIndex: number) =>
+      this.deps.send(from, { t: 'append-response', term, success, matchIndex });
     if (message.term < term) return respond(false, 0);
     this.#lastContactAt = this.deps.clock.now();
     this.#role = 'follower';
@@ -455,22 +461,24 @@ export class Raft<T, S> {
       this.deps.changed();
     }
     if (
-      message.t === 'append' &&
+      message.t === 'append-entries' &&
       message.after.index >= this.snapshot.index &&
       this.#log.termAt(message.after.index) !== message.after.term
     )
       return respond(false, Math.min(this.last.index, message.after.index - 1));
     const wasWriting = this.#isWriting;
     const matchIndex =
-      message.t === 'base' ? this.#installSnapshot(message.base) : this.#appendEntries(message);
+      message.t === 'install-snapshot'
+        ? this.#installSnapshot(message.snapshot)
+        : this.#appendEntries(message);
     // A slow disk must not look like a dead member, so entries that are already stable are
     // acknowledged immediately.
     if (wasWriting && this.#stable.term === term)
       respond(true, Math.min(matchIndex, this.#stable.index));
     this.#whenStable(() => this.#term === term && respond(true, matchIndex));
-    if (message.t === 'base') return undefined;
-    this.#commitUpTo(Math.min(message.committed, matchIndex));
-    if (this.#joining && matchIndex >= message.committed) {
+    if (message.t === 'install-snapshot') return undefined;
+    this.#commitUpTo(Math.min(message.leaderCommit, matchIndex));
+    if (this.#joining && matchIndex >= message.leaderCommit) {
       [this.#joining, this.#votedFor] = [false, from];
       this.#persist();
       this.deps.changed();
@@ -503,18 +511,19 @@ export class Raft<T, S> {
     return after.index + entries.length;
   }
 
-  #onAppendResponse(from: MemberId, { term, yes, upTo }: AppendResponse): void {
+  #onAppendResponse(from: MemberId, { term, success, matchIndex }: AppendResponse): void {
     const progress = this.#followers.get(from);
     if (!this.isLeader || term !== this.#term || progress === undefined) return;
     progress.lastContactAt = this.deps.clock.now();
     const { nextIndex } = progress;
-    if (yes) progress.matchIndex = Math.max(progress.matchIndex, upTo);
-    progress.nextIndex = Math.max(progress.matchIndex + 1, yes ? nextIndex : upTo + 1);
-    if (yes) this.#advanceLeaderCommit();
+    if (success) progress.matchIndex = Math.max(progress.matchIndex, matchIndex);
+    progress.nextIndex = Math.max(progress.matchIndex + 1, success ? nextIndex : matchIndex + 1);
+    if (success) this.#advanceLeaderCommit();
     if (progress.nextIndex > this.last.index) progress.inFlight = false;
     // A response without progress sends nothing. Otherwise every heartbeat would add another stream
     // of the same entries.
-    else if (progress.nextIndex !== nextIndex || (yes && progress.isProbed)) this.#replicate(from);
+    else if (progress.nextIndex !== nextIndex || (success && progress.isProbed))
+      this.#replicate(from);
     if (from === this.#transferTarget) this.transferLeadership(from);
   }
 

@@ -8,10 +8,10 @@ import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 
 export function createRemoteReadHandlers(
   components: BlocksComponents,
-): Pick<BlocksHandlers, 'abroad' | 'swarm'> {
+): Pick<BlocksHandlers, 'proxy' | 'swarm'> {
   const { state, remoteReader, reader, swarm, seeder, currentHealth } = components;
   return {
-    abroad: {
+    proxy: {
       lookup: async ({ id }) => {
         await state.loaded;
         return remoteReader.serve(

@@ -42,7 +42,7 @@ export class RemoteGroupReader {
     return this.search(id, async (peer) => {
       const reply = await this.bus.ask(
         blocksContract,
-        'abroad',
+        'proxy',
         'lookup',
         { id },
         { peer, timeoutMs: transferMs(manifestBytesMax) },
@@ -66,7 +66,7 @@ export class RemoteGroupReader {
     const attempt = async (peer: PeerId) => {
       const reply = await this.bus.ask(
         blocksContract,
-        'abroad',
+        'proxy',
         'get',
         { object, segment },
         { peer, timeoutMs },
@@ -90,7 +90,7 @@ export class RemoteGroupReader {
       if (this.memberView.members().some((member) => member.peer === peer)) return undefined;
       const reply = await this.bus.ask(
         blocksContract,
-        'abroad',
+        'proxy',
         'query',
         { id },
         { peer, timeoutMs: 5_000 },

@@ -18,7 +18,7 @@ const refusalWaitMs = 2_000;
 
 export function jobHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'jobs' | 'archive' | 'finds' | 'objects' | 'replicas' | 'aliases'> {
+): LedgerHandlers<'jobs' | 'archive' | 'finds' | 'objects' | 'replicas' | 'representedGroups'> {
   const {
     store,
     members,
@@ -196,6 +196,6 @@ export function jobHandlers(
         return {};
       },
     },
-    aliases: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
+    representedGroups: { query: () => ({ groups: roles.view?.answersFor ?? [self.group()] }) },
   };
 }

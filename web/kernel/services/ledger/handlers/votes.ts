@@ -3,11 +3,13 @@ import { checksPerReplyMax, donorRecordsMax } from '../../../protocol/jobs/votes
 import { reliableDonors } from '../voting/reliable-donors.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
-export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' | 'votes' | 'lone'> {
+export function voteHandlers(
+  deps: LedgerHandlerDeps,
+): LedgerHandlers<'reputations' | 'votes' | 'spotChecks'> {
   const { store, router, bundles, whenLoaded, logOf } = deps;
   const { self } = deps.context;
   return {
-    people: {
+    reputations: {
       query: async ({ job }) => {
         const { votes } = (await logOf(job)).fold;
         return {
@@ -74,7 +76,7 @@ export function voteHandlers(deps: LedgerHandlerDeps): LedgerHandlers<'people' |
         };
       },
     },
-    lone: {
+    spotChecks: {
       get: async ({ job, share }) => ({
         part: (await logOf(job)).fold.votes?.pickUnconfirmed(share, self.identity) ?? null,
       }),

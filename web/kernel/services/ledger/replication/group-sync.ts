@@ -53,7 +53,13 @@ export class GroupSync {
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
     // A cached contact may have changed groups.
-    const checking = this.bus.ask(ledgerContract, 'aliases', 'query', {}, { peer, timeoutMs });
+    const checking = this.bus.ask(
+      ledgerContract,
+      'representedGroups',
+      'query',
+      {},
+      { peer, timeoutMs },
+    );
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;
     const aliases = await checking;

@@ -80,7 +80,7 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await this.context.ask(ledgerContract, 'people', 'get', {
+      const reputation = await this.context.ask(ledgerContract, 'reputations', 'get', {
         job,
         identity: self.identity,
         at,

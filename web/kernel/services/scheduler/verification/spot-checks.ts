@@ -60,7 +60,7 @@ export class SpotChecks {
   async maybeSpotCheck(job: JobSummary): Promise<void> {
     const { random } = this.context.platform;
     if (random.fraction() >= spotCheckShare) return;
-    const found = await this.context.ask(ledgerContract, 'lone', 'get', {
+    const found = await this.context.ask(ledgerContract, 'spotChecks', 'get', {
       job: job.id,
       share: random.fraction(),
     });
