@@ -2,7 +2,7 @@
 // Pure; fonts are the viewer's.
 import type { PlotSeries } from './plot-chart.tsx';
 import { heatColourOf } from './heat-colours.ts';
-import { roundStep } from './histogram.ts';
+import { isDivisible, roundOff, roundStep } from './histogram.ts';
 import type { HeatMap } from './result-shapes.ts';
 
 export interface ChartFigure {
@@ -38,12 +38,11 @@ const coordinate = (value: number) => String(Math.round(value * 10) / 10);
 
 /** About `tickCount` round numbers from `min` to `max`. */
 export function ticksOf(min: number, max: number, tickCount: number): number[] {
+  if (!isDivisible(min, max)) return [];
   const step = roundStep((max - min) / tickCount);
   const first = Math.ceil(min / step - 1e-9);
-  const ticks: number[] = [];
-  for (let i = first; i * step <= max + step * 1e-9; i++)
-    ticks.push(Number((i * step).toPrecision(12)));
-  return ticks;
+  const length = Math.floor(max / step + 1e-9) - first + 1;
+  return Array.from({ length }, (_, i) => roundOff((first + i) * step));
 }
 
 const formatTick = (value: number) =>
@@ -64,9 +63,8 @@ function rangeOf(
       max = Math.max(max, value);
     }
   if (min > max) return [0, 1];
-  return min === max
-    ? [min - (Math.abs(min) || 1) / 2, max + (Math.abs(max) || 1) / 2]
-    : [min, max];
+  const margin = isDivisible(min, max) ? 0 : (Math.abs(min) || 1) / 2;
+  return [min - margin, max + margin];
 }
 
 export function chartSvg({

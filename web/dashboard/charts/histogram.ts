@@ -20,7 +20,7 @@ export function histogramOf(values: ArrayLike<number>): Bin[] {
     if (value > max) max = value;
   }
   if (count === 0) return [];
-  if (min === max) return [{ from: min, to: min, count }];
+  if (!isDivisible(min, max)) return [{ from: min, to: max, count }];
   const targetBins = Math.min(binsMax, Math.max(5, Math.ceil(Math.sqrt(count))));
   const step = roundStep((max - min) / targetBins);
   const first = Math.floor(min / step);
@@ -38,6 +38,13 @@ export function histogramOf(values: ArrayLike<number>): Bin[] {
   }));
 }
 
+/**
+ * Whether round steps can divide the range. They cannot if its ends differ only by rounding errors,
+ * or if its width underflows or overflows.
+ */
+export const isDivisible = (min: number, max: number): boolean =>
+  max - min > Math.max(Math.abs(max) * 1e-13, 1e-300) && Number.isFinite(max - min);
+
 /** The smallest step of 1, 2 or 5 times a power of ten that is at least the argument. */
 export function roundStep(min: number): number {
   const power = 10 ** Math.floor(Math.log10(min));
@@ -48,7 +55,7 @@ export function roundStep(min: number): number {
 }
 
 /** Removes floating-point noise, as in 0.1 + 0.2. */
-const roundOff = (value: number) => Number(value.toPrecision(12));
+export const roundOff = (value: number): number => Number(value.toPrecision(15));
 
 /** Minimum, median, maximum and mean; null if there are no finite values. */
 export function statisticsOf(

@@ -4,6 +4,7 @@ import './repair-language.ts';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { formatSignificant } from '../../text/format.ts';
+import { isDivisible } from './histogram.ts';
 
 export interface PlotSeries {
   readonly name: string;
@@ -117,12 +118,10 @@ function optionsOf(
     scales: {
       x: {
         time: false,
-        ...(barWidth > 0 && {
-          range: (_: uPlot, min: number, max: number): [number, number] => [
-            min - barWidth / 2,
-            max + barWidth / 2,
-          ],
-        }),
+        range: (_, min, max) => {
+          if (barWidth > 0) return [min - barWidth / 2, max + barWidth / 2];
+          return min < max && !isDivisible(min, max) ? rangeOf(min, max, false) : [min, max];
+        },
       },
       y: {
         range: (_, min, max) =>
@@ -208,7 +207,7 @@ function optionsOf(
 function rangeOf(min: number, max: number, zero: boolean): [number, number] {
   if (!Number.isFinite(min) || !Number.isFinite(max)) return [0, 1];
   const low = zero ? Math.min(0, min) : min;
-  const high = max === low ? low + (Math.abs(low) || 1) : max;
+  const high = isDivisible(low, max) ? max : max + (Math.abs(max) || 1);
   const padding = (high - low) * 0.06;
   return [zero && low === 0 ? 0 : low - padding, high + padding];
 }
