@@ -13,6 +13,20 @@ const runs = async (texts: Readonly<Record<string, string>>, item: unknown) => {
 };
 
 describe('bundling modules', () => {
+  it.each([
+    ['./größe.js', 'größe.js'],
+    ['./größe.js', 'größe.js'.normalize('NFD')],
+    ['./my lib.js', 'my lib.js'],
+    ['./my%20lib.js', 'my lib.js'],
+    ['./100%.js', '100%.js'],
+  ])('resolves %s to %s, in a folder of any name', async (specifier, name) => {
+    const texts = {
+      'run #1/job.js': `import { size } from '${specifier}'; export default () => size;`,
+      [`run #1/${name}`]: 'export const size = 7;',
+    };
+    expect(await runs(texts, 0)).toBe(7);
+  });
+
   it('supports named, default, namespace, JSON and dynamic imports', async () => {
     const texts = {
       'job.js': `import mean, { count as counted } from './lib/stats.js';

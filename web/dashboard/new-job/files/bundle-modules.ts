@@ -119,9 +119,10 @@ function resolveImport(
     throw new Error(
       `${from} imports ${name}, which is not one of these files. In a terminal, npx lull map ${from} bundles npm packages.`,
     );
-  const path = new URL(name, `https://files.invalid/${from}`).pathname.slice(1);
+  const path = resolvePath(from, name);
   const stem = path.replace(/\.[mc]?js$/, '');
-  // TypeScript files are imported by their compiled name, or without an extension.
+  // TypeScript files are imported by their compiled name, or without an extension. macOS may
+  // store an accented letter as two characters.
   const found = [
     path,
     `${stem}.ts`,
@@ -130,12 +131,24 @@ function resolveImport(
     `${path}.mjs`,
     `${path}/index.js`,
     `${path}/index.ts`,
-  ].find((each) => byPath.has(each));
+  ]
+    .flatMap((each) => [each, each.normalize('NFC'), each.normalize('NFD')])
+    .find((each) => byPath.has(each));
   if (found === undefined)
     throw new Error(
       `${from} imports ${name}, which is not among the files: choose them all together.`,
     );
   return found;
+}
+
+/** A specifier is a URL, whereas `from` and the result are plain paths. */
+function resolvePath(from: string, specifier: string): string {
+  const base = from.split('/').map(encodeURIComponent).join('/');
+  const { pathname } = new URL(
+    specifier.replaceAll(/%(?![\da-f]{2})/gi, '%25'),
+    `https://files.invalid/${base}`,
+  );
+  return decodeURIComponent(pathname.slice(1));
 }
 
 /** `from` and its transitive imports. */
