@@ -1,6 +1,7 @@
 // Reads a Python wheel: its target platform, its modules and its requirements.
 import { unzipSync } from 'fflate';
 import type { PythonBuild } from '../../values/python/pyodide-lock-file.ts';
+import { markerHolds } from './environment-marker.ts';
 
 export interface Wheel {
   readonly fileName: string;
@@ -72,7 +73,7 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
       filter: ({ name: path }) => {
         if (/^[^/]+\.dist-info\/METADATA$/.test(path)) return true;
         // A module is a folder, a file, or compiled: fast.cpython-314-wasm32-emscripten.so.
-        const top = /^(\w+)(?:\/|\.py$|\.[\w-]*\.?so$)/.exec(path);
+        const top = /^(\p{XID_Continue}+)(?:\/|\.py$|\.[\w-]*\.?so$)/u.exec(path);
         if (top !== null) modules.add(top[1]!);
         return false;
       },
@@ -83,40 +84,21 @@ export async function readWheel(file: File, build: PythonBuild): Promise<Wheel> 
   }
   if (metadata === undefined)
     throw new WheelError(`${file.name} is damaged or is not a wheel. Download it again.`);
-  const head = new TextDecoder().decode(metadata).split(/\r?\n\r?\n/, 1)[0]!;
-  const requires = [...head.matchAll(/^Requires-Dist: *([\w.-]+)([^;\r\n]*)(?:;(.*))?$/gm)]
-    .filter(([, , , marker]) => marker === undefined || applies(marker, build))
-    .map(([, required]) => packageName(required!));
+  const requires = requirementsIn(new TextDecoder().decode(metadata), build);
   return { fileName: file.name, name, modules: [...modules], requires };
 }
 
-/**
- * Evaluates an environment marker, such as `python_version < "3.11" and sys_platform == "win32"`.
- */
-function applies(marker: string, { python }: PythonBuild): boolean {
-  const here: Readonly<Record<string, string>> = {
-    python_version: python.split('.').slice(0, 2).join('.'),
-    python_full_version: python,
-    sys_platform: 'emscripten',
-    platform_system: 'Emscripten',
-    os_name: 'posix',
-    platform_machine: 'wasm32',
-    implementation_name: 'cpython',
-    platform_python_implementation: 'CPython',
-    extra: '',
-  };
-  const holds = (condition: string): boolean => {
-    const [, name = '', operator = '', value = ''] =
-      /(\w+)\s*(not in|in|[<>=!~]+)\s*["']([^"']*)["']/.exec(condition) ?? [];
-    const mine = here[name] ?? '';
-    if (operator.endsWith('in')) return value.includes(mine) === (operator === 'in');
-    const order = mine.localeCompare(value, 'en', { numeric: true });
-    if (operator === '!=') return order !== 0;
-    return (
-      (order === 0 && operator.includes('=')) ||
-      (order < 0 && operator.includes('<')) ||
-      (order > 0 && /[>~]/.test(operator))
-    );
-  };
-  return marker.split(/\bor\b/).some((either) => either.split(/\band\b/).every(holds));
+/** A name, then extras with a version or a URL (which may contain a semicolon), then a marker. */
+const requirement = /^Requires-Dist:\s*([\w.-]+)[^;@\r\n]*(?:@ *\S+ *)?(?:;(.*))?$/gim;
+
+function requirementsIn(metadata: string, { python }: PythonBuild): string[] {
+  const headers = metadata.split(/\r?\n\r?\n/, 1)[0]!.replaceAll(/\r?\n[ \t]+/g, ' ');
+  return [...headers.matchAll(requirement)].flatMap(([, name, marker]) => {
+    try {
+      return marker === undefined || markerHolds(marker, python) ? [packageName(name!)] : [];
+    } catch {
+      // The wheel may well work. If it does need the package, its import will name it.
+      return [];
+    }
+  });
 }
