@@ -152,7 +152,7 @@ const layers: readonly {
   },
   { layer: 'text', files: /^web\/text\//, uses: ['lib', 'values'], types: ['sdk'] },
   { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
-  { layer: 'python', files: /^web\/python\//, uses: [] },
+  { layer: 'python', files: /^web\/python\//, uses: ['text'] },
   { layer: 'rewriter', files: /^web\/rewriter\//, uses: ['lib', 'values'] },
   {
     layer: 'sdk',

@@ -3,10 +3,9 @@
 // file and can still read it. Modules must import each other as `from lull.x import name`, without
 // cycles, and their top-level names must be unique.
 import { existsSync, readFileSync } from 'node:fs';
+import { importsIn, namesBoundBy, parsePython } from '../text/code/python-statements.ts';
 
 const docstring = /^"""([\s\S]*?)"""\n/;
-const importStatement = /^(?:from ([\w.]+) import (\([^)]*\)|.*)|import .*)\n/gm;
-const definition = /^(?:(?:def|class) (\w+)|(\w+)(?::.*)? = )/gm;
 
 export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): string {
   const sections = new Map<string, string>();
@@ -16,20 +15,27 @@ export function amalgamate(entry: 'lull' | 'lull_worker' | 'lull_terminal'): str
 
   function include(module: string): void {
     if (sections.has(module)) return;
-    const body = sourceOf(module)
-      .replace(docstring, (_, text: string) => (module === entry ? '' : `${asComment(text)}\n`))
-      .replaceAll(importStatement, (statement, from: string | undefined, names: string) => {
-        if (from === undefined) plainImports.add(statement);
-        else if (/^lull(?:_worker)?\b/.test(from)) include(from);
-        else
-          fromImports.set(
-            from,
-            new Set([...(fromImports.get(from) ?? []), ...names.match(/\w+/g)!]),
-          );
-        return '';
-      });
-    for (const [, declared, assigned] of body.matchAll(definition)) {
-      const name = declared ?? assigned!;
+    const source = sourceOf(module).replace(docstring, (_, text: string) =>
+      module === entry ? '' : `${asComment(text)}\n`,
+    );
+    const defined: string[] = [];
+    let [body, copied] = ['', 0];
+    for (const statement of parsePython(source).filter(({ parents }) => parents.length === 0)) {
+      const [imported] = importsIn(statement);
+      if (imported === undefined) {
+        defined.push(...namesBoundBy(statement));
+        continue;
+      }
+      const { module: from, names } = imported;
+      const start = statement.tokens[0]!.from;
+      body += source.slice(copied, start);
+      copied = source.indexOf('\n', statement.tokens.at(-1)!.to) + 1;
+      if (statement.keyword === 'import') plainImports.add(source.slice(start, copied));
+      else if (/^lull(?:_worker)?\b/.test(from)) include(from);
+      else fromImports.set(from, new Set([...(fromImports.get(from) ?? []), ...names]));
+    }
+    body += source.slice(copied);
+    for (const name of defined) {
       if ((owners.get(name) ?? module) !== module)
         throw new Error(`${module} and ${owners.get(name)} both define ${name}.`);
       owners.set(name, module);

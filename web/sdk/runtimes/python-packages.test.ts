@@ -42,7 +42,7 @@ try:
 except ImportError:
     import slow as fast
 def run(item, task):
-    import late  # import comment
+    import données  # import comment
     return "import text"
 if __name__ == "__main__":
     with open("x") as file:
@@ -56,7 +56,7 @@ if typing.TYPE_CHECKING: import nor_this
     { module: 'pandas', optional: false },
     { module: 'fast', optional: true },
     { module: 'slow', optional: true },
-    { module: 'late', optional: false },
+    { module: 'données', optional: false },
   ]);
 });
 

@@ -1,5 +1,6 @@
 // Finds a Python script's imports by scanning its source, because its packages must be known before
 // it can run.
+import { importsIn, parsePython, textOf, type Import } from '../../text/code/python-statements.ts';
 
 export interface PythonImport {
   /** The first part of its name: 'scipy' for scipy.stats. */
@@ -16,11 +17,7 @@ export interface OwnPythonModules {
   text(path: string): Promise<string>;
 }
 
-interface Statement {
-  /** Dotted, and relative if it starts with a dot. */
-  readonly module: string;
-  /** Of `from module import names`: these may be submodules. */
-  readonly names: readonly string[];
+interface ReachableImport extends Import {
   readonly isTried: boolean;
   readonly isTopLevel: boolean;
 }
@@ -38,7 +35,7 @@ export async function importsOf(
   const reached = new Map<string, boolean>();
 
   async function visit(text: string, by: string | undefined, isCertain: boolean): Promise<void> {
-    for (const { module, names, isTried, isTopLevel } of statementsIn(text)) {
+    for (const { module, names, isTried, isTopLevel } of reachableImports(text)) {
       const parts = absolute(module, by);
       const [top] = parts;
       if (top === undefined) continue;
@@ -93,43 +90,21 @@ function absolute(module: string, by = ''): string[] {
   return base.length === 0 ? [] : [...base, ...parts];
 }
 
-const textsAndComments = /("""|''')[\s\S]*?\1|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|#[^\n]*/g;
-const importing =
-  /(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b([\w, \t]*)|import[ \t]+([\w., \t]+))/g;
-const attempt = /^\s*(?:try|except|else|finally)\b/;
 /** A job's module is not called __main__. */
-const deadBranch = /^\s*if\s+(?:__name__\s*==\s*__main__|(?:\w+\.)?TYPE_CHECKING)\s*:/;
+const neverTrue = /^\(?(?:__name__==.__main__.|.__main__.==__name__|(?:\w+\.)?TYPE_CHECKING)\)?$/;
 
-function* statementsIn(code: string): Generator<Statement> {
-  const lines = code
-    .replaceAll(textsAndComments, (text) =>
-      text.slice(1, -1) === '__main__' ? '__main__' : text.startsWith('#') ? '' : '""',
-    )
-    .replaceAll(/\\\r?\n/g, ' ')
-    .replaceAll(
-      /\bimport\s*\(([^()]*)\)/g,
-      (_, names: string) => `import ${names.replaceAll(/\s/g, ' ')}`,
-    )
-    .split(/\r?\n/);
-  /** The lines that open the enclosing blocks, then the current line. */
-  const blocks: string[] = [];
-  for (const line of lines.filter((one) => one.trim() !== '')) {
-    while (blocks.length > 0 && indent(blocks.at(-1)!) >= indent(line)) blocks.pop();
-    blocks.push(line);
-    if (blocks.some((one) => deadBranch.test(one))) continue;
-    const isTried = blocks.some((one) => attempt.test(one) || one.includes('TYPE_CHECKING:'));
-    const context = { isTried, isTopLevel: !isTried && /^(?:import|from)\b/.test(line) };
-    for (const [, from, names = '', modules = ''] of line.matchAll(importing)) {
-      if (from !== undefined) yield { module: from, names: namesIn(names), ...context };
-      for (const module of namesIn(modules)) yield { module, names: [], ...context };
+function* reachableImports(code: string): Generator<ReachableImport> {
+  for (const statement of parsePython(code))
+    for (const found of importsIn(statement)) {
+      const { parents } = statement;
+      const conditions = parents.map(({ tokens }) => textOf(tokens.slice(1)));
+      if (conditions.some((condition) => neverTrue.test(condition))) continue;
+      const isTried =
+        parents.some(({ keyword }) => ['try', 'except', 'else', 'finally'].includes(keyword)) ||
+        conditions.some((condition) => condition.endsWith('TYPE_CHECKING'));
+      yield { ...found, isTried, isTopLevel: parents.length === 0 };
     }
-  }
 }
-
-const indent = (line: string) => line.length - line.trimStart().length;
-
-/** 'a.b as c, d' names a.b and d. */
-const namesIn = (list: string) => list.split(',').flatMap((entry) => entry.match(/[\w.]+/) ?? []);
 
 /** The modules that Pyodide always provides. */
 const standardModules: ReadonlySet<string> = new Set(

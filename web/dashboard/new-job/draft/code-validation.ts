@@ -1,4 +1,5 @@
 // Static checks of a job's code. Each returns a message, or null if the code passes.
+import { namesBoundBy, parsePython } from '../../../text/code/python-statements.ts';
 
 const codeCharactersMax = 4 * 1024 * 1024;
 const tooLong = 'The code exceeds 4 MiB. Move large data into a shared file.';
@@ -22,10 +23,14 @@ export function pythonError(code: string, name: 'run' | 'reduce' = 'run'): strin
   const shape = name === 'run' ? 'def run(item, task):' : 'def reduce(values, task):';
   if (code.trim() === '') return `There is no code. Write: ${shape}`;
   if (code.length > codeCharactersMax) return tooLong;
-  // Accepts a definition, an assignment or an import. Whether it is callable only shows at run
-  // time.
-  const definition = String.raw`^[ \t]*(?:async[ \t]+)?def[ \t]+NAME[ \t]*\(|^NAME[ \t]*(?::[^=\n]+)?=|^from\b[^\n]*\bimport\b[^\n]*(?:\bNAME\b|[*(])`;
-  if (new RegExp(definition.replaceAll('NAME', name), 'm').test(code)) return null;
+  // Whether it is callable and global only shows at run time.
+  const names = parsePython(code)
+    .filter(
+      ({ keyword, parents }) =>
+        keyword === 'def' || parents.every((parent) => parent.keyword !== 'def'),
+    )
+    .flatMap(namesBoundBy);
+  if (names.includes(name) || names.includes('*')) return null;
   return name === 'run'
     ? `There is no function run. Define it to process one item: ${shape}`
     : `There is no function reduce. Write: ${shape}`;

@@ -2,6 +2,7 @@
 import type { TaskMember } from 'virtual:task-members';
 import { unknownMember, type Tree } from './task-analysis.ts';
 import type { CodeDiagnostic } from './sandbox-globals.ts';
+import { importsIn, parsePython, type Statement } from '../../../text/code/python-statements.ts';
 
 /** Modules that can be imported but fail when used, with advice. */
 const unsupportedModules: Readonly<Record<string, string>> = {
@@ -59,16 +60,14 @@ export function analysePython(
         const [object, property] = [node.firstChild, node.getChild('PropertyName')];
         if (object?.name === 'VariableName' && property !== null)
           accesses.push({ of: of(object), from: property.from, to: property.to });
-      } else if (name === 'ImportStatement')
-        for (const { name: module, ...span } of importedBy(of(node), node.from)) {
-          const found = Object.keys(unsupportedModules).find((each) =>
-            `${module}.`.startsWith(`${each}.`),
-          );
-          if (found !== undefined)
-            remarks.push({ ...span, severity: 'warning', message: unsupportedModules[found]! });
-        }
+      }
     },
   });
+  const statements = parsePython(text);
+  for (const { module, from, to } of statements.flatMap(importsIn))
+    for (const [name, message] of Object.entries(unsupportedModules))
+      if (`${module}.`.startsWith(`${name}.`))
+        remarks.push({ from, to, severity: 'warning', message });
   const findMember = (name: string) => members.find((member) => member.name === name);
   const ofTask = accesses.filter(({ of }) => tasks.has(of));
   for (const { from, to } of ofTask) {
@@ -77,7 +76,7 @@ export function analysePython(
       remarks.push({ from, to, severity: 'error', message: unknownMember(name, members) });
   }
   return {
-    remarks: [...remarks, ...mixedTabs(tree, text)].toSorted((a, b) => a.from - b.from),
+    remarks: [...remarks, ...mixedTabs(statements, text)].toSorted((a, b) => a.from - b.from),
     tasks,
     memberAt: (at) => {
       const found = ofTask.find(({ from, to }) => from <= at && at <= to);
@@ -87,34 +86,13 @@ export function analysePython(
   };
 }
 
-/** The modules that a statement imports: `a.b` for both `import a.b` and `from a.b import c`. */
-function importedBy(
-  statement: string,
-  from: number,
-): { readonly name: string; readonly from: number; readonly to: number }[] {
-  const names = statement.startsWith('from') ? /^from\s+([\w.]+)/g : /(?:^import|,)\s*([\w.]+)/g;
-  return [...statement.matchAll(names)].map((match) => {
-    const to = from + match.index + match[0].length;
-    return { name: match[1]!, from: to - match[1]!.length, to };
-  });
-}
-
 /** Python rejects indentation whose meaning depends on the tab width. */
-function mixedTabs(tree: Tree, text: string): CodeDiagnostic[] {
+function mixedTabs(statements: readonly Statement[], text: string): CodeDiagnostic[] {
   let before = '';
-  let at = 0;
-  for (const line of text.split('\n')) {
-    const indent = /^[ \t]*/.exec(line)![0];
-    const rest = line.slice(indent.length);
-    const from = at;
-    at += line.length + 1;
-    // Indentation is free inside brackets and strings.
-    if (
-      rest === '' ||
-      rest.startsWith('#') ||
-      continuationNodes.test(tree.resolveInner(from, 0).name)
-    )
-      continue;
+  for (const first of statements.flatMap(({ tokens }) => tokens.slice(0, 1))) {
+    const from = text.lastIndexOf('\n', first.from) + 1;
+    const indent = text.slice(from, first.from);
+    if (indent.trim() !== '') continue;
     if (!indent.startsWith(before) && !before.startsWith(indent))
       return [
         {
@@ -128,4 +106,3 @@ function mixedTabs(tree: Tree, text: string): CodeDiagnostic[] {
   }
   return [];
 }
-const continuationNodes = /String|Expression$|ArgList|ParamList|Subscript/;
