@@ -143,7 +143,7 @@ describe('importing files', () => {
     const { code, message } = await take({ 'a.ipynb': JSON.stringify({ cells, nbformat: 4 }) });
     expect(code.python).toBe('# %matplotlib inline\nimport math\n\nx = math.pi\n# !ls\n');
     expect(message).toBe(
-      'Loaded the code cells of a.ipynb. Put the work for one item into a function run(item, task).',
+      'Loaded the code cells of a.ipynb. Commented out !ls, which only Jupyter can run: check that the results do not depend on that. Put the work for one item into a function run(item, task).',
     );
     await expect(take({ 'a.ipynb': '{}' })).rejects.toThrow('notebook cannot be read');
   });

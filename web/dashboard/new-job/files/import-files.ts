@@ -108,8 +108,12 @@ interface CodeFound {
 async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
   const notebook = picked.find(isNotebook);
   if (notebook !== undefined) {
-    const text = codeOfNotebook(await textOf(notebook));
-    const message = `Loaded the code cells of ${notebook.path}.${pythonError(text) === null ? '' : ' Put the work for one item into a function run(item, task).'}`;
+    const { code: text, omitted } = codeOfNotebook(await textOf(notebook));
+    let message = `Loaded the code cells of ${notebook.path}.`;
+    if (omitted.length > 0)
+      message += ` Commented out ${omitted.join(', ')}, which only Jupyter can run: check that the results do not depend on that.`;
+    if (pythonError(text) !== null)
+      message += ' Put the work for one item into a function run(item, task).';
     return { runtime: 'python', text, name: notebook.path, used: [notebook], message };
   }
   const scripts = await Promise.all(
