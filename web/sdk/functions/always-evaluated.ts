@@ -1,6 +1,6 @@
 // Decides whether every call of a submitted function evaluates an expression. In doubt it does not.
 import type { AnyNode } from 'acorn';
-import { isFunction, type ParsedModule } from './parsed-module.ts';
+import { isFunction, type ParsedModule } from '../../text/code/parsed-module.ts';
 
 /** Nodes that evaluate all their children. */
 const sequential =

@@ -1,7 +1,7 @@
 // Finds how functions would behave differently on a donor, which has only their source.
 import type { Analysis, AnalysisRequest, Problem } from './analysis-types.ts';
 import { contextWarnings, freeNameProblem } from './missing-names.ts';
-import { ParsedModule } from './parsed-module.ts';
+import { ParsedModule } from '../../text/code/parsed-module.ts';
 import { parameterWarnings } from './task-parameter.ts';
 import { helperSourceOf, resemblesSetName, setName } from './transpiler-helpers.ts';
 

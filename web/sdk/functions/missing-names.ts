@@ -3,7 +3,7 @@ import type { AnyNode, Identifier } from 'acorn';
 import { allowedGlobals } from '../../values/allowed-globals.ts';
 import { isAlwaysEvaluated } from './always-evaluated.ts';
 import type { AnalysisRequest, Problem } from './analysis-types.ts';
-import type { ParsedModule } from './parsed-module.ts';
+import type { ParsedModule } from '../../text/code/parsed-module.ts';
 
 const nodeGlobal = /^(?:Buffer|process|global|module|(?:set|clear)Immediate|__dirname|__filename)$/;
 const pageGlobal =

@@ -2,7 +2,7 @@
 // default value or the index that `Array.prototype.map` passes.
 import type { AnyNode, Function as FunctionNode, ObjectPattern } from 'acorn';
 import type { Task } from '../types.ts';
-import { isFunction, type ParsedModule } from './parsed-module.ts';
+import { isFunction, type ParsedModule } from '../../text/code/parsed-module.ts';
 
 const taskMembers: Record<keyof Task, true> = {
   index: true,

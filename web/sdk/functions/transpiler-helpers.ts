@@ -1,7 +1,7 @@
 // Transpilers define their helpers at the top of a file, so a function's source lacks them. These
 // replace the common ones with the syntax that they stand for, which every donor has.
 import type { Identifier } from 'acorn';
-import { isFunction, type ParsedModule } from './parsed-module.ts';
+import { isFunction, type ParsedModule } from '../../text/code/parsed-module.ts';
 
 export const setName =
   '(fn, value) => Object.defineProperty(fn, "name", { value, configurable: true })';
