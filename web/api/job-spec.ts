@@ -124,7 +124,7 @@ export interface JobSpec {
     readonly memoryMiB?: number;
   };
   /**
-   * Whether items save their state with `task.checkpoint`. Default: true if the code mentions it.
+   * Whether items save their state with `task.checkpoint`. Default: true if the code calls it.
    * For a command line: whether its programs can be stopped at any instant. Default: true if an
    * item may take over a minute.
    */
@@ -253,7 +253,7 @@ export const jobOptions = {
   checkpoints: {
     ...boolean,
     description:
-      'Whether items save their state. Default: if the code mentions checkpoints, or a program may run for over a minute.',
+      'Whether items save their state. Default: if the code calls task.checkpoint, or a program may run for over a minute.',
     flag: { usage: '--checkpoints' },
   },
   layers: {

@@ -5,6 +5,7 @@ import { checkPlaceholders, checkPrograms } from './program-check.ts';
 import type { PackageSources } from './python-packages.ts';
 import { withStoppablePrograms, type PreparationContext } from './make-programs-stoppable.ts';
 import type { JobSpec } from '../types.ts';
+import { usesCheckpoints } from '../../text/code/uses-checkpoints.ts';
 
 /** All steps throw LullError 'bad-input' for a job that no donor could run. */
 interface Preparation {
@@ -14,8 +15,8 @@ interface Preparation {
     context: PreparationContext,
   ) => Promise<readonly SharedFileInput[]>;
   /**
-   * Adds what the site supplies, such as Python packages. Runs again if the kernel restarts
-   * meanwhile.
+   * Adds what follows from the code, such as Python packages and checkpoints. Stored code is not
+   * inspected. Runs again if the kernel restarts meanwhile.
    */
   readonly complete?: (spec: JobSpec, sources: PackageSources) => Promise<JobSpec>;
   /** Runs once an input table has been parsed. */
@@ -23,11 +24,23 @@ interface Preparation {
 }
 
 const preparations: Readonly<Record<Runtime, Preparation>> = {
-  js: {},
-  // Loaded lazily, to keep it out of the first page.
+  js: {
+    complete: async (spec) => ({
+      ...spec,
+      checkpoints:
+        spec.checkpoints ??
+        (typeof spec.code === 'string' && (await usesCheckpoints('js', spec.code))),
+    }),
+  },
   python: {
-    complete: async (spec, sources) =>
-      (await import('./python-packages.ts')).withPythonPackages(spec, sources),
+    async complete(spec, sources) {
+      // Loaded lazily, to keep it out of the first page.
+      const { someModule, withPythonPackages } = await import('./python-packages.ts');
+      const checkpoints =
+        spec.checkpoints ??
+        (await someModule(spec, sources, (code) => usesCheckpoints('python', code)));
+      return withPythonPackages({ ...spec, checkpoints }, sources);
+    },
   },
   wasi: {
     files: async (spec, context) => {

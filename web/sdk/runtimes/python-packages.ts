@@ -118,6 +118,19 @@ export async function withPythonPackages(spec: JobSpec, sources: PackageSources)
   return packages.length === 0 ? spec : { ...spec, packages };
 }
 
+/** Whether `test` holds for the job's code, or for a shared module that it imports. */
+export async function someModule(
+  { code, shared = {} }: JobSpec,
+  { read }: PackageSources,
+  test: (code: string) => Promise<boolean>,
+): Promise<boolean> {
+  if (typeof code !== 'string') return false;
+  const own = ownFilesIn(shared, read);
+  for (const path of (await importsOf(code, own)).files)
+    if (await test(await own.text(path))) return true;
+  return test(code);
+}
+
 function remedyFor(
   { file_name: fileName }: LockedPackage,
   { problem }: UnavailablePackage,

@@ -1,6 +1,5 @@
 // Builds a job's manifest from its options and its stored objects. Pure.
 import { defaultRuntime, descriptorOf } from '../../api/runtimes.ts';
-import { mentionsCheckpoint } from '../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobItemsMax, manifestVersion } from '../../kernel/limits.ts';
 import type { Checking, JobManifest, SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { redundancyOf } from './checking-manifest-fields.ts';
@@ -46,10 +45,5 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
   };
 }
 
-/**
- * Whether items save checkpoints: as the option says, or else if the code mentions them. Stored
- * code is not inspected.
- */
-const savesItems = ({ code, runtime, checkpoints }: JobSpec): boolean =>
-  descriptorOf(runtime).checkpoints === 'explicit' &&
-  (checkpoints ?? (typeof code === 'string' && mentionsCheckpoint(code)));
+const savesItems = ({ runtime, checkpoints }: JobSpec): boolean =>
+  descriptorOf(runtime).checkpoints === 'explicit' && checkpoints === true;

@@ -1,7 +1,8 @@
 // After a trial with long items, recommends checkpoints so that work survives a donor leaving.
+import { useEffect, useState } from 'react';
 import { descriptorOf } from '../../../api/runtimes.ts';
 import { itemMsDefault, itemMsMax } from '../../../kernel/limits.ts';
-import { mentionsCheckpoint } from '../../../kernel/lib/jobs/runtimes.ts';
+import { usesCheckpoints } from '../../../text/code/uses-checkpoints.ts';
 import { codeOf, msOf, type Draft } from '../draft/draft.ts';
 import { runtimeForms } from '../form/runtime-forms.ts';
 import type { TrialResult } from './trial-source.ts';
@@ -11,11 +12,17 @@ const longMs = 10_000;
 
 export function LongItemAdvice({ draft, tried }: { draft: Draft; tried: TrialResult }) {
   const { runtime } = draft;
+  const code = codeOf(draft);
+  const hasLongItems = tried.items.some(({ tookMs }) => tookMs >= longMs);
+  const [savesState, setSavesState] = useState(true);
+  useEffect(() => {
+    if (hasLongItems) void usesCheckpoints(runtime, code).then(setSavesState);
+  }, [hasLongItems, runtime, code]);
   const isTransparent = descriptorOf(runtime).checkpoints === 'transparent';
   const isSaved = isTransparent
     ? (msOf(draft.itemMinutes, itemMsMax) ?? 0) > itemMsDefault
-    : mentionsCheckpoint(codeOf(draft));
-  if (isSaved || !tried.items.some(({ tookMs }) => tookMs >= longMs)) return null;
+    : savesState;
+  if (isSaved || !hasLongItems) return null;
   return (
     <p className="sm">
       <b>These items are long, and start over when a donor leaves.</b>{' '}

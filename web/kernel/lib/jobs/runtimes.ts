@@ -28,9 +28,6 @@ export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean 
 export const staysWarm = ({ runtime }: { readonly runtime: Runtime }): boolean =>
   hasTrait(runtime, 'startsSlowly');
 
-/** JavaScript and Python that mention `checkpoint` are taken to save their state. */
-export const mentionsCheckpoint = (code: string): boolean => /\bcheckpoint\b/.test(code);
-
 /**
  * A layer module is JavaScript in the Worker's realm, so with one a compiled program is trusted no
  * more than JavaScript.
