@@ -1,6 +1,7 @@
 // Option descriptors and their validation. The OpenAPI description and the command-line flags are
 // also derived from tables of these.
 import * as v from 'valibot';
+import { unknownNameMessage } from '../kernel/lib/unknown-names.ts';
 
 export interface Flag {
   /** Such as `--priority <n>`. Without a placeholder, the flag sets the option to true. */
@@ -101,13 +102,20 @@ export function valueError(
   return detail === undefined ? error : `${error} ${detail}`;
 }
 
+/** A schema that refuses an unknown option, and names the nearest. */
+export const strictOptions = <Entries extends v.ObjectEntries>(entries: Entries) =>
+  v.strictObject(entries, ({ expected, input, message }) =>
+    expected === 'never' ? unknownNameMessage(String(input), Object.keys(entries)) : message,
+  );
+
 /** Returns the first error in `values`, or undefined. An undefined option counts as absent. */
 export function optionsError(options: Options, values: object, prefix = ''): string | undefined {
   const [unknown] =
     Object.entries(values).find(
       ([name, value]) => value !== undefined && !Object.hasOwn(options, name),
     ) ?? [];
-  if (unknown !== undefined) return `Unknown option "${prefix}${unknown.slice(0, 40)}".`;
+  if (unknown !== undefined)
+    return unknownNameMessage(unknown, Object.keys(options), 'option', prefix);
   for (const [name, option] of Object.entries(options)) {
     const error = optionError(prefix + name, option, Reflect.get(values, name));
     if (error !== undefined) return error;

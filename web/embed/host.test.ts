@@ -357,3 +357,14 @@ it('an embedded kernel has no sandbox and no information about the machine', asy
   expect(stubMachine).toMatchObject({ cores: 1, memoryMiB: null });
   expect(stubMachine.signals).toBeUndefined();
 });
+
+it('names the nearest option when it refuses an unknown one', async () => {
+  const { group, net } = await served('unknown options', 0);
+  for (const [call, nearest] of [
+    [() => net.host('code', { acess: 'invited' } as never), 'access'],
+    [() => net.put('data', { expires: new Date() } as never), 'expiresAt'],
+    [() => net.usage({ mnoth: '2030-01' } as never), 'month'],
+    [() => net.map('code', { table: 'a', seperator: ';' } as never).ready, 'separator'],
+  ] as const)
+    await expect(group.clock.finish<unknown>(call())).rejects.toThrow(`Did you mean "${nearest}"?`);
+});

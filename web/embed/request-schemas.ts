@@ -6,7 +6,7 @@ import { appSettings, hostOptions } from '../api/app-spec.ts';
 import { invalidInputsMessage } from '../api/data.ts';
 import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { pageItemsMax } from '../api/method.ts';
-import type { Options } from '../api/option.ts';
+import { isObject, strictOptions, type Options } from '../api/option.ts';
 import { listOf, natural, objectIdSchema, positive, text } from '../kernel/protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
@@ -63,18 +63,22 @@ const fileSchema = v.union([v.instance(Blob), objectRefSchema]);
  * As in the public API, except that a list is sent beforehand in chunks and referenced by its
  * number.
  */
-const inputsSchema = v.union(
+const plainInputsSchema = v.union(
   [
     v.strictObject({ list: positive }),
     v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
     v.strictObject({ lines: fileSchema }),
     v.strictObject({ chunks: fileSchema, bytes: v.number() }),
-    v.strictObject({
-      table: v.union([v.instance(Blob), v.string(), objectRefSchema]),
-      ...tableOptionsEntries,
-    }),
   ],
   invalidInputsMessage,
+);
+const tableSchema = strictOptions({
+  table: v.union([v.instance(Blob), v.string(), objectRefSchema], invalidInputsMessage),
+  ...tableOptionsEntries,
+});
+/** A union would not say which of a table's options is wrong. */
+const inputsSchema = v.lazy((raw) =>
+  isObject(raw) && 'table' in raw ? tableSchema : plainInputsSchema,
 );
 export type WireInputs = v.InferOutput<typeof inputsSchema>;
 
@@ -90,7 +94,7 @@ const oneObject = v.strictTuple([
     'Expected an object id, or the reference that put() returned.',
   ),
 ]);
-const putOptions = v.strictObject({
+const putOptions = strictOptions({
   name: v.optional(text(200)),
   type: v.optional(text(100)),
   expiresAt: v.optional(v.date()),
@@ -98,7 +102,7 @@ const putOptions = v.strictObject({
 
 /** Refuses unknown names. The public API checks the values. */
 const namesOf = (options: Options) =>
-  v.strictObject(
+  strictOptions(
     Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])),
   );
 const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);

@@ -2,6 +2,7 @@
 import { jobLifeMsDefault, jobLifeMsMax } from '../kernel/limits.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from './types.ts';
+import { unknownNamesIn, type NameRules } from '../kernel/lib/unknown-names.ts';
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
@@ -11,6 +12,12 @@ const isSignal = (value: unknown): value is AbortSignal =>
   'aborted' in value &&
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
+
+/** @throws LullError 'bad-input' for any unknown option */
+export function refuseUnknown(options: unknown, known: readonly string[]): void {
+  const [unknown] = isObject(options) ? unknownNamesIn(options, { known }) : [];
+  if (unknown !== undefined) throw badInput(unknown.message);
+}
 
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
 export function checkOptions(value: unknown): void {

@@ -4,7 +4,7 @@ import { isHex64, jobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
-import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { limitsSchema, resourcesContract } from '../kernel/protocol/contracts/resources.ts';
 import { makeUri } from '../kernel/protocol/transport/uri.ts';
 import { slowTransferMsMax } from '../kernel/limits.ts';
 import { durabilityContract } from '../kernel/protocol/contracts/durability.ts';
@@ -31,6 +31,7 @@ import type { Job, Lull } from './types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
+import { refuseUnknown } from './argument-checks.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -106,6 +107,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       };
     },
     async donate(on, limits, options) {
+      refuseUnknown(limits, Object.keys(limitsSchema.entries));
       await host.started;
       if (limits !== undefined)
         valueOf(

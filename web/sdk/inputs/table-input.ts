@@ -8,10 +8,11 @@ import { badInput } from '../errors.ts';
 import { isObjectRef } from './list-shared-files.ts';
 import { objectIdOf } from '../storage/put-get-objects.ts';
 import type { Inputs, ObjectRef } from '../types.ts';
+import { strictOptions } from '../../api/option.ts';
 
 /** Re-exported for web/embed, which may not import web/text. */
 export { tableOptionsEntries };
-const optionsSchema = v.strictObject(tableOptionsEntries);
+const optionsSchema = strictOptions(tableOptionsEntries);
 
 /** @throws LullError 'bad-input' for invalid options, or a table that is neither text nor a file */
 export async function readTableInput(

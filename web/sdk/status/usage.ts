@@ -18,6 +18,7 @@ import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Amounts, Usage, UsageOptions, UsageRow } from '../usage-types.ts';
+import { refuseUnknown } from '../argument-checks.ts';
 
 const timeoutMs = 120_000;
 const settleMsMax = 2_000;
@@ -47,6 +48,7 @@ export async function usageOf(
   rates: Rates | null,
   options: UsageOptions,
 ): Promise<Usage> {
+  refuseUnknown(options, Object.keys(optionsSchema.entries));
   const parsed = parse(optionsSchema, options);
   if (!parsed.success) throw badInput(`Invalid usage options: ${parsed.message}.`);
   // The default keeps its deprecated name, because scripts read it in JSON and as a CSV header.

@@ -29,6 +29,7 @@ it.each([
   [{ limits: { itemMs: 0.5 } }, 'bad-input', 'limits.itemMs'],
   [{ colour: 'red' }, 'bad-input', 'Unknown option "colour".'],
   [{ limits: { cores: 2 } }, 'bad-input', 'Unknown option "limits.cores".'],
+  [{ limits: { itemMS: 2 } }, 'bad-input', 'Did you mean "limits.itemMs"?'],
   [{ toString: 1 }, 'bad-input', 'Unknown option "toString".'],
   [{ comparator: 'x' }, 'not-built', 'There is no "comparator"'],
   [

@@ -312,12 +312,7 @@ describe('requests', () => {
       'bad-input',
       'form must be one of full, json, typed, encoded, csv, stdout.',
     ],
-    [
-      '/jobs?from=1',
-      400,
-      'bad-input',
-      'Unknown query parameter "from": this route takes only form, formulaGuard, acknowledge and order.',
-    ],
+    ['/jobs?from=1', 400, 'bad-input', 'Unknown query parameter "from". Did you mean "form"?'],
     ['/job', 404, 'not-found', 'No route for POST /job: see /openapi.json.'],
     [`/jobs/${id}`, 404, 'not-found', `No route for POST /jobs/${id}: use GET and DELETE.`],
     [

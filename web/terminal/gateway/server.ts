@@ -14,6 +14,7 @@ import { openApi } from './openapi.ts';
 import type { RequestContext, GatewayRoute } from './route.ts';
 import { routes } from './routes.ts';
 import { RunningUploads } from './running-uploads.ts';
+import { unknownNameMessage } from '../../kernel/lib/unknown-names.ts';
 
 interface Fault {
   readonly code: string;
@@ -162,11 +163,8 @@ function checkedQuery(
 ): Readonly<Record<string, string>> {
   for (const [name, value] of Object.entries(raw)) {
     const schema = Object.hasOwn(parameters, name) ? parameters[name] : undefined;
-    const names = Object.keys(parameters);
     if (schema === undefined)
-      throw badInput(
-        `Unknown query parameter "${name.slice(0, 40)}": this route takes ${names.length === 0 ? 'none' : `only ${new Intl.ListFormat('en-GB').format(names)}`}.`,
-      );
+      throw badInput(unknownNameMessage(name, Object.keys(parameters), 'query parameter'));
     const values = schema['enum'] as readonly string[] | undefined;
     if (typeof value !== 'string' || values?.includes(value) === false)
       throw badInput(
