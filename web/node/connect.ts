@@ -1,6 +1,6 @@
 // `connect()` in Node.
 import { availableParallelism } from 'node:os';
-import { checkOptions } from '../sdk/argument-checks.ts';
+import { checkOptions, noticeUnknown } from '../sdk/argument-checks.ts';
 import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../sdk/remote/net.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
@@ -13,6 +13,7 @@ import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
 import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
+import { namesOf, optionNames } from '../sdk/option-names.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
   /** Also compute on this machine's cores, for this identity's jobs only. Requires Chromium. */
@@ -20,7 +21,8 @@ export interface NodeConnectOptions extends ConnectOptions {
   /** Whether to start an embedded site if no site is specified or running. Default: true. */
   readonly embed?: boolean;
   /**
-   * Called when an embedded site starts, or an audit cannot run. Default: prints to standard error.
+   * Called when an embedded site starts, an audit cannot run, or an option is unknown. Default:
+   * prints to standard error.
    */
   readonly onNotice?: (message: string) => void;
 }
@@ -39,6 +41,17 @@ export interface NodeNet extends Omit<Net, 'close'> {
   close(): Promise<void>;
 }
 
+const connectNames = {
+  ...optionNames.connect,
+  known: [
+    ...optionNames.connect.known,
+    ...namesOf<Omit<NodeConnectOptions, keyof ConnectOptions>>({
+      local: true,
+      embed: true,
+      onNotice: true,
+    }),
+  ],
+};
 const timeoutMsDefault = 20_000;
 const printNotice = (message: string) => console.error(`lull: ${message}`);
 
@@ -53,6 +66,7 @@ type Cleanups = (() => Promise<void>)[];
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
   checkOptions(options);
+  noticeUnknown(options, connectNames, options?.onNotice ?? printNotice);
   const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
   if (identity !== undefined && !secretPattern.test(identity))

@@ -19,6 +19,24 @@ export function refuseUnknown(options: unknown, known: readonly string[]): void 
   if (unknown !== undefined) throw badInput(unknown.message);
 }
 
+const warned = new Set<string>();
+
+/**
+ * Warns once of each unknown option, where earlier releases ignored them.
+ * @throws LullError 'bad-input' if ignoring one would expose something
+ */
+export function noticeUnknown(
+  options: unknown,
+  rules: NameRules,
+  warn = (message: string) => console.warn(`Lull: ${message}`),
+): void {
+  for (const { message, exposes } of isObject(options) ? unknownNamesIn(options, rules) : []) {
+    if (exposes) throw badInput(message);
+    if (!warned.has(message)) warn(message);
+    warned.add(message);
+  }
+}
+
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
 export function checkOptions(value: unknown): void {
   if (value === undefined) return;

@@ -127,3 +127,38 @@ it('a view yields only the bytes in its range, whatever its type', () => {
   expect(bytesIn(new Uint8Array([4]).buffer)).toEqual(new Uint8Array([4]));
   expect([bytesIn('text'), bytesIn(null)]).toEqual([undefined, undefined]);
 });
+
+describe('an unknown option', () => {
+  it('is refused if it would leave an app public', async () => {
+    const { group, lull, untyped } = await alone();
+    const app = lull.app('a'.repeat(64));
+    for (const options of [{ acess: 'invited' }, { who: 'invited' }, { private: true }])
+      for (const call of [
+        () => untyped.host(fn, options),
+        () => app.configure(options as never),
+        () => app.upgrade('code', options as never),
+      ])
+        await expect(group.clock.finish<unknown>(call())).rejects.toThrow(
+          /^Unknown option.*access/,
+        );
+    await expect(
+      group.clock.finish(untyped.host({ onCall: fn, access: 'invited' })),
+    ).rejects.toThrow('Unknown app function "access"');
+    expect(lull.apps()).toEqual([]);
+  });
+
+  it('otherwise gets one warning, and the call works as before', async () => {
+    const { group, untyped } = await alone();
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+    await group.clock.finish(untyped.put('a', { nmae: 'a' }));
+    const ref = await group.clock.finish(untyped.put('b', { nmae: 'b', other: undefined }));
+    await group.clock.finish(untyped.get(ref, { onprogress: fn }));
+    await group.clock.finish(untyped.map(fn, { range: [0, 4], step: 2 }).ready);
+    expect(warn.mock.calls.flat()).toEqual([
+      'Lull: Unknown option "nmae". Did you mean "name"?',
+      'Lull: Unknown option "onprogress". Did you mean "onProgress"?',
+      expect.stringContaining('Unknown option "step". Known: items, range'),
+    ]);
+    warn.mockRestore();
+  });
+});

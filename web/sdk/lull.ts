@@ -31,7 +31,8 @@ import type { Job, Lull } from './types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
-import { refuseUnknown } from './argument-checks.ts';
+import { refuseUnknown, noticeUnknown } from './argument-checks.ts';
+import { optionNames } from './option-names.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -107,6 +108,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       };
     },
     async donate(on, limits, options) {
+      noticeUnknown(options, optionNames.donate);
       refuseUnknown(limits, Object.keys(limitsSchema.entries));
       await host.started;
       if (limits !== undefined)
@@ -163,6 +165,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     },
     find: (id) => finds.run(() => find(id)),
     async put(data, options) {
+      noticeUnknown(options, optionNames.put);
       await host.started;
       return puts.run(async () => {
         const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
@@ -178,6 +181,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
       });
     },
     async get(ref, options) {
+      noticeUnknown(options, optionNames.get);
       await waitForMembers();
       return gets.run(() =>
         kernel

@@ -36,6 +36,9 @@ import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { usageContract } from '../../kernel/protocol/contracts/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
+import { upgradeOptions } from '../../api/app-spec.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
 const longTimeout = { timeoutMs: callTimeoutMsMax };
@@ -121,6 +124,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       );
     },
     app(id, options) {
+      noticeUnknown(options, optionNames.app);
       if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
       return appOf(id, options?.credential);
     },
@@ -159,7 +163,7 @@ function ownerMethods(
   return {
     async upgrade(code, options = {}) {
       const failed = 'The app could not be upgraded';
-      const settings = checkedAppSettings(options);
+      const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
       const { manifest } = valueOf(
         await (await bus()).ask(appsContract, 'apps', 'lookup', { app }, longTimeout),
         failed,

@@ -1,5 +1,5 @@
 // Validates an app's options, stores its code and files, and builds its manifest. Throws LullError.
-import { appSettings, restartOptions } from '../../api/app-spec.ts';
+import { appSettings, hostOptions, restartOptions } from '../../api/app-spec.ts';
 import { optionsError } from '../../api/option.ts';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../values/wasi/command-line-parser.ts';
@@ -13,7 +13,7 @@ import type {
   RestartOptions,
   UpgradeOptions,
 } from '../app-types.ts';
-import { checkedExpiry, checkOptions } from '../argument-checks.ts';
+import { checkedExpiry, checkOptions, noticeUnknown } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
 import { listSharedFiles, isObjectRef } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -34,6 +34,7 @@ import {
 } from '../runtimes/make-programs-stoppable.ts';
 import type { ObjectRef } from '../types.ts';
 import type { Preflight } from '../functions/preflight.ts';
+import { accessNames } from '../option-names.ts';
 
 const defaults = { replicas: 3, callMs: 10_000 };
 
@@ -43,7 +44,7 @@ export async function createAppManifest(
   code: AppSource,
   options: HostOptions,
 ): Promise<AppManifest> {
-  const settings = checkedAppSettings(options);
+  const settings = checkedAppSettings(options, [...Object.keys(hostOptions), 'onStatus']);
   const runtime = options.programs === undefined ? 'js' : 'wasi';
   const name =
     settings.name ??
@@ -80,10 +81,18 @@ export function checkedRestartOptions(options: RestartOptions = {}): RestartOpti
   return options;
 }
 
+/** `others` are the options that the caller takes besides the settings. */
 export function checkedAppSettings(
   raw: AppSettings = {},
+  others: readonly string[] = [],
 ): Partial<Pick<AppManifest, keyof AppSettings>> {
   checkOptions(raw);
+  // Under any name, this value asks for a restriction.
+  const inviting = Object.keys(raw).filter((name) => Reflect.get(raw, name) === 'invited');
+  noticeUnknown(raw, {
+    known: [...new Set([...Object.keys(appSettings), ...others])],
+    protective: raw.access === undefined ? [...accessNames, ...inviting] : [],
+  });
   for (const [setting, option] of Object.entries(appSettings)) {
     const value: unknown = Reflect.get(raw, setting);
     if (value !== undefined) checkValue(setting, option, value);

@@ -6,6 +6,8 @@ import { expressionOf } from '../submit/serialize-function.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import type { ObjectRef } from '../types.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
 
 /** Turns functions into a checked module, and leaves other code as it is. @throws LullError 'bad-input' */
 export async function linkedAppCode(
@@ -35,10 +37,9 @@ function appSourceOf(code: unknown): string {
     throw badInput(
       'An app must be a function (call, state) => result, an object with onCall, or module source.',
     );
+  noticeUnknown(parts, optionNames.appCode);
   return Object.entries(parts)
-    .filter(
-      ([name, fn]) => ['onCall', 'save', 'restore'].includes(name) && typeof fn === 'function',
-    )
+    .filter(([name, fn]) => optionNames.appCode.known.includes(name) && typeof fn === 'function')
     .map(([name, fn]) => `export const ${name} = ${expressionOf(fn as () => unknown)};`)
     .join('\n');
 }

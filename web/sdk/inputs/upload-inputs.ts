@@ -36,6 +36,8 @@ import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs, ObjectRef } from '../types.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
 
 export interface UploadedInput {
   readonly input: JobInput;
@@ -104,6 +106,8 @@ export async function uploadInputs(
 ): Promise<UploadedInput> {
   const raw: unknown = inputs;
   if (typeof raw !== 'object' || raw === null) throw badInput(invalidInputsMessage);
+  if (!('table' in inputs) && !(Symbol.iterator in inputs))
+    noticeUnknown(inputs, optionNames.inputs);
   if ('range' in inputs) {
     if (!Array.isArray(inputs.range)) throw badInput(invalidInputsMessage);
     const [first, end] = inputs.range;

@@ -43,7 +43,7 @@ import { leasedRanges, overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from '../results/result-streams.ts';
-import { checkIndices, checkItemRange, checkRanges } from '../argument-checks.ts';
+import { checkIndices, checkItemRange, checkRanges, noticeUnknown } from '../argument-checks.ts';
 import { checkValue } from '../submit/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
@@ -72,6 +72,7 @@ import { hasInputs } from '../results/new-round.ts';
 import { deletedReason, removalReason, throwIfRemoved } from '../release/removal.ts';
 import { JobResults } from '../results/job-results.ts';
 import { StorageDeadline } from '../status/storage-deadline.ts';
+import { optionNames } from '../option-names.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -310,7 +311,8 @@ export class JobHandle extends JobResults implements Job {
     return () => this.#listeners.delete(listener);
   }
 
-  async *stream({ order, encoded }: StreamOptions = {}): AsyncGenerator<Result, void> {
+  async *stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
+    noticeUnknown(others, optionNames.stream);
     const decode = encoded ? decodeForPython : undefined;
     const results =
       order === 'completed'

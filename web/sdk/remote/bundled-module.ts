@@ -16,6 +16,8 @@ export async function bundledModule(entry: URL, mode = 'production'): Promise<st
       write: false,
       target: 'es2022',
       minify: true,
+      // Vite leaves a library's whitespace, for bundlers. Browsers load this file as it is.
+      rolldownOptions: { output: { minify: true } },
       modulePreload: false,
       lib: { entry: fileURLToPath(entry), formats: ['es'] },
     },

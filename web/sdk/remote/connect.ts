@@ -1,13 +1,14 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
 import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
-import { checkOptions } from '../argument-checks.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import type { Lull } from '../types.ts';
 import type { ConnectOptions, Net } from './net.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
 import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
+import { optionNames } from '../option-names.ts';
 
 const timeoutMsDefault = 20_000;
 const secretForm = /^[0-9a-f]{64}$/;
@@ -30,6 +31,7 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
     throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
   checkOptions(options);
+  noticeUnknown(options, optionNames.connect);
   const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('"timeoutMs" must be a positive number.');
   if (identity !== null && !secretForm.test(identity))

@@ -6,9 +6,10 @@ import { linkedAppCode } from '../apps/serialize-app-code.ts';
 import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../app-types.ts';
 import { badInput } from '../errors.ts';
-import { checkOptions } from '../argument-checks.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Preflight } from '../functions/preflight.ts';
+import { optionNames } from '../option-names.ts';
 
 /** `take` receives the list of apps from each state update. */
 export function remoteApps(
@@ -25,6 +26,7 @@ export function remoteApps(
   const app: Apps['app'] = (id, options) => {
     if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
     checkOptions(options);
+    noticeUnknown(options, optionNames.app);
     const target = { id, credential: options?.credential };
     const request = (
       method: AppMethod,

@@ -21,6 +21,8 @@ import type { JobKey, JobSnapshot, ResultOrder, SentList } from './port-protocol
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
 
 /**
  * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
@@ -150,7 +152,8 @@ export class RemoteJob extends JobResults implements Job {
     this.update({ ...this.#snapshot, state: 'failed', reason: error.message });
   }
 
-  stream({ order, encoded }: StreamOptions = {}): AsyncGenerator<Result, void> {
+  stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
+    noticeUnknown(others, optionNames.stream);
     if (encoded) {
       // An older site has only input order.
       const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');

@@ -6,7 +6,7 @@ import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
-import { checkOptions } from '../argument-checks.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
@@ -31,6 +31,7 @@ import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
+import { optionNames } from '../option-names.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -137,6 +138,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       !Array.isArray(inputs.items)
     )
       return inputs as SentInputs;
+    noticeUnknown(inputs, optionNames.inputs);
     const list = nextList++;
     const { items } = inputs;
     let at = 0;
@@ -274,6 +276,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
     },
     async get(ref, raw) {
+      noticeUnknown(raw, optionNames.get);
       checkOptions(raw);
       const { signal, onProgress } = raw ?? {};
       await up;

@@ -2,6 +2,8 @@
 // its caller has everything.
 import type { Job, ReduceOptions, Result, StreamOptions } from '../types.ts';
 import { allResults, allValues, foldValues } from './collect.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
 
 export abstract class JobResults {
   abstract stream(options?: StreamOptions): AsyncIterable<Result>;
@@ -38,6 +40,7 @@ export abstract class JobResults {
   }
 
   async reduced(this: Job & JobResults, options: ReduceOptions = {}): Promise<unknown> {
+    noticeUnknown(options, optionNames.reduced);
     const value = await this.runReduceStep(options);
     if (options.acknowledge !== false) acknowledge(this);
     return value;
