@@ -1,8 +1,4 @@
-// Reads the settings from the environment: PORT, HOST, TLS_CERT, TLS_KEY, GROUP_PEERS_MAX,
-// MERGE_AFTER_SECONDS, SOCKETS_MAX, SOCKETS_PER_ADDRESS_MAX, TRUST_PROXY, ORIGINS,
-// OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, REDIS_URL, REGION, RATES and
-// those in ice-settings.ts. (serve.ts reads SITE_DIRECTORY and PREVIOUS_SITES.) An invalid setting
-// aborts startup with a one-line message.
+// Reads the settings from the environment. An invalid one aborts startup with a one-line message.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';

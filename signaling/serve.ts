@@ -8,6 +8,7 @@ import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
 import { setUpLan, formatLanInstructions } from './lan/lan-setup.ts';
 import { startServer, type RunningServer } from './server.ts';
+import { checkSettingNames } from './setting-names.ts';
 
 /**
  * `distDirectory` contains site/ and previous/. `onListening` is called before the address is
@@ -24,6 +25,7 @@ export async function serve(
     environment.PREVIOUS_SITES || join(distDirectory, 'previous'),
   );
   const report = (message: string) => console.error(message);
+  checkSettingNames(environment, report);
   const options = optionsFromEnvironment(environment);
   const configured = {
     withAuthority: environment.LAN_CA === '1',

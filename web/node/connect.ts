@@ -14,6 +14,7 @@ import { reduceRunner } from './reduce.ts';
 import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
 import { namesOf, optionNames } from '../sdk/option-names.ts';
+import { variableNames } from './variable-names.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
   /** Also compute on this machine's cores, for this identity's jobs only. Requires Chromium. */
@@ -66,7 +67,9 @@ type Cleanups = (() => Promise<void>)[];
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
   checkOptions(options);
-  noticeUnknown(options, connectNames, options?.onNotice ?? printNotice);
+  const warn = options?.onNotice ?? printNotice;
+  noticeUnknown(options, connectNames, warn);
+  noticeUnknown(process.env, variableNames, warn);
   const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
   if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
   if (identity !== undefined && !secretPattern.test(identity))

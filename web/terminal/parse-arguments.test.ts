@@ -108,3 +108,14 @@ test('each command has its own help, whose examples are valid', () => {
     }
   }
 });
+
+test('a misspelt variable gets a warning, or an error if it would expose something', () => {
+  const warnings: string[] = [];
+  const env = { LULL_IDENTTY: 'a', FULL_URL: 'b', HOME: 'c' };
+  parseArguments(['jobs'], env, (message) => warnings.push(message));
+  expect(warnings).toEqual(['Unknown variable "LULL_IDENTTY". Did you mean "LULL_IDENTITY"?']);
+  expect(() => parseArguments(['jobs'], { LULL_URL_2: 'a' })).not.toThrow();
+  expect(() => parseArguments(['jobs'], { LULL_HIDEN_FILES: 'skip' })).toThrow(
+    '"LULL_HIDDEN_FILES"?',
+  );
+});

@@ -17,6 +17,8 @@ import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
+import { noticeUnknown } from '../sdk/argument-checks.ts';
+import { variableNames } from '../node/variable-names.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],
@@ -57,13 +59,14 @@ const ownFlagNames = (definition: CommandDefinition<unknown>) => [
 /** The flags of all commands. Scripts may pass any of them to any command, even before its name. */
 const allFlags = new Map(definitions.flatMap(ownFlags).map((flag) => [flagName(flag), flag]));
 
-/** `warn` is called for flags that have no effect. @throws UsageError */
+/** `warn` is called for flags and variables that have no effect. @throws UsageError, LullError */
 export function parseArguments(
   argv: readonly string[],
   env: Environment,
   warn: (message: string) => void = () => undefined,
   platform = process.platform,
 ): Command {
+  noticeUnknown(env, variableNames, warn);
   // What follows ::: may look like an option.
   const listsAt = argv.findIndex(isListSeparator);
   const [head, lists] = listsAt < 0 ? [argv, []] : [argv.slice(0, listsAt), argv.slice(listsAt)];

@@ -27,8 +27,14 @@ export function unknownNamesIn(
   return Object.keys(given).flatMap((name) => {
     if (known.includes(name) || !isGiven(name)) return [];
     const nearest = nearestName(name, known);
-    if (isShared && (nearest === undefined || isSet(nearest))) return [];
-    const exposes = protective.some((meant) => !isSet(meant) && distance(name, meant) <= 1);
+    // Slips are rare in the first letter: FULL_URL is not meant to be LULL_URL.
+    const isMeant =
+      nearest !== undefined && !isSet(nearest) && lettersOf(nearest)[0] === lettersOf(name)[0];
+    if (isShared && !isMeant) return [];
+    // A script may well keep its own addresses in LULL_URL_1 and LULL_URL_2.
+    const isVariant = isShared && name.startsWith(nearest!);
+    const exposes =
+      !isVariant && protective.some((meant) => !isSet(meant) && distance(name, meant) <= 1);
     return [{ message: unknownNameMessage(name, known, noun), exposes }];
   });
 }
