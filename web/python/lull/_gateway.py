@@ -18,6 +18,7 @@ from typing import Any
 from lull._errors import PACKAGE, LullError
 from lull._gateway_process import advertised_gateway, start_gateway
 from lull._interruptible import InterruptibleConnection
+from lull._unknown_names import notice_near_misses
 
 _JSON = "application/json"
 # An older gateway ignores this, and sends bytes as base64.
@@ -145,12 +146,19 @@ class Gateway:
 
 
 _gateways: dict[tuple[Any, ...], Gateway] = {}
+# The address may be an invitation, without which jobs go to a public network.
+_PROTECTIVE_VARIABLES = ("LULL_URL", "LULL_HIDDEN_FILES")
+_CLIENT_VARIABLES = (*_PROTECTIVE_VARIABLES, "LULL_GATEWAY", "LULL_IDENTITY", "LULL_CERTIFICATE")
 
 
 def current_gateway() -> Gateway:
     """Reads `lull.site` anew, since a program may change it between jobs."""
+    notice_near_misses(os.environ, _CLIENT_VARIABLES, "variable", _PROTECTIVE_VARIABLES)
     site = sys.modules[PACKAGE].site
     if isinstance(site, DefaultSite):
+        attributes = dict(vars(sys.modules[PACKAGE]))
+        assigned = [name for name, value in attributes.items() if type(value) is str]
+        notice_near_misses(assigned, ["site"], "setting", ["site"])
         site = os.environ.get("LULL_URL") or site
     return _gateways.setdefault((site, type(site), os.environ.get("LULL_GATEWAY")), Gateway(site))
 

@@ -16,6 +16,7 @@ from lull._calls.dispatcher import Dispatcher
 from lull._calls.encoding import Invocation
 from lull._calls.options import CALL_OPTIONS
 from lull._errors import LullError
+from lull._unknown_names import notice_near_misses
 
 # These only rearrange values, which is not worth a round trip.
 _STRUCTURAL_FUNCTIONS = (operator.getitem, tuple, list, set, dict, slice)
@@ -29,6 +30,7 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
 
     if "dask._task_spec" not in sys.modules:
         raise LullError("The scheduler needs Dask 2025.1 or later.")
+    notice_near_misses(given, CALL_OPTIONS, "option")
     options = {name: given.pop(name) for name in CALL_OPTIONS if name in given}
     settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
     dispatcher = Dispatcher(options, None, shares_jobs=True, watches_arguments=True)

@@ -10,6 +10,7 @@ from typing import Any, Callable
 from lull._calls.dispatcher import Dispatcher
 from lull._calls.encoding import Invocation
 from lull._calls.options import CALL_OPTIONS
+from lull._unknown_names import notice_near_misses
 
 _DEFAULT_PRE_DISPATCH = "2 * n_jobs"
 _CALLS_IN_FLIGHT = 10_000
@@ -41,6 +42,7 @@ class _JoblibBackend:
         # `Parallel(backend="lull")` still overrides the hint.
         if given.get("prefer") == "threads" and get_active_backend()[0] is self:
             raise FallbackToBackend(ThreadingBackend(nesting_level=self.nesting_level))
+        notice_near_misses(given, CALL_OPTIONS, "option")
         known = given.keys() & {"initializer", "initargs", *CALL_OPTIONS}
         self._settings = {**self._defaults, **{name: given[name] for name in known}}
         # By default joblib would keep only a few donors busy.

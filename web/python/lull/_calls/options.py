@@ -7,6 +7,7 @@ from typing import Any
 
 from lull._errors import LullError
 from lull._shared_files import expand_folders, files_by_name
+from lull._unknown_names import unknown_name_message
 
 CALL_OPTIONS = (
     *("compare", "expiresAt", "limits", "name", "outputs", "packages"),
@@ -19,7 +20,7 @@ _CALL_MS_DEFAULT = 24 * 3_600_000
 def checked_options(options: dict[str, Any]) -> dict[str, Any]:
     """With the contents of packages, which decide whether an earlier job can be reused."""
     for name in options.keys() - CALL_OPTIONS:
-        raise LullError(f"There is no option {name}= here. There are: {', '.join(CALL_OPTIONS)}.")
+        raise LullError(unknown_name_message(name, CALL_OPTIONS))
     if not isinstance(options.get("redundancy", 1), int):
         # The other checks hold results back until the job ends.
         raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")

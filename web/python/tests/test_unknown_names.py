@@ -1,0 +1,38 @@
+import json
+import pathlib
+
+import pytest
+
+import lull
+from lull._gateway import DefaultSite, current_gateway
+from lull._unknown_names import nearest_name
+
+CASES = pathlib.Path(__file__).parents[2] / "kernel/lib/unknown-names.json"
+
+
+def test_the_nearest_name_is_the_same_as_in_the_sdk():
+    known, nearest = json.loads(CASES.read_text()).values()
+    assert {name: nearest_name(name, known) for name in nearest} == nearest
+
+
+def test_a_misspelt_option_is_refused_with_the_nearest_name():
+    with pytest.raises(lull.LullError, match='Did you mean "outputs"'):
+        lull.map(abs, [], ouputs=["out"])
+    with pytest.raises(lull.LullError, match='Did you mean "redundancy"'):
+        lull.Executor(redundency=2)
+
+
+def test_a_misspelt_variable_is_refused_only_if_it_would_expose_something(monkeypatch):
+    monkeypatch.setattr("os.environ", {"LULL_IDENTTY": "a", "FULL_URL": "b"})
+    with pytest.warns(lull.LullWarning, match='Did you mean "LULL_IDENTITY"'):
+        current_gateway()
+    monkeypatch.setattr("os.environ", {"LULL_HIDEN_FILES": "skip"})
+    with pytest.raises(lull.LullError, match='Did you mean "LULL_HIDDEN_FILES"'):
+        current_gateway()
+
+
+def test_an_invitation_in_a_misspelt_attribute_is_refused(monkeypatch):
+    monkeypatch.setattr(lull, "site", DefaultSite("https://lull.example"))
+    monkeypatch.setattr(lull, "stie", "https://lull.example/#join=0", raising=False)
+    with pytest.raises(lull.LullError, match='Did you mean "site"'):
+        current_gateway()
