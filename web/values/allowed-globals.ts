@@ -15,3 +15,6 @@ export const allowedGlobals: ReadonlySet<PropertyKey> = new Set(
     'AbortController AbortSignal Event EventTarget DOMException URL URLSearchParams ImageData performance console self crypto'
   ).split(' '),
 );
+
+export const existsOnDonors = (name: string): boolean =>
+  allowedGlobals.has(name) || name === 'File' || name === 'Blob';

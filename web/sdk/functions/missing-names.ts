@@ -1,6 +1,6 @@
 // Explains what a function takes from its surroundings, and so lacks on donors.
 import type { AnyNode, Identifier } from 'acorn';
-import { allowedGlobals } from '../../values/allowed-globals.ts';
+import { existsOnDonors } from '../../values/allowed-globals.ts';
 import { isAlwaysEvaluated } from './always-evaluated.ts';
 import type { AnalysisRequest, Problem } from './analysis-types.ts';
 import type { ParsedModule } from '../../text/code/parsed-module.ts';
@@ -14,9 +14,6 @@ const importedModule = /^(?:__vi(?:te_ssr)?_\w*import|_*require$|import_\w)|__WE
 const bundle =
   'Bundle the code with its imports, as `lull map` does, and pass the source of that module.';
 const raiseTarget = "set the transpiler's target to ES2022 or later, or pass the code as a string.";
-
-const existsOnDonors = (name: string) =>
-  allowedGlobals.has(name) || name === 'File' || name === 'Blob';
 
 const globalObjectUses = (module: ParsedModule) =>
   ['globalThis', 'self'].flatMap((name) => module.freeNames.get(name) ?? []);

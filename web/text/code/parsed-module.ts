@@ -55,6 +55,14 @@ export class ParsedModule {
     return references.filter((reference) => reference.isRead()).map(identifierOf);
   }
 
+  /** Where the variable that this identifier declares is read. */
+  usesOf(declared: Identifier): Identifier[] {
+    const variable = this.ancestorsOf(declared)
+      .flatMap((node) => this.#scopes.getDeclaredVariables(node as never))
+      .find(({ identifiers }) => identifiers.includes(declared as never));
+    return variable?.references.filter((reference) => reference.isRead()).map(identifierOf) ?? [];
+  }
+
   /** 'b' for the node `a` of `a.b` or `a['b']`. */
   memberOf(node: AnyNode): string | undefined {
     const parent = this.parentOf(node);

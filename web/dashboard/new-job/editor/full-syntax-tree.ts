@@ -1,6 +1,7 @@
 import { ensureSyntaxTree, syntaxTree } from '@codemirror/language';
 import type { EditorState } from '@codemirror/state';
-import type { Tree } from './task-analysis.ts';
+
+export type Tree = ReturnType<typeof syntaxTree>;
 
 const parseMsMax = 500;
 

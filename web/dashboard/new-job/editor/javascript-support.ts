@@ -6,22 +6,23 @@ import {
   scopeCompletionSource,
 } from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
-import type { EditorState } from '@codemirror/state';
 import type { EditorView } from '@codemirror/view';
 import { taskMembers } from 'virtual:task-members';
 import { moduleError } from '../draft/code-validation.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
-import { analyseTask, type TaskAnalysis, type Tree } from './task-analysis.ts';
-import { globalDiagnostics, sandboxScope, type NameUse } from './sandbox-globals.ts';
-import { fullSyntaxTree } from './full-syntax-tree.ts';
+import { analyseTask } from './task-analysis.ts';
+import { globalDiagnostics, sandboxScope } from './sandbox-globals.ts';
+import { ParsedModule } from '../../../text/code/parsed-module.ts';
 
-/** Cached per syntax tree, and shared by completion, help and diagnostics. */
-let lastAnalysis: { readonly tree: Tree; readonly reading: TaskAnalysis } | undefined;
-function analysisOf(state: EditorState): TaskAnalysis {
-  const tree = fullSyntaxTree(state);
-  if (lastAnalysis?.tree !== tree)
-    lastAnalysis = { tree, reading: analyseTask(tree, state.doc.toString(), taskMembers) };
-  return lastAnalysis.reading;
+/** Undefined while the code has a syntax error. */
+function analysisOf(code: string) {
+  try {
+    const module = new ParsedModule(code);
+    return { ...analyseTask(module, taskMembers), globals: globalDiagnostics(module) };
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
 }
 
 const completions = taskMembers.map(({ name, type, about, parameters }): Completion => ({
@@ -33,11 +34,13 @@ const completions = taskMembers.map(({ name, type, about, parameters }): Complet
 }));
 
 /** Completes members after a dot on the task, whatever the code names it. */
-function completeTask(context: CompletionContext) {
+export function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/[\w$]+\??\.\w*/);
   if (before === null) return null;
-  const name = /^[\w$]+/.exec(before.text)![0];
-  if (!analysisOf(context.state).isTask(before.from, before.from + name.length)) return null;
+  // A placeholder makes `task.` valid. If the code is broken elsewhere too, only the name can tell.
+  const { state, pos } = context;
+  const analysis = analysisOf(`${state.sliceDoc(0, pos)}_${state.sliceDoc(pos)}`);
+  if (!(analysis?.isTask(before.from) ?? /^task\b/.test(before.text))) return null;
   return {
     from: before.from + before.text.lastIndexOf('.') + 1,
     options: completions,
@@ -52,24 +55,6 @@ function check(view: EditorView, shape: string): Diagnostic[] {
   const { doc } = view.state;
   const text = doc.toString();
   const found: Diagnostic[] = syntaxErrors(view, 'JavaScript');
-  const names: NameUse[] = [];
-  const declared = new Set<string>();
-  fullSyntaxTree(view.state).iterate({
-    enter: ({ name, from, to, node }) => {
-      if (name === 'VariableDefinition') declared.add(text.slice(from, to));
-      else if (name === 'VariableName')
-        names.push({ name: text.slice(from, to), from, to, of: null });
-      else if (name === 'PropertyName' && node.parent?.name === 'MemberExpression') {
-        const object = node.parent.firstChild;
-        names.push({
-          name: text.slice(from, to),
-          from,
-          to,
-          of: object?.name === 'VariableName' ? text.slice(object.from, object.to) : '',
-        });
-      }
-    },
-  });
   const error = text.trim() === '' || found.length > 0 ? null : moduleError(text, shape);
   if (error !== null)
     found.push({
@@ -78,7 +63,8 @@ function check(view: EditorView, shape: string): Diagnostic[] {
       severity: 'error',
       message: error,
     });
-  return [...found, ...globalDiagnostics(names, declared), ...analysisOf(view.state).remarks];
+  const { globals = [], remarks = [] } = analysisOf(text) ?? {};
+  return [...found, ...globals, ...remarks];
 }
 
 /** `shape`: the signature that the module must export, for error messages. */
@@ -89,7 +75,7 @@ export const javascriptLanguage = (shape: string): EditorLanguage => ({
       override: [completeTask, localCompletionSource, completeGlobals],
       icons: false,
     }),
-    memberHelp((state, at) => analysisOf(state).memberAt(at)),
+    memberHelp((state, at) => analysisOf(state.doc.toString())?.memberAt(at)),
   ],
   check: (view) => check(view, shape),
 });

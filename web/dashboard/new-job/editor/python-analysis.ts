@@ -1,7 +1,7 @@
 // Analyses Python code for misuse of `task` and for modules that do not work in the sandbox. Pure.
 import type { TaskMember } from 'virtual:task-members';
-import { unknownMember, type Tree } from './task-analysis.ts';
-import type { CodeDiagnostic } from './sandbox-globals.ts';
+import { unknownMember, type CodeDiagnostic } from './diagnostics.ts';
+import type { Tree } from './full-syntax-tree.ts';
 import { importsIn, parsePython, type Statement } from '../../../text/code/python-statements.ts';
 
 /** Modules that can be imported but fail when used, with advice. */

@@ -1,25 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { globalDiagnostics, type NameUse } from './sandbox-globals.ts';
+import { ParsedModule } from '../../../text/code/parsed-module.ts';
+import { globalDiagnostics } from './sandbox-globals.ts';
 
-const seen = (name: string, of: string | null = null): NameUse => ({
-  name,
-  from: 0,
-  to: name.length,
-  of,
-});
-const message = (names: readonly NameUse[], declared: readonly string[] = []) =>
-  globalDiagnostics(names, new Set(declared)).map(
+const messages = (code: string) =>
+  globalDiagnostics(new ParsedModule(code)).map(
     ({ severity, message }) => `${severity}: ${message}`,
   );
 
 describe('diagnostics for globals', () => {
-  it('warn about missing globals, unless the code declares them', () => {
-    expect(message([seen('fetch')])[0]).toMatch(/^warning: There is no network/);
-    expect(message([seen('fetch')], ['fetch'])).toEqual([]);
-    expect(message([seen('fetch', 'mine'), seen('toString')])).toEqual([]);
+  it('warn about missing globals, unless they are declared in scope', () => {
+    expect(messages('{ let fetch; } fetch()')[0]).toMatch(/^warning: fetch is not .* no network/);
+    expect(messages('let fetch; fetch()')).toEqual([]);
+    expect(messages('JSON.fetch; typeof window; new Blob()')).toEqual([]);
   });
   it('flag unseeded randomness', () => {
-    expect(message([seen('random', 'Math')])[0]).toMatch(/^info: Use task.random\(\)/);
-    expect(message([seen('random', 'task')])).toEqual([]);
+    expect(messages('Math.random()')[0]).toMatch(/^info: Use task.random\(\)/);
+    expect(messages('(task) => task.random()')).toEqual([]);
   });
 });

@@ -1,12 +1,15 @@
-import { javascriptLanguage } from '@codemirror/lang-javascript';
+import { CompletionContext } from '@codemirror/autocomplete';
+import { EditorState } from '@codemirror/state';
 import { describe, expect, it, test } from 'vitest';
 import { taskMembers } from 'virtual:task-members';
 import { gallery } from '../../../samples/gallery.ts';
 import { templates } from '../../../samples/templates.ts';
 import { analyseTask } from './task-analysis.ts';
+import { ParsedModule } from '../../../text/code/parsed-module.ts';
+import { completeTask } from './javascript-support.ts';
+import { globalDiagnostics } from './sandbox-globals.ts';
 
-const read = (code: string) =>
-  analyseTask(javascriptLanguage.parser.parse(code), code, taskMembers);
+const read = (code: string) => analyseTask(new ParsedModule(code), taskMembers);
 const message = (code: string) =>
   read(code).remarks.map(({ from, to, message }) => `${code.slice(from, to)}: ${message}`);
 const body = (text: string) => `export default function run(item, task) {\n  ${text}\n}\n`;
@@ -86,20 +89,32 @@ describe('diagnostics for `task`', () => {
     expect(reading.memberAt(code.lastIndexOf('random') + 1)?.member.name).toBe('random');
     expect(reading.memberAt(code.indexOf('item'))).toBeUndefined();
     const at = code.indexOf('task.log');
-    expect(reading.isTask(at, at + 4)).toBe(true);
-    expect(reading.isTask(code.indexOf('item'), code.indexOf('item') + 4)).toBe(false);
+    expect(reading.isTask(at)).toBe(true);
+    expect(reading.isTask(code.indexOf('item'))).toBe(false);
   });
 
-  it('recognises `task.` before a member is typed', () => {
-    const code = body('task.');
-    const at = code.indexOf('task.');
-    expect(read(code).isTask(at, at + 4)).toBe(true);
+  it.each([
+    [body('task.'), true],
+    [body('if (task.'), true],
+    ['export default (item, it) => it.', true],
+    [body('item.'), false],
+  ])('completes members after the dot in %j: %s', (doc, completes) => {
+    const context = new CompletionContext(EditorState.create({ doc }), doc.indexOf('.') + 1, false);
+    expect(completeTask(context) !== null).toBe(completes);
   });
 });
 
 test.each(
-  [...gallery, ...templates].flatMap(({ id, code, reduce }): [string, string][] => [
-    [id, code],
-    [`${id}, reduced`, reduce ?? ''],
-  ]),
-)('accepts the sample %s', (_, code) => expect(message(code)).toEqual([]));
+  [...gallery, ...templates].flatMap((sample): [string, string][] => {
+    const { id, code, reduce } = sample;
+    const runtime = 'runtime' in sample ? sample.runtime : 'js';
+    if (runtime === 'python') return [];
+    const reduced: [string, string] = [`${id}, reduced`, reduce ?? ''];
+    return runtime === 'wasi' ? [reduced] : [[id, code], reduced];
+  }),
+)('accepts the JavaScript of the sample %s', (_, code) => {
+  expect(message(code)).toEqual([]);
+  expect(
+    globalDiagnostics(new ParsedModule(code)).filter(({ severity }) => severity !== 'info'),
+  ).toEqual([]);
+});
