@@ -57,7 +57,7 @@ const code = everything.filter((file) =>
 const isTest = (file: string) => /\.(test|spec)\.tsx?$|\/testing\//.test(file);
 /** Comments may mention what the code must not use. */
 const withoutComments = (text: string) =>
-  text.replaceAll(/\/\*[\s\S]*?\*\//g, '').replaceAll(/(^|\s)\/\/.*$/gm, '$1');
+  text.replaceAll(/(?<=^|[\s({])\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*$/gm, '');
 
 interface Import {
   readonly from: string;
@@ -273,6 +273,11 @@ test('imports point one way', () => {
       );
     });
   expect(wrong).toEqual([]);
+});
+
+test('a wildcard in a comment or a path hides no import from these checks', () => {
+  const text = "// a/*.ts\nglob('b/*');\nimport 'c';\n/** d */";
+  expect(withoutComments(text)).toBe("\nglob('b/*');\nimport 'c';\n");
 });
 
 test('imports form no cycle, not even those of types', () => {
