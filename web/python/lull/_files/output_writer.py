@@ -18,6 +18,10 @@ _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
 # Drives, streams, devices, and aliases of other names.
 _SPECIAL_ON_WINDOWS = re.compile(r":|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|com.|lpt.) *(\.|$)", re.I)
 _PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
+_PROGRAM_SUFFIXES = (".bat", ".cmd", ".com", ".exe", ".sh")
+# Scripts, ELF, and Mach-O for one processor or several.
+_PROGRAM_MAGIC = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
+_EXECUTABLE = 0o111
 
 
 class OutputWriter:
@@ -90,13 +94,28 @@ def _file_fault(path: str) -> str:
         return ""
     if not stat.S_ISREG(found.st_mode) or found.st_nlink > 1:
         return "it would change a device, a pipe or a hard link"
-    return "it would change a program" if found.st_mode & 0o111 else ""
+    return "it would change a program" if found.st_mode & _EXECUTABLE and _is_program(path) else ""
+
+
+def _is_program(path: str) -> bool:
+    """The mode does not tell, because some mounts make every file executable."""
+    if path.casefold().endswith(_PROGRAM_SUFFIXES) or not os.access(path, os.R_OK):
+        return True
+    with open(path, "rb") as file:
+        return file.read(4).startswith(_PROGRAM_MAGIC)
+
+
+def _copy_mode(source: str, target: str) -> None:
+    """Except that a donor's bytes are not executable. Some mounts have no modes to change."""
+    with contextlib.suppress(OSError):
+        os.chmod(target, stat.S_IMODE(os.stat(source).st_mode) & ~_EXECUTABLE)
 
 
 def _append_whole(path: str, data: bytes) -> None:
     size = os.path.getsize(path) if os.path.exists(path) else 0
     try:
         with open(path, "ab") as file:
+            _copy_mode(path, path)
             file.write(data)
     except OSError:
         with contextlib.suppress(OSError):
@@ -108,8 +127,7 @@ def _replace_atomically(path: str, data: bytes) -> None:
     temporary = os.path.join(os.path.dirname(path), f".lull-{os.urandom(8).hex()}")
     try:
         with open(temporary, "xb") as file:
-            if os.path.isfile(path):
-                os.chmod(temporary, stat.S_IMODE(os.stat(path).st_mode))
+            _copy_mode(path, temporary)
             file.write(data)
         os.replace(temporary, path)
     finally:
