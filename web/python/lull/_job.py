@@ -186,7 +186,7 @@ class Job:
             value = self._result_decoder.decode(value[ENCODED_VALUE])
         value, effects = split_effects(value, size)
         if self.outputs is not None:
-            self.outputs.apply(index, effects)
+            self.outputs.apply(self.id, index, effects)
         elif effects.written:
             self._has_omissions = True
             warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")

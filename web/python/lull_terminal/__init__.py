@@ -63,8 +63,8 @@ class _Outputs:
         settings.write_bytes(files[WORKSPACE_FILE])
         return {"files": {**files, WORKSPACE_FILE: str(settings)}, "code": JobOutputs.CODE}
 
-    def apply(self, _: Send, index: int, effects: Any) -> None:
-        self._outputs.apply(index, split_effects({WITH_EFFECTS: (None, effects)})[1])
+    def apply(self, _: Send, job: str, index: int, effects: Any) -> None:
+        self._outputs.apply(job, index, split_effects({WITH_EFFECTS: (None, effects)})[1])
 
 
 def _serve() -> None:

@@ -21,7 +21,8 @@ def run(source, task):
 
 
 @pytest.fixture
-def main(script):
+def main(script, tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "home"))
     return script(SCRIPT, {"data/a": "one", "data/b": "two", "out/list": "old\n", "run.ini": ""})
 
 

@@ -372,7 +372,7 @@ class JobRunner {
     const columns = inputs && 'table' in inputs ? inputs.columns : undefined;
     const results = new FormattedResultStream(job, form, {
       withFiles: out !== undefined,
-      saveOutputs: this.outputs?.save,
+      saveOutputs: this.outputs?.save.bind(this.outputs, job.id),
       formulaGuard,
       columns,
       stopWaiting: this.#stopWaiting.signal,
@@ -459,7 +459,7 @@ class JobRunner {
   /** The command that writes what this one would have. */
   #resultsCommand({ id }: Job): string {
     const { form, out, outputs } = this.command;
-    const saved = outputs.map((path) => ` --outputs <new ${path}>`).join('');
+    const saved = outputs.map((path) => ` --outputs ${path}`).join('');
     return `"lull results ${id} --${this.#reduces ? 'reduced' : form}${out === undefined ? '' : ' --out <new folder>'}${saved}"`;
   }
 

@@ -56,7 +56,7 @@ export class PythonOutputs {
   }
 
   /** Writes the item's files. Returns its bare result, or a failure. @throws OutputError */
-  readonly save = async (result: Result): Promise<Result> => {
+  async save(job: string, result: Result): Promise<Result> {
     if ('error' in result) return result;
     const { value: wrapped, ...details } = result;
     const [value, effects] = splitEffects(wrapped);
@@ -65,6 +65,7 @@ export class PythonOutputs {
     try {
       await this.python.request({
         command: 'apply-effects',
+        job,
         index: result.index,
         effects: effects ?? {},
       });
@@ -75,7 +76,7 @@ export class PythonOutputs {
       this.#hasRefused = true;
       return { ...details, error: { name: 'FileError', message, stack: '', input: undefined } };
     }
-  };
+  }
 
   close(): Promise<void> {
     return this.python.close();

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from lull._calls.effects import Effects
 from lull._display import printable
 from lull._errors import LullError, warn
-from lull._files.output_writer import OutputWriter
+from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.paths import is_safe_to_look_up
 from lull._files.workspace import Workspace
 
@@ -36,7 +36,13 @@ class FileEffects:
         self._warned: set[str] = set()
         self._lasting_error = ""
 
-    def apply(self, effects: Effects, workspace: Workspace, subject: str) -> None:
+    def apply(
+        self,
+        effects: Effects,
+        workspace: Workspace,
+        subject: str,
+        begin_append: BeginAppend | None = None,
+    ) -> None:
         for message, path in _file_differences(effects, workspace):
             text = printable(f"{subject} {message.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
@@ -52,7 +58,7 @@ class FileEffects:
             raise LullError(self._lasting_error)
         # Replacing a file whose current content was read loses nothing.
         self.writer.written -= {real for _, real in _resolved(effects.read, workspace)}
-        self.writer.write(effects.written, workspace.outputs)
+        self.writer.write(effects.written, workspace.outputs, begin_append)
 
 
 def is_outdated(effects: Effects, workspace: Workspace) -> bool:

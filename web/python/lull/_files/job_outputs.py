@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 from typing import Any
 
 from lull._calls.effects import WORKSPACE_FILE, Effects
-from lull._errors import LullError, warn
+from lull._errors import LullError
 from lull._files.file_session import FileSession
+from lull._files.output_journal import OutputJournal
 from lull._revision import revision_check
 
 
@@ -22,24 +24,32 @@ class JobOutputs:
         self.session = FileSession(options)
         self._is_submitter = False
         self._written: set[int] = set()
+        self._journal: OutputJournal | None = None
 
     def shared_files(self) -> dict[str, Any]:
         self._is_submitter = True
         settings = json.dumps(self.session.recorder_settings()).encode()
         return {**self.session.workspace.files, WORKSPACE_FILE: settings}
 
-    def apply(self, index: int, effects: Effects) -> None:
-        """Results may be read twice, but must not be appended twice."""
+    def apply(self, job: str, index: int, effects: Effects) -> None:
         if index in self._written:
             return
+        workspace = self.session.workspace
+        journal = self._journal = self._journal or OutputJournal(job, workspace.outputs)
         try:
             if not self._is_submitter:
                 self._check_collection(effects)
                 # Only the submitting process knows what was shared.
                 effects = effects._replace(listed=())
-            self.session.effects.apply(effects, self.session.workspace, "The code")
+            if index in journal.items:
+                # It has passed this check before. By now, what it missed may be its own output.
+                effects = effects._replace(missing=())
+            begin_append = functools.partial(journal.begin_append, index)
+            self.session.effects.apply(effects, workspace, "The code", begin_append)
         except (TypeError, ValueError, LookupError):
             raise LullError("The item's list of files is malformed.") from None
+        if effects.missing:
+            journal.record(index)
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:
@@ -50,5 +60,3 @@ class JobOutputs:
             len(ours) != len(theirs) or any(a != b and a in theirs for a, b in zip(ours, theirs))
         ):
             raise LullError(f"Name the job's outputs in their order: {', '.join(theirs):.200}.")
-        if any(is_appended and data for _, _, data, is_appended in effects.written):
-            warn("The job appends to files. What you have collected before is appended again.")

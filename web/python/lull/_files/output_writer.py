@@ -7,7 +7,7 @@ import os
 import re
 import stat
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, Callable
 
 from lull._errors import LullError, warn
 from lull._values.registry import require_type
@@ -23,12 +23,17 @@ _PROGRAM_SUFFIXES = (".bat", ".cmd", ".com", ".exe", ".sh")
 _PROGRAM_MAGIC = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 _EXECUTABLE = 0o111
 
+BeginAppend = Callable[[int, str, bytes], bytes]
+"""Takes the position, path and data of a write, and returns what is left to append."""
+
 
 class OutputWriter:
     def __init__(self) -> None:
         self.written: set[str] = set()
 
-    def write(self, files: Sequence[Any], outputs: list[str]) -> None:
+    def write(
+        self, files: Sequence[Any], outputs: list[str], begin_append: BeginAppend | None = None
+    ) -> None:
         """Writes nothing if any name is refused. `outputs` are absolute, and contain no links."""
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
@@ -40,8 +45,10 @@ class OutputWriter:
             )
             for index, below, data, is_appended in files
         ]
-        for path, data, is_appended in checked:
+        for at, (path, data, is_appended) in enumerate(checked):
             try:
+                if begin_append and is_appended and data:
+                    data = begin_append(at, path, data)
                 self._write(path, data, is_appended)
             except OSError as error:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None

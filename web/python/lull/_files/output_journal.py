@@ -1,0 +1,67 @@
+"""A write-ahead log of a job's appends, so that a later process does not repeat them.
+
+A record counts only if its bytes are in the file, so a crash or a deleted output loses nothing.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import os
+import pathlib
+import time
+
+from lull._errors import warn
+
+# Longer than any job's results are retained.
+_JOURNAL_SECONDS = 92 * 24 * 3600
+
+
+class OutputJournal:
+    def __init__(self, job: str, outputs: list[str]) -> None:
+        home = os.environ.get("XDG_DATA_HOME") or os.environ.get("LOCALAPPDATA")
+        folder = pathlib.Path(home or os.path.expanduser("~/.local/share"), "lull", "outputs")
+        self._file = folder / hashlib.sha256(json.dumps([job, outputs]).encode()).hexdigest()
+        self.items: set[int] = set()
+        """Those that have a record."""
+        # For each file, where each write of an item starts, in ascending order.
+        self._offsets: dict[str, dict[tuple[int, int], int]] = {}
+        with contextlib.suppress(OSError):
+            for line in self._file.read_bytes().splitlines():
+                # A crash may have cut a line short.
+                with contextlib.suppress(ValueError):
+                    self._replay(*json.loads(line))
+        with contextlib.suppress(OSError):
+            for other in folder.iterdir():
+                if other.stat().st_mtime < time.time() - _JOURNAL_SECONDS:
+                    other.unlink()
+
+    def begin_append(self, item: int, write: int, path: str, data: bytes) -> bytes:
+        """Returns the part of `data` that the file still lacks."""
+        size = os.path.getsize(path) if os.path.exists(path) else 0
+        if (offset := self._offsets.get(path, {}).get((item, write), size)) < size:
+            with open(path, "rb") as file:
+                file.seek(offset)
+                if data.startswith(present := file.read(len(data))):
+                    return data[len(present) :]
+        self.record(item, write, path, size)
+        return data
+
+    def record(self, item: int, write: int = 0, path: str = "", offset: int = 0) -> None:
+        self._replay(item, write, path, offset)
+        try:
+            self._file.parent.mkdir(parents=True, exist_ok=True)
+            with self._file.open("a") as file:
+                file.write(f"\n{json.dumps([item, write, path, offset])}")
+        except OSError as error:
+            warn(f"{self._file}: {error.strerror}. Collecting this job again would repeat appends.")
+
+    def _replay(self, item: int, write: int, path: str, offset: int) -> None:
+        self.items.add(item)
+        offsets = self._offsets.setdefault(path, {})
+        offsets.pop((item, write), None)
+        # The file ended here, so what was recorded beyond is gone.
+        while offsets and next(reversed(offsets.values())) >= offset:
+            offsets.popitem()
+        offsets[item, write] = offset

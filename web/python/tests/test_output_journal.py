@@ -1,0 +1,65 @@
+"""Each `collect` is what another process does with the results of a job."""
+
+import os
+
+import pytest
+
+from lull._calls.effects import Effects
+from lull._files.job_outputs import JobOutputs
+
+
+@pytest.fixture
+def log(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("XDG_DATA_HOME", str(tmp_path / "home"))
+    return tmp_path / "log"
+
+
+def collect(count, job="job", is_appended=True, **effects):
+    outputs = JobOutputs({"outputs": ["log"]})
+    for index in range(count):
+        outputs.apply(job, index, Effects(written=[(0, "", b"ab", is_appended)], **effects))
+
+
+def test_collecting_again_appends_only_what_is_new(log):
+    for count in (2, 3, 3):
+        collect(count)
+        assert log.read_text() == "ab" * count
+    collect(1, "another job")
+    collect(3)
+    assert log.read_text() == "ab" * 4
+
+
+@pytest.mark.parametrize(
+    ("left", "restored"),
+    [("", "ababab"), ("aba", "ababab"), ("abab", "ababab"), ("mine", "mineababab")],
+)
+def test_what_a_crash_or_the_user_has_removed_is_appended_again(log, left, restored):
+    collect(3)
+    log.write_text(left)
+    (journal,) = log.parent.glob("home/lull/outputs/*")
+    journal.write_text(journal.read_text() + "\n[3, ")
+    for _ in range(2):
+        collect(3)
+        assert log.read_text() == restored
+
+
+def test_an_item_that_looked_for_its_own_output_can_be_collected_again(log):
+    for _ in range(2):
+        collect(1, is_appended=False, missing=["log"])
+    assert log.read_text() == "ab"
+
+
+def test_the_journal_of_an_expired_job_is_deleted(log):
+    collect(1)
+    (journal,) = log.parent.glob("home/lull/outputs/*")
+    os.utime(journal, (0, 0))
+    collect(1, "another job")
+    assert not journal.exists()
+
+
+def test_outputs_are_written_even_if_the_journal_cannot_be(log):
+    log.with_name("home").touch()
+    with pytest.warns(match="would repeat appends"):
+        collect(2)
+    assert log.read_text() == "abab"
