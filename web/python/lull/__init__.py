@@ -66,6 +66,8 @@ def map(
     args       becomes task.args
     shared     files or folders that the function opens by name: paths, or {name: path}
     outputs    folders or files that the function writes, which come back with its results
+    mirror     gives donors your working folder's path, so that absolute paths work
+    strict     fails an item that would have seen other files here; the default with `outputs`
     packages   paths of wheels that the site does not have
     seed       makes the job's random numbers repeatable
     unpickle   accepts any picklable result; only on your own cores or in a private network
@@ -114,11 +116,11 @@ def _wait(submitted: Job, return_exceptions: bool, progress: bool) -> Results:
         raise
 
 
-def job(id: str, *, outputs: Any = None, unpickle: bool = False) -> Job:
-    """Finds a job that was submitted earlier. Pass the `outputs` and `unpickle` that it had."""
+def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = False) -> Job:
+    """Finds a job that was submitted earlier. Pass the options that it had."""
     found = Job(
         id,
-        outputs=None if outputs is None else JobOutputs({"outputs": outputs}),
+        outputs=None if outputs is None else JobOutputs({"outputs": outputs, "strict": strict}),
         trusts_donors=take_unpickle_option({"unpickle": unpickle}, current_gateway()),
     )
     found.status()

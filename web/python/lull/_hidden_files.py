@@ -20,8 +20,8 @@ _CREDENTIAL = re.compile(
 _NAMES_SHOWN_MAX = 20
 
 
-def skips_hidden_files() -> bool:
-    return _setting() == "skip"
+def skips_hidden_files(default: str) -> bool:
+    return (_setting() or default) == "skip"
 
 
 def screen_hidden_files(folder: str, paths: list[str]) -> list[str]:

@@ -8,13 +8,14 @@ from collections.abc import Iterable, Sized
 from typing import Any
 
 from lull._errors import LullError
+from lull._files.file_rules import FILE_OPTIONS
 from lull._unknown_names import notice_near_misses
 from lull._values.encoder import Encoder
 from lull._values.registry import UnsupportedValue
 
 _TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
 # The gateway refuses all unknown options, but cannot suggest these, which it never sees.
-_CLIENT_OPTIONS = (*_TABLE_OPTIONS, "outputs", "progress", "return_exceptions", "unpickle")
+_CLIENT_OPTIONS = (*_TABLE_OPTIONS, *FILE_OPTIONS, "progress", "return_exceptions", "unpickle")
 
 
 class Inputs:

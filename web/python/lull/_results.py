@@ -33,7 +33,7 @@ class Results(list[Any]):
         if bundle is None:
             raise LullError("Only the process that submitted a function can cross-check it.")
         if self.job.outputs is not None:
-            raise LullError("cross_check() would write the job's outputs a second time.")
+            raise LullError("A job with outputs=, strict= or mirror= has no cross_check().")
         items = self.job.inputs()
         indices = [finished[at] for at in spread(len(finished), count)]
         cases = {index: (items[index], self._original[index]) for index in indices}

@@ -15,14 +15,14 @@ from lull._hidden_files import screen_hidden_files, skips_hidden_files
 _SHARED_FILES_MAX = 100_000
 
 
-def expand_folders(shared: dict[str, Any], with_hidden: bool = True) -> dict[str, Any]:
+def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict[str, Any]:
     """Replaces each folder with the files below it."""
     files: dict[str, Any] = {}
     for name, source in shared.items():
         if isinstance(source, bytes) or not os.path.isdir(source):
             files[name] = source
             continue
-        walk = _files_below(source, "", with_hidden and not skips_hidden_files())
+        walk = _files_below(source, "", not skips_hidden_files(hidden_default))
         found = _within_limit(dict(itertools.islice(walk, _SHARED_FILES_MAX + 1)))
         for path in screen_hidden_files(os.path.abspath(source), list(found)):
             files[posixpath.normpath(posixpath.join(name, path))] = found[path]

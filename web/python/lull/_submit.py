@@ -10,6 +10,7 @@ from typing import Any
 
 from lull._errors import LullError, warn
 from lull._file import File
+from lull._files.file_rules import FileRules, without_file_options
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
@@ -24,13 +25,13 @@ from lull._unpickling import PICKLING_CODE, take_unpickle_option
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
     gateway = current_gateway()
     trusts_donors = take_unpickle_option(options, gateway)
-    outputs = JobOutputs(options) if "outputs" in options else None
+    outputs = JobOutputs(options) if FileRules(options).needs_layout else None
+    options = without_file_options(options)
     items = [] if inputs.description else inputs.items
     is_seeded = options.get("seed") is not None
-    covers = outputs.session.covers if outputs else None
-    bundle = Bundle(function, items, options.get("args"), wheel_names(options), is_seeded, covers)
+    files = outputs.session if outputs else None
+    bundle = Bundle(function, items, options.get("args"), wheel_names(options), is_seeded, files)
     if outputs:
-        del options["outputs"]
         options["shared"] = outputs.shared_files()
         bundle.code += outputs.CODE
     if trusts_donors:

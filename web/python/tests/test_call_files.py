@@ -99,6 +99,23 @@ def test_without_outputs_an_absolute_path_has_only_its_last_name(open_gateway, m
         assert list(pool.map(main.run, checks)) == [False, True]
 
 
+def test_mirror_alone_changes_only_the_paths(open_gateway, main):
+    paths = [os.path.abspath("data/.key"), "../far/c", "run.ini"]
+    pool = lull.Executor(shared=["data", "../far"], mirror=True)
+    with pool, pytest.warns(match="looked for run.ini"):
+        checks = [f"os.path.exists('{path}')" for path in paths]
+        assert list(pool.map(main.run, checks)) == [True, True, False]
+
+
+def test_strict_alone_changes_only_the_errors(open_gateway, main):
+    checks = ["os.getcwd()", "os.path.exists('data/.key')", "open('stray', 'w').close()"]
+    with lull.Executor(shared=["data"], strict=True) as pool:
+        results = pool.map(main.run, checks)
+        assert next(results) != os.getcwd() and next(results)
+        with pytest.raises(lull.LullError, match="writes stray"):
+            next(results)
+
+
 def test_an_output_does_not_travel_as_an_argument(open_gateway, main):
     with lull.Pool(outputs="out") as pool, pytest.raises(lull.LullError, match="do not see"):
         pool.apply(os.path.getsize, [pathlib.Path("out/list")])

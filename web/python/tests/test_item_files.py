@@ -54,6 +54,14 @@ def test_with_outputs_a_difference_fails_the_item(network, main):
     assert first == 1 and "outputs=" in str(stray) and "shared=" in str(unshared)
 
 
+def test_outputs_need_neither_mirror_nor_strict(network, main):
+    items = ["os.getcwd()", "pathlib.Path('out/new').write_text('x')", "os.path.exists('run.ini')"]
+    with pytest.warns(match="looked for run.ini"):
+        cwd, *others = lull.map(main.run, items, outputs=["out"], mirror=False, strict=False)
+    assert cwd != str(pathlib.Path.cwd()) and others == [1, False]
+    assert pathlib.Path("out/new").read_text() == "x"
+
+
 def test_without_outputs_a_difference_is_a_warning(network, main):
     items = ["os.path.exists('nowhere')", "list(os.walk('data'))", "sqlite3.connect('db').close()"]
     with pytest.warns(lull.LullWarning) as caught:
@@ -75,4 +83,4 @@ def test_a_module_finds_its_data_by_its_own_path(network, script, monkeypatch):
     """
     main = script("from reader import fn", {"reader.py": source, "data": "x", "far/away": ""})
     monkeypatch.chdir("far")
-    assert lull.map(main.fn, ["data"], shared=["../data"], outputs=[]) == ["x"]
+    assert lull.map(main.fn, ["data"], shared=["../data"], mirror=True) == ["x"]

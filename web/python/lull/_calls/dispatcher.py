@@ -19,6 +19,7 @@ from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registr
 from lull._calls.options import checked_options
 from lull._calls.upload_meter import UploadMeter
 from lull._errors import ItemError, LullError
+from lull._files.file_rules import without_file_options
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
@@ -51,10 +52,9 @@ class Dispatcher:
         is_daemon: bool = False,
         watches_arguments: bool = False,
     ) -> None:
-        self._options = checked_options(options)
+        self._options = without_file_options(checked_options(options))
         self._is_daemon = is_daemon
-        self._files = FileSession(self._options)
-        self._options.pop("outputs", None)
+        self._files = FileSession(options)
         self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()

@@ -91,8 +91,7 @@ class CallBundle(Bundle):
         self._first, self._settings = first, settings
         self.name = first.name
         self.is_damaged = False
-        covers = settings.files.covers if settings.files.is_strict else None
-        super().__init__("", [], wheels=settings.wheels, is_in_workspace=covers)
+        super().__init__("", [], wheels=settings.wheels, files=settings.files)
         self.decoder = OutcomeDecoder(
             self.objects, self.file_aliases, settings.paths.received, settings.trusts_donors
         )
@@ -144,7 +143,7 @@ class CallBundle(Bundle):
         arguments = f"{self._initializer_number}, _effects, {self._settings.watches_arguments}"
         runner = f'__import__("lull_worker").call_runner({arguments})'
         code = super()._module(job, function)
-        if self._settings.files.is_strict and b"logging" in job.output.getvalue():
+        if self._settings.files.rules.needs_layout and b"logging" in job.output.getvalue():
             code += f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
         return f"{code}{self._filter_code()}run = {runner}\n"
 

@@ -10,8 +10,8 @@ from lull._shared_files import expand_folders, files_by_name
 from lull._unknown_names import unknown_name_message
 
 CALL_OPTIONS = (
-    *("compare", "expiresAt", "limits", "name", "outputs", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "shared", "unpickle"),
+    *("compare", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
+    *("priority", "progress", "purpose", "redundancy", "shared", "strict", "unpickle"),
 )
 # Local workers have no time limit. This is the most that a job allows.
 _CALL_MS_DEFAULT = 24 * 3_600_000

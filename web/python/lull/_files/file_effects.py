@@ -21,7 +21,7 @@ _OUTPUT_NOT_SHARED = (
     "depends on {}, but donors do not see the files in outputs=. "
     "Delete it, or add its folder to shared= too."
 )
-_OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass outputs=[]."
+_OTHER_PATH = "looked for {}, which donors know by another path. For this one, pass mirror=True."
 _OUTDATED = "depends on {}, which changed while it ran. Submit it once that file is final."
 _NOT_AN_OUTPUT = "writes {}, which would stay on the donor. Add it or its folder to outputs=."
 _LINK = "creates the link {}, but donors can return only files and folders."
@@ -69,7 +69,7 @@ def is_outdated(effects: Effects, workspace: Workspace) -> bool:
 def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[str, str]]:
     for path, real in _resolved(effects.missing, workspace):
         if os.path.exists(real):
-            is_known = real in workspace.versions and not workspace.layout
+            is_known = real in workspace.versions and not workspace.rules.mirrors
             yield _why_unseen(real, workspace) or (_OTHER_PATH if is_known else _NOT_SHARED), path
     for path, real in _resolved(effects.read, workspace):
         if workspace.has_changed(real):

@@ -12,19 +12,18 @@ from typing import Any
 
 from lull._calls.effects import Effects
 from lull._files.file_effects import FileEffects, is_outdated
+from lull._files.file_rules import FileRules
 from lull._files.workspace import Workspace
 
 
 class FileSession:
     def __init__(self, options: dict[str, Any]) -> None:
-        # Scripts that predate outputs= must keep running, so they only get warnings.
-        self.is_strict = "outputs" in options
+        self.rules = rules = FileRules(options)
+        self.is_strict = rules.is_strict
         self._is_checked = options.get("redundancy", 1) != 1
         # Output such as an object's address would make their donors disagree.
-        self.has_effects = self.is_strict or not self._is_checked
-        self.workspace = Workspace(
-            options.get("shared", ()), options.get("outputs", ()), self.is_strict
-        )
+        self.has_effects = rules.needs_layout or not self._is_checked
+        self.workspace = Workspace(options.get("shared", ()), options.get("outputs", ()), rules)
         self.effects = FileEffects(self.is_strict)
         self._needs_scan = False
         if self.is_strict and self.workspace.files:

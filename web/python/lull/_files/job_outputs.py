@@ -20,7 +20,7 @@ class JobOutputs:
 
     def __init__(self, options: dict[str, Any]) -> None:
         if "reduce" in options:
-            raise LullError("A job with outputs cannot have a reduce step.")
+            raise LullError("A job with outputs=, strict= or mirror= cannot have a reduce step.")
         self.session = FileSession(options)
         self._is_submitter = False
         self._written: set[int] = set()

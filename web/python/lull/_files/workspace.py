@@ -8,46 +8,49 @@ import pathlib
 from typing import Any
 
 from lull._errors import LullError
+from lull._files.file_rules import FileRules
 from lull._files.paths import is_within
 from lull._shared_files import expand_folders, files_by_name
 
 
 class Workspace:
-    """If it `is_strict`, hidden files are left out and files are read only to be sent."""
-
-    def __init__(self, shared: Any, outputs: Any, is_strict: bool) -> None:
-        self.cwd = os.getcwd()
+    def __init__(self, shared: Any, outputs: Any, rules: FileRules) -> None:
+        self.cwd, self.rules = os.getcwd(), rules
         self._roots = {
             name: source if isinstance(source, bytes) else os.path.abspath(source)
-            for name, source in _shared_roots(shared, is_strict).items()
+            for name, source in _shared_roots(shared, rules.mirrors).items()
         }
         self._given_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
         self.outputs = [os.path.realpath(path) for path in self._given_outputs]
-        # Files that the user has given other names are known only by those.
-        self._places: dict[str, Any] = {} if isinstance(shared, dict) else self._roots
+        # Files that have other names on donors are known only by those.
+        self._places: dict[str, Any] = {
+            name: path
+            for name, path in self._roots.items()
+            if not isinstance(shared, dict) and (rules.mirrors or self._is_in_place(name, path))
+        }
         for source in self._roots.values():
             if not isinstance(source, bytes):
                 # A mistyped path raises here. Scans skip what has vanished since.
                 os.stat(source)
-        self._scan(is_strict)
+        self._scan()
 
     def rescanned(self) -> Workspace:
         """Keeps the working folder, as a local worker does."""
         later = copy.copy(self)
-        later._scan(is_strict=True)
+        later._scan()
         return later
 
-    def _scan(self, is_strict: bool) -> None:
+    def _scan(self) -> None:
         self.files: dict[str, Any] = {}
         self.versions: dict[str, tuple[int, ...]] = {}
         """By the real path of each shared file."""
         for name, source in self._roots.items():
-            self._add(name, source, is_strict)
+            self._add(name, source)
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self.folders = {self.resolve(folder) for folder in self._folders}
-        self._watched_roots = [self.resolve(top) for top in self._places.values() if is_strict]
-        self.layout = self._layout() if is_strict else {}
+        self._real_roots = [self.resolve(top) for top in self._places.values()]
+        self.layout = self._layout() if self.rules.needs_layout else {}
         """The arguments of `lull_worker.record_effects`."""
 
     def describe(self) -> str:
@@ -67,7 +70,8 @@ class Workspace:
 
     def would_include(self, path: str) -> bool:
         """Whether donors would see this existing path after another scan."""
-        tops = [*self._watched_roots, *(self.outputs if os.path.isdir(path) else ())]
+        roots = self._real_roots if self.rules.is_strict else ()
+        tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
         rests = [path.removeprefix(top.rstrip(os.sep)) for top in tops if is_within(path, top)]
         return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
 
@@ -76,30 +80,27 @@ class Workspace:
             "folders": [self._on_donors(path) for path in self._folders],
             "outputs": [self._on_donors(path) for path in self._given_outputs],
         }
-        if os.name == "nt":
-            return layout
-        elsewhere = [
-            (name, path)
-            for name, path in self._places.items()
-            if pathlib.Path(self.cwd, name) != pathlib.Path(path)
-        ]
-        return {**layout, "cwd": self.cwd, "moves": elsewhere}
+        moves = [place for place in self._places.items() if not self._is_in_place(*place)]
+        return {**layout, "cwd": self.cwd, "moves": moves} if self.rules.mirrors else layout
+
+    def _is_in_place(self, name: str, path: Any) -> bool:
+        return pathlib.Path(self.cwd, name) == pathlib.Path(path)
 
     def _on_donors(self, path: Any) -> str:
         absolute = pathlib.Path(os.path.abspath(path))
-        is_relative = os.name == "nt" and absolute.drive == pathlib.Path(self.cwd).drive
+        is_relative = not self.rules.mirrors and absolute.drive == pathlib.Path(self.cwd).drive
         return (
             pathlib.Path(os.path.relpath(absolute, self.cwd)) if is_relative else absolute
         ).as_posix()
 
-    def _add(self, root: str, source: Any, is_strict: bool) -> None:
-        for name, file in expand_folders({root: source}, with_hidden=not is_strict).items():
+    def _add(self, root: str, source: Any) -> None:
+        for name, file in expand_folders({root: source}, self.rules.hidden_default).items():
             if not isinstance(file, bytes):
                 try:
                     self.versions[self.resolve(file)] = _version_of(file)
                 except FileNotFoundError:
                     continue
-                file = file if is_strict else pathlib.Path(file).read_bytes()
+                file = file if self.rules.is_strict else pathlib.Path(file).read_bytes()
             self.files[name] = file
 
 
@@ -114,9 +115,9 @@ def _as_paths(paths: Any) -> list[Any]:
     return [paths] if isinstance(paths, (str, os.PathLike)) else list(paths)
 
 
-def _shared_roots(shared: Any, is_strict: bool) -> dict[str, Any]:
+def _shared_roots(shared: Any, mirrors: bool) -> dict[str, Any]:
     """By the name under which each travels, which is always below the working folder."""
-    if isinstance(shared, dict) or not is_strict or os.name == "nt":
+    if isinstance(shared, dict) or not mirrors:
         return files_by_name(shared)
     roots = {}
     for at, path in enumerate(_as_paths(shared)):

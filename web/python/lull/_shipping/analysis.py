@@ -83,7 +83,7 @@ class Usage:
         for name in sorted(self.called & _PROCESS_STATE):
             yield f"calls {name}(), but donors have other arguments, variables and folders"
         if "getcwd" in self.called and not mirrors_folders:
-            yield "calls getcwd(), but donors have another working folder. Pass outputs=[]"
+            yield "calls getcwd(), but donors have another working folder. Pass mirror=True"
         for name in sorted(self.attributes & _FILE_TIMES):
             yield f"reads {name}, but files on donors have other times"
         if "current_process" in self.called:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import base64
 import decimal
 import inspect
-import os
-import pathlib
 import random
 import sys
 from collections.abc import Sequence
@@ -14,6 +12,7 @@ from typing import Any, Callable
 
 from lull._cross_check import LocalRun, run_of_module
 from lull._errors import LullError, warn
+from lull._files.file_session import FileSession
 from lull._modules import is_own_module
 from lull._revision import revision_check
 from lull._shipping.analysis import imported_modules
@@ -37,7 +36,7 @@ _generator_uses: dict[int, tuple[Any, int]] = {}
 class Bundle:
     """`function` may also be the text of a module. `seeded` says that the job has a seed.
 
-    `is_in_workspace` is given if donors mirror the user's folders.
+    A path that `files` covers travels without its file.
     """
 
     def __init__(
@@ -47,9 +46,9 @@ class Bundle:
         args: Any = None,
         wheels: Sequence[str] = (),
         seeded: bool = False,
-        is_in_workspace: Callable[[pathlib.Path], bool] | None = None,
+        files: FileSession | None = None,
     ) -> None:
-        self._is_in_workspace = is_in_workspace or (lambda _: False)
+        self._is_in_workspace = files.covers if files else lambda _: False
         self._filters = export_filters()
         self._revision_check = ""
         self.local_wheels: dict[tuple[str, ...], dict[str, bytes]] = {}
@@ -57,7 +56,7 @@ class Bundle:
         reimported: dict[int, Variable] = {}
         while True:
             job = JobPickler(wheels, reimported)
-            job.namespaces.mirrors_folders = is_in_workspace is not None and os.name != "nt"
+            job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
             try:
                 self._pickle(job, function, items, args)
                 break

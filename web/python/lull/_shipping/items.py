@@ -112,7 +112,9 @@ def _reduce_path(value: Any) -> Reduced | None:
         return None
     path = pathlib.Path(value)
     if path.is_dir():
-        raise UnsupportedValue("is a folder, but only files are sent (use shared= with outputs=)")
+        raise UnsupportedValue(
+            "is a folder, but only files are sent (use shared= with strict=True)"
+        )
     if type(value) is not type(path):
         warn(f"Each {type(value).__name__} in the input arrives as a pathlib.Path.")
     if not path.exists():

@@ -1,0 +1,24 @@
+"""The options that say how a job treats the user's files. Each switches one thing."""
+
+from __future__ import annotations
+
+import os
+from typing import Any
+
+FILE_OPTIONS = ("mirror", "outputs", "strict")
+
+
+class FileRules:
+    def __init__(self, options: dict[str, Any]) -> None:
+        # Existing scripts may depend on each of these defaults, with outputs= and without.
+        has_outputs = "outputs" in options
+        self.hidden_default = "skip" if has_outputs else "send"
+        self.mirrors = bool(options.get("mirror", has_outputs)) and os.name != "nt"
+        """Donors have the user's working folder, and the files at their absolute paths."""
+        self.is_strict = bool(options.get("strict", has_outputs))
+        """A call sees the files as a local process would, or fails."""
+        self.needs_layout = has_outputs or self.mirrors or self.is_strict
+
+
+def without_file_options(options: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in options.items() if name not in FILE_OPTIONS}
