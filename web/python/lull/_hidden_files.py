@@ -1,7 +1,4 @@
-"""Shared folders include their hidden files, which released programs may read, but never silently.
-
-web/terminal/submission/hidden-files.ts has the same rule.
-"""
+"""Tells the user about the hidden files and links of a shared folder."""
 
 from __future__ import annotations
 
@@ -38,6 +35,11 @@ def screen_hidden_files(folder: str, paths: list[str]) -> list[str]:
             "To leave them out, set LULL_HIDDEN_FILES=skip."
         )
     return paths
+
+
+def report_links(folder: str, links: list[str]) -> None:
+    if links:
+        _warn_once(f"the links in {folder} are left out: {_list_of(links)}. To share one, name it.")
 
 
 def _setting() -> str:

@@ -1,4 +1,4 @@
-"""Names the files that a job shares."""
+"""Names the files that a job shares, by the same rule as web/node/shared-files.ts."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import posixpath
 from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._errors import LullError, warn
-from lull._hidden_files import screen_hidden_files, skips_hidden_files
+from lull._errors import LullError
+from lull._hidden_files import report_links, screen_hidden_files, skips_hidden_files
 
 _SHARED_FILES_MAX = 100_000
 
@@ -24,8 +24,11 @@ def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict
             continue
         walk = _files_below(source, "", not skips_hidden_files(hidden_default))
         found = _within_limit(dict(itertools.islice(walk, _SHARED_FILES_MAX + 1)))
-        for path in screen_hidden_files(os.path.abspath(source), list(found)):
-            files[posixpath.normpath(posixpath.join(name, path))] = found[path]
+        folder = os.path.abspath(source)
+        # A link may lead out of the folder.
+        report_links(folder, [path for path in found if found[path].is_symlink()])
+        for path in screen_hidden_files(folder, [p for p in found if not found[p].is_symlink()]):
+            files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
     return _within_limit(files)
 
 
@@ -35,22 +38,23 @@ def _within_limit(files: dict[str, Any]) -> dict[str, Any]:
     return files
 
 
-def _files_below(folder: str, name: str, with_hidden: bool) -> Iterator[tuple[str, str]]:
-    """Skips links, as the command line does: they may lead out of the folder."""
+def _files_below(
+    folder: str, name: str, with_hidden: bool
+) -> Iterator[tuple[str, os.DirEntry[str]]]:
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
         if entry.name.startswith(".") and not with_hidden:
             continue
         path = posixpath.join(name, entry.name)
         if entry.is_dir(follow_symlinks=False):
             yield from _files_below(entry.path, path, with_hidden)
-        elif entry.is_file(follow_symlinks=False):
-            yield path, entry.path
-        elif entry.is_symlink():
-            warn(f"The links in {folder} are not shared. To share one, name it in shared=.")
+        elif entry.is_symlink() or entry.is_file():
+            yield path, entry
 
 
 def _shared_name(path: pathlib.Path) -> str:
-    return path.name if path.is_absolute() else path.as_posix()
+    name = posixpath.normpath(path.as_posix())
+    is_outside = path.is_absolute() or name.split("/")[0] == ".."
+    return os.path.basename(os.path.abspath(path)) if is_outside else name
 
 
 def files_by_name(
@@ -62,5 +66,5 @@ def files_by_name(
     for file in [files] if isinstance(files, (str, os.PathLike)) else files:
         path = pathlib.Path(file)
         if named.setdefault(name_of(path), path) != path:
-            raise LullError(f"Two files are called {name_of(path)}. Pass {{name: path}} instead.")
+            raise LullError(f"Two shared files are named {name_of(path)}. Pass {{name: path}}.")
     return named

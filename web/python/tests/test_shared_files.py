@@ -1,9 +1,15 @@
 import io
+import json
+import pathlib
 import sys
 
+import dask
+import joblib
 import pytest
 
+import lull
 from lull import LullError, _shared_files
+from lull._calls.effects import WORKSPACE_FILE
 from lull._request_body import job_with_files
 from lull._shared_files import expand_folders
 from lull._typed_json import Attachments
@@ -12,16 +18,9 @@ from lull._typed_json import Attachments
 @pytest.fixture
 def folder(tmp_path):
     (tmp_path / "data/inner").mkdir(parents=True)
-    for name in ("data/b", "data/inner/a", "secret"):
+    for name in ("data/b", "data/inner/a"):
         (tmp_path / name).write_text(name)
-    (tmp_path / "data/link").symlink_to(tmp_path / "secret")
     return tmp_path / "data"
-
-
-def test_a_folder_is_expanded_without_its_links(folder):
-    with pytest.warns(match="links in .*data are not shared"):
-        assert list(expand_folders({"d": folder, "x": b""})) == ["d/b", "d/inner/a", "x"]
-        assert list(expand_folders({".": folder})) == ["b", "inner/a"]
 
 
 def test_too_many_files_are_refused(folder, monkeypatch):
@@ -42,35 +41,68 @@ class Terminal(io.StringIO):
         return True
 
 
-EVERYTHING = [".env", ".git/HEAD", ".git/config", "a/.zarray", "b"]
+def in_pool(kind, **options):
+    with kind(**options) as pool:
+        list(pool.map(abs, [0]))
 
 
-@pytest.mark.parametrize(
-    ("setting", "answer", "sent", "named"),
-    [
-        ("", None, EVERYTHING, ".env, .git/, a/.zarray"),
-        ("", "y\n", EVERYTHING, ".env, .git/, a/.zarray"),
-        ("", "\n", ["a/.zarray", "b"], "a/.zarray"),
-        ("send", "n\n", EVERYTHING, ".env, .git/, a/.zarray"),
-        ("skip", "y\n", ["b"], None),
-    ],
+def in_joblib(**options):
+    with joblib.parallel_config("lull", **options):
+        joblib.Parallel(2)([joblib.delayed(abs)(0)])
+
+
+# web/node/testing/shared-folder-cases.ts explains the fields.
+TABLE = json.loads(
+    (pathlib.Path(__file__).parents[2] / "node/testing/shared-folder-cases.json").read_text()
 )
-def test_hidden_files_are_never_sent_silently(tmp_path, monkeypatch, setting, answer, sent, named):
-    folder = tmp_path / ".data"
-    for name in EVERYTHING:
-        (folder / name).parent.mkdir(exist_ok=True)
-        (folder / name).touch()
-    monkeypatch.setenv("LULL_HIDDEN_FILES", setting)
-    monkeypatch.setattr(sys, "stdin", Terminal(answer) if answer else io.StringIO())
-    monkeypatch.setattr(sys, "stderr", stderr := Terminal())
-    for _ in range(2):
-        assert list(expand_folders({".": folder, ".own": folder / ".env"})) == [*sent, ".own"]
-    text = stderr.getvalue()
-    assert text.count("credentials: .env, .git/. Send") == (1 if answer and not setting else 0)
-    assert text.count(f"{folder}: {named}. To leave them out") == 1 if named else text == ""
+ENTRY_POINTS = {
+    "map": ("sendsHidden", lambda **o: lull.map(abs, [0], **o)),
+    "submit": ("sendsHidden", lambda **o: lull.submit(abs, [0], **o)),
+    "run": ("sendsHidden", lambda **o: lull.run("cat", [0], **o)),
+    "host": ("sendsHidden", lambda **o: lull.host("", **o)),
+    "Executor": ("sendsHidden", lambda **o: in_pool(lull.Executor, **o)),
+    "joblib": ("sendsHidden", in_joblib),
+    "Dask": ("sendsHidden", lambda **o: dask.delayed(abs)(0).compute(scheduler="lull", **o)),
+    "Pool": ("mirrors", lambda **o: in_pool(lull.Pool, **o)),
+    "map with outputs": ("mirrors", lambda **o: lull.map(abs, [0], outputs=[], **o)),
+}
 
 
-def test_a_misspelt_setting_is_refused(folder, monkeypatch):
-    monkeypatch.setenv("LULL_HIDDEN_FILES", "skp")
-    with pytest.raises(LullError, match='"send" or "skip"'):
-        expand_folders({"d": folder})
+class Sent(Exception):
+    """Ends a submission with the paths in its request."""
+
+
+def intercept(fields, attached=()):
+    raise Sent(sorted({*fields["shared"], *attached} - {WORKSPACE_FILE}))
+
+
+def lay_out(folder):
+    for path in TABLE["files"]:
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_text(path)
+    for path, target in TABLE["links"].items():
+        (folder / path).symlink_to(target)
+    return folder
+
+
+@pytest.mark.parametrize(("trait", "submit"), ENTRY_POINTS.values(), ids=ENTRY_POINTS)
+def test_the_cases_that_every_client_passes(manual, tmp_path, monkeypatch, trait, submit):
+    monkeypatch.setattr(lull._submit, "post_fields", lambda _, path, *body: intercept(*body))
+    monkeypatch.setattr(lull._app, "dump_fields", intercept)
+    for case in TABLE["cases"]:
+        if case.get("if", trait) != trait or case.get("unless") == trait:
+            continue
+        monkeypatch.chdir(lay_out(tmp_path / case["name"]) / case.get("cwd", ""))
+        monkeypatch.setenv("LULL_HIDDEN_FILES", case.get("setting", ""))
+        monkeypatch.setattr(sys, "stdin", Terminal(case["answer"]) if "answer" in case else None)
+        monkeypatch.setattr(sys, "stderr", stderr := Terminal())
+        # The second submission neither asks nor warns again.
+        for _ in range(2):
+            with pytest.raises(
+                Sent if "sent" in case else LullError, match=case.get("error")
+            ) as end:
+                submit(shared=case["shared"])
+            assert "error" in case or end.value.args[0] == case["sent"], case["name"]
+        said = [text for text in stderr.getvalue().split("lull: ") if str(tmp_path) in text]
+        assert len(said) == len(parts := case.get("says", [])), case["name"]
+        assert all(part in text for part, text in zip(parts, said)), case["name"]

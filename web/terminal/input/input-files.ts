@@ -1,19 +1,11 @@
 // Opens a job's input files. They are read from disk during the upload, so they may be larger than
 // memory.
-import { createReadStream, openAsBlob } from 'node:fs';
-import {
-  access,
-  constants,
-  mkdtemp,
-  readdir,
-  readFile,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { lookup as mediaTypeOf } from 'mrmime';
+import { blobOf } from '../../node/shared-files.ts';
 import { NotTextError, textIn } from '../../text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
 
@@ -54,29 +46,6 @@ export class InputFiles {
     if (this.#spoolFolder !== undefined)
       await rm(await this.#spoolFolder, { recursive: true, force: true });
   }
-}
-
-async function blobOf(path: string): Promise<Blob> {
-  // openAsBlob does not say why a file cannot be read.
-  await access(path, constants.R_OK);
-  const [blob, { size }] = await Promise.all([openAsBlob(path), stat(path)]);
-  // Some versions of Node count a file's size in 32 bits.
-  if (blob.size !== size)
-    throw new UsageError(
-      `${path} is too large: this version of Node reads only files below 4 GiB.`,
-    );
-  return blob;
-}
-
-/** All files under a folder, or the path itself if it is a file. @throws UsageError */
-export async function listFilesUnder(path: string): Promise<string[]> {
-  const found = await stat(path).catch((error: unknown) => throwReadError(error, path));
-  if (!found.isDirectory()) return [path];
-  const entries = await readdir(path, { recursive: true, withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .toSorted();
 }
 
 export const pathExists = (path: string): Promise<boolean> =>

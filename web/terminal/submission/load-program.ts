@@ -1,7 +1,7 @@
 // Loads a job's program (a module with its imports, a Python file, or a command line with its
 // executables) and its shared files.
 import { readFile } from 'node:fs/promises';
-import { basename, delimiter, join, relative, resolve, sep } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import {
   defaultRuntime,
   descriptorOf,
@@ -11,8 +11,6 @@ import {
   type Runtime,
   type SourceRuntime,
 } from '../../api/runtimes.ts';
-import { forEachConcurrently } from '../../kernel/lib/async/for-each-concurrently.ts';
-import { sharedFilesMax } from '../../kernel/limits.ts';
 import { commandError } from '../../values/wasi/command-line-check.ts';
 import {
   CommandLineError,
@@ -22,18 +20,10 @@ import {
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
-import { screenHiddenFiles, type SharingContext } from './hidden-files.ts';
+import { openSharedFiles, type SharingTerminal } from './shared-flag.ts';
 import type { Workspace } from './python-outputs.ts';
 import { pythonImportsOf } from './python-job-dependencies.ts';
-import {
-  throwReadError,
-  listFilesUnder,
-  pathExists,
-  readTextFile,
-  type InputFiles,
-} from '../input/input-files.ts';
-
-const concurrentOpensMax = 32;
+import { throwReadError, pathExists, readTextFile, type InputFiles } from '../input/input-files.ts';
 
 export interface JobProgram {
   readonly runtime: Runtime;
@@ -61,14 +51,11 @@ export async function loadProgram(
     readonly workspace?: Workspace | undefined;
   },
   files: InputFiles,
-  context: SharingContext,
+  context: SharingTerminal,
   isApp = false,
 ): Promise<JobProgram> {
   const { workspace } = command;
-  const shared = await openSharedFiles(
-    workspace ? Object.entries(workspace.files) : await listSharedFiles(command.shared, context),
-    files,
-  );
+  const shared = await openSharedFiles(command.shared, workspace?.files, files, context);
   const runtime = command.kind === 'run' ? 'wasi' : (runtimeOfFile(command.code) ?? defaultRuntime);
   if (command.packages.length > 0 && !takesOption(runtime, 'packages'))
     throw new UsageError(
@@ -166,58 +153,6 @@ const pythonStackMapper = (file: string): StackMapper => ({
 
 export const loadModule = async (file: string): Promise<BundledModule> =>
   bundleModule(file, await readTextFile(file));
-
-/**
- * Files keep their paths relative to the working folder, so that a program finds them as it does
- * locally.
- */
-async function listSharedFiles(
-  raw: readonly string[],
-  context: SharingContext,
-): Promise<[name: string, file: string][]> {
-  const sources = new Map<string, string>();
-  for (const text of raw) {
-    const [, path = text, as] = (await pathExists(text)) ? [] : (/^(.*)=([^=]+)$/.exec(text) ?? []);
-    const own = relative('', path);
-    const name =
-      as ??
-      (own === '' || own.startsWith('..') || resolve(own) === own ? basename(resolve(path)) : own);
-    const found = new Map(
-      (await listFilesUnder(path)).map((file) => [withSlashes(relative(path, file)), file]),
-    );
-    for (const inner of await screenHiddenFiles(path, [...found.keys()], context)) {
-      const file = found.get(inner)!;
-      const under = withSlashes(join(name, inner));
-      if (sources.has(under))
-        throw new UsageError(
-          `Two shared files are named ${under}. Rename one with --shared ${file}=other.`,
-        );
-      sources.set(under, file);
-    }
-  }
-  if (sources.size > sharedFilesMax)
-    throw new UsageError(
-      `A job may share at most ${sharedFilesMax} files; this one has ${sources.size}.`,
-    );
-  return [...sources];
-}
-
-const withSlashes = (path: string) => path.split(sep).join('/');
-
-async function openSharedFiles(
-  sources: readonly [name: string, file: string][],
-  files: InputFiles,
-): Promise<Record<string, File>> {
-  const shared: [string, File][] = [];
-  await forEachConcurrently(
-    [...sources.entries()],
-    concurrentOpensMax,
-    async ([index, [name, file]]) => {
-      shared[index] = [name, await files.add(file)];
-    },
-  );
-  return Object.fromEntries(shared);
-}
 
 /**
  * Finds the programs of a command line as a shell would, with or without .wasm, unless --program

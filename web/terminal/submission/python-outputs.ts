@@ -12,6 +12,7 @@ import {
   PythonRefusal,
   type PythonSession,
 } from './local-python.ts';
+import { parseSharedFlag } from './shared-flag.ts';
 
 /** Those of `lull.map`. */
 interface FileOptions {
@@ -41,9 +42,11 @@ export class PythonOutputs {
     files: InputFiles,
     context: CommandContext,
   ): Promise<PythonOutputs> {
+    const roots = await Promise.all((options.shared ?? []).map(parseSharedFlag));
+    const shared = roots.flatMap(([path, name]) => (name === undefined ? [path] : []));
     const python = await (await LocalPython.require('--outputs', files, context)).start();
     try {
-      await python.request({ command: 'open-outputs', options });
+      await python.request({ command: 'open-outputs', options: { ...options, shared } });
       return new PythonOutputs(python, files);
     } catch (error) {
       await python.close();

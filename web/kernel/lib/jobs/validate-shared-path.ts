@@ -10,3 +10,6 @@ export const isSharedPath = (path: string): boolean =>
   path.split('/').every((part) => part !== '' && part !== '.' && part !== '..' && isPlain(part));
 
 const isPlain = (part: string) => !/[\\\p{Cc}]/u.test(part);
+
+/** Whether the file, or a folder on the way to it, starts with a dot. */
+export const isHiddenPath = (path: string): boolean => `/${path}`.includes('/.');
