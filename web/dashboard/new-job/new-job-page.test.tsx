@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
+import { casesFor, table } from '../../node/testing/shared-folder-cases.ts';
 import { templates } from '../../samples/templates.ts';
 import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
@@ -260,4 +261,41 @@ test('a draft comes back from Undo, from its file and from its link', async () =
   followLink(await navigator.clipboard.readText());
   await page.shows('Read its code before you run it');
   await page.holds(mine);
+});
+
+/** As a browser's folder picker gives it. */
+const fileAt = (path: string) =>
+  Object.defineProperty(new File([path], path.split('/').at(-1)!), 'webkitRelativePath', {
+    value: path,
+  });
+
+// The form has no settings or names, and takes one folder at a time.
+const folderCases = casesFor().flatMap(({ name, shared, setting, sent }) => {
+  const [folder] =
+    Array.isArray(shared) && setting === undefined && shared.length === 1 ? shared : [];
+  const paths = table.files.filter((path) => path.startsWith(`${folder}/`));
+  const hasLinks = Object.keys(table.links).some((path) => path.startsWith(`${folder}/`));
+  return paths.length > 0 && !hasLinks ? [{ name, paths, sent }] : [];
+});
+
+test.each(folderCases)('as in every client, $name', async ({ paths, sent }) => {
+  const { page } = await openForm('Folder');
+  await page.fillAll({ 'Input type': 'json', Input: '[1]' });
+  await page.chooseFiles('Shared folder', ...paths.toReversed().map(fileAt));
+  await page.shows(sent![0]!);
+  expect((await submit(page)).manifest).toMatchObject({ shared: sent!.map((path) => ({ path })) });
+});
+
+test('a large folder is summarised, tried and packed', async () => {
+  const { page } = await openForm('Large');
+  await page.fillAll({ 'Input type': 'json', Input: '[111]' });
+  const files = Array.from({ length: 600 }, (_, n) => fileAt(`data/${n}.txt`));
+  await page.chooseFiles('Shared folder', ...files);
+  await page.shows('600 files');
+  await page.stopsShowing('data/599.txt');
+  await page.click('Try on three items here');
+  await page.part('region', 'Trial run').shows('#0 111');
+  expect((await submit(page)).manifest).toMatchObject({
+    shared: [{ role: 'listing' }, { role: 'pack' }],
+  });
 });

@@ -72,10 +72,10 @@ export const withFiles = (
 /** null if all files can be uploaded. */
 export function filesError(files: readonly DraftFile[]): string | null {
   if (files.some(({ role }) => role === 'listing'))
-    return 'The shared files of this job were packed, and cannot be copied. Remove their listing and choose them again, or use the command line.';
+    return 'The shared files of this job were packed, and cannot be copied. Remove their listing and choose them again.';
   const missing = files.filter(({ from }) => from === null).map(({ path }) => path);
   if (missing.length > 0)
-    return `Choose ${missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
+    return `Choose ${missing.length > 5 ? `the ${missing.length} files` : missing.join(', ')} again: a saved job holds the names of files, not their contents.`;
   const bad = files.find(({ problem }) => problem !== undefined);
   return bad === undefined ? null : `${bad.path} ${bad.problem}`;
 }

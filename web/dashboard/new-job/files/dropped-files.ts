@@ -1,9 +1,17 @@
 // Collects dropped or chosen files with their relative paths.
-import { sharedObjectsMax } from '../../../kernel/limits.ts';
+import { isHiddenPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
+import { sharedFilesMax } from '../../../kernel/limits.ts';
 import type { PickedFile } from './picked-file.ts';
 
+/** Leaves out the hidden files inside a chosen folder. */
 export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
-  [...files].map((file) => ({ path: file.webkitRelativePath || file.name, file }));
+  [...files]
+    .map((file) => ({ path: file.webkitRelativePath || file.name, file }))
+    .filter(({ path }) => !isHiddenPath(path.replace(/^[^/]*/, '')));
+
+/** Hidden files, caches and folder metadata, which are neither code nor input. */
+export const isSystemPath = (path: string): boolean =>
+  isHiddenPath(path) || /(^|\/)(__pycache__|node_modules|Thumbs\.db|desktop\.ini)(\/|$)/.test(path);
 
 /**
  * Must be called during the drop event, after which the browser clears the data.
@@ -11,7 +19,7 @@ export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
  */
 export async function droppedFiles(
   { items, files }: DataTransfer,
-  filesMax = sharedObjectsMax,
+  filesMax = sharedFilesMax,
 ): Promise<PickedFile[]> {
   const plain = chosenFiles(files);
   const entries = [...items]
@@ -33,6 +41,7 @@ async function collect(
   found: PickedFile[],
   filesMax: number,
 ): Promise<void> {
+  if (isSystemPath(entry.name)) return;
   if (isFile(entry)) {
     if (found.length === filesMax)
       throw new Error(
@@ -40,7 +49,7 @@ async function collect(
       );
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject));
     found.push({ path: entry.fullPath.slice(1), file });
-  } else if (isDirectory(entry) && !/^(?:\.|node_modules$|__pycache__$)/.test(entry.name)) {
+  } else if (isDirectory(entry)) {
     const reader = entry.createReader();
     // `readEntries` returns at most 100 entries per call.
     for (;;) {

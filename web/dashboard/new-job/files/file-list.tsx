@@ -1,8 +1,10 @@
-import { useRef, type ReactNode } from 'react';
-import { bytes } from '../../../text/format.ts';
+import { useRef, useState, type ReactNode } from 'react';
+import { bytes, plural } from '../../../text/format.ts';
 import type { DraftFile } from './draft-files.ts';
 import { chosenFiles } from './dropped-files.ts';
 import type { PickedFile } from './picked-file.ts';
+
+const rowsAtFirst = 10;
 
 export function FileList({
   files,
@@ -11,11 +13,12 @@ export function FileList({
 }: {
   files: readonly DraftFile[];
   about: (file: DraftFile) => ReactNode;
-  onRemove: (file: DraftFile) => void;
+  onRemove: (files: readonly DraftFile[]) => void;
 }) {
+  const [shown, setShown] = useState(rowsAtFirst);
   return (
     <ul className="file-list">
-      {files.map((file) => {
+      {files.slice(0, shown).map((file) => {
         const name = file.role === 'package' ? formatPackageName(file.path) : file.path;
         return (
           <li key={`${file.role} ${file.path}`}>
@@ -29,7 +32,7 @@ export function FileList({
               type="button"
               className="btn ghost small"
               aria-label={`Remove ${name}`}
-              onClick={() => onRemove(file)}
+              onClick={() => onRemove([file])}
             >
               Remove
             </button>
@@ -37,6 +40,22 @@ export function FileList({
           </li>
         );
       })}
+      {files.length > rowsAtFirst && (
+        <li>
+          <span className="mute sm">
+            {plural(files.length, 'file')} ·{' '}
+            {bytes(files.reduce((sum, file) => sum + file.bytes, 0))}{' '}
+            {files.length > shown && (
+              <button type="button" className="link" onClick={() => setShown(shown + 100)}>
+                Show more
+              </button>
+            )}
+          </span>
+          <button type="button" className="btn ghost small" onClick={() => onRemove(files)}>
+            Remove all
+          </button>
+        </li>
+      )}
     </ul>
   );
 }
@@ -44,17 +63,19 @@ export function FileList({
 /** A wheel's file name starts with the package's name and version. */
 const formatPackageName = (path: string) => path.split('-', 2).join(' ');
 
-/** A button that opens a picker for any number of files. */
+/** A button that opens a picker for any number of files, or for a folder. */
 export function ChooseFiles({
   words,
   label,
   accept,
+  folder = false,
   wrong = false,
   onFiles,
 }: {
   words: string;
   label: string;
   accept?: string;
+  folder?: boolean;
   /** Marks the button as invalid, so that a failed submit focuses it. */
   wrong?: boolean;
   onFiles: (files: readonly PickedFile[]) => void;
@@ -77,6 +98,7 @@ export function ChooseFiles({
         hidden
         aria-label={label}
         {...(accept !== undefined && { accept })}
+        {...(folder && { webkitdirectory: '' })}
         onChange={({ currentTarget }) => {
           const chosen = chosenFiles(currentTarget.files ?? []);
           // Reset, so that the same file can be chosen again.

@@ -4,6 +4,7 @@ import { textIn } from '../../../text/split-lines.ts';
 import { inputFromFiles } from '../input/input-from-files.ts';
 import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from './draft-files.ts';
+import { isSystemPath } from './dropped-files.ts';
 import { isUntouched } from '../input/input-draft.ts';
 import { codeOfNotebook } from './notebook-to-python.ts';
 import { hasDefaultExport, pythonError } from '../draft/code-validation.ts';
@@ -20,26 +21,23 @@ const isPython = ({ path }: PickedFile) => runtimeOfFile(path) === 'python';
 const isNotebook = ({ path }: PickedFile) => /\.ipynb$/i.test(path);
 const isProgram = ({ path }: PickedFile) => /\.wasm$/i.test(path);
 const isWheel = ({ path }: PickedFile) => /\.whl$/i.test(path);
-/** Hidden files, caches and folder metadata. */
-const isSystemFile = ({ path }: PickedFile) =>
-  /(?:^|\/)(?:\.|__pycache__\/|node_modules\/|Thumbs\.db$)/.test(path);
 
 /** @throws Error with a user-facing message if the files cannot be used */
 export async function importFiles(
   draft: Draft,
   chosen: readonly PickedFile[],
 ): Promise<ImportedFiles> {
-  const picked = withoutRoot(chosen.filter((each) => !isSystemFile(each)));
+  const picked = withoutRoot(chosen.filter(({ path }) => !isSystemPath(path)));
   if (picked.length === 0) throw new Error('The selection contains no usable files.');
   const code = await codeIn(picked);
-  const rest = picked.filter((each) => !code.used.includes(each));
+  const rest = without(picked, code.used);
   const roleOf = (each: PickedFile) =>
     isProgram(each) && code.runtime === null ? 'program' : isWheel(each) ? 'package' : 'data';
   const input =
     code.runtime !== null || rest.some((each) => roleOf(each) === 'program')
       ? await inputIn(draft, rest, roleOf, code.text ?? '')
       : null;
-  const shared = rest.filter((each) => input?.used.includes(each) !== true);
+  const shared = without(rest, input?.used);
   const added = await Promise.all(
     shared.map((each) => draftFileOf(roleOf(each), each.path, each.file)),
   );
@@ -65,6 +63,11 @@ export async function importFiles(
       .filter((each) => each !== '')
       .join(' '),
   };
+}
+
+function without(picked: readonly PickedFile[], used: readonly PickedFile[] = []): PickedFile[] {
+  const taken = new Set(used);
+  return picked.filter((each) => !taken.has(each));
 }
 
 /**
@@ -131,7 +134,10 @@ async function codeIn(picked: readonly PickedFile[]): Promise<CodeFound> {
     };
   }
   const jsModules = picked.filter(isModule);
-  const modules = picked.filter((each) => isModule(each) || /\.json$/i.test(each.path));
+  // A folder of data may have very many JSON files, which only code can import.
+  const modules = (jsModules.length > 0 ? picked : []).filter(
+    (each) => isModule(each) || /\.json$/i.test(each.path),
+  );
   const texts = await Promise.all(
     modules.map(async (each) => ({ path: each.path, text: await textOf(each) })),
   );

@@ -5,6 +5,7 @@ import { findObjectId } from '../../data/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { draftFileOf, sharedPathOf, type DraftFile } from './draft-files.ts';
 import { ChooseFiles, FileList } from './file-list.tsx';
+import type { PickedFile } from './picked-file.ts';
 import { runtimeForms } from '../form/runtime-forms.ts';
 
 /**
@@ -22,7 +23,7 @@ export function SharedFilesField({
   files: readonly DraftFile[];
   error: string | undefined;
   onAdd: (files: readonly DraftFile[]) => void;
-  onRemove: (file: DraftFile) => void;
+  onRemove: (files: readonly DraftFile[]) => void;
 }) {
   const { objects } = useDeps();
   const id = useId();
@@ -35,6 +36,12 @@ export function SharedFilesField({
     setRefused('');
     await load().then(onAdd, (error: unknown) => setRefused(userMessageOf(error)));
   };
+  const addChosen = (chosen: readonly PickedFile[]) =>
+    void add(() =>
+      Promise.all(
+        chosen.toSorted(byPath).map(({ path, file }) => draftFileOf(roleOf(path), path, file)),
+      ),
+    );
   const addObject = () =>
     add(async () => {
       const object = findObjectId(reference);
@@ -71,12 +78,9 @@ export function SharedFilesField({
           words="Choose files"
           label="Shared files"
           wrong={error !== undefined}
-          onFiles={(chosen) =>
-            void add(() =>
-              Promise.all(chosen.map(({ path, file }) => draftFileOf(roleOf(path), path, file))),
-            )
-          }
+          onFiles={addChosen}
         />
+        <ChooseFiles words="Share a folder" label="Shared folder" folder onFiles={addChosen} />
         <span className="mute sm">or</span>
         <input
           type="text"
@@ -102,11 +106,18 @@ export function SharedFilesField({
         )}
       </div>
       <span id={`${id}-hint`} className={shownError === undefined ? 'hint' : 'hint wrong'}>
-        {shownError === undefined ? filesHint : <WithLinks text={shownError} />}
+        {shownError === undefined ? (
+          `${filesHint} A folder’s hidden files are left out.`
+        ) : (
+          <WithLinks text={shownError} />
+        )}
       </span>
     </details>
   );
 }
+
+/** Browsers list a folder in any order, but only an equal pack is reused. */
+const byPath = (a: PickedFile, b: PickedFile) => (a.path < b.path ? -1 : 1);
 
 const ReadSnippet = ({ code }: { code: string }) => (
   <>

@@ -32,8 +32,10 @@ export function CodeCard({
   const { runtime } = draft;
   const used = activeFilesOf(draft);
   const missing = useMissingPackages(draft, useDeps());
-  const remove = (file: DraftFile) =>
-    onChange({ files: draft.files.filter((each) => each !== file) });
+  const remove = (files: readonly DraftFile[]) => {
+    const removed = new Set(files);
+    onChange({ files: draft.files.filter((each) => !removed.has(each)) });
+  };
   const write = (text: string) => onChange({ code: { ...draft.code, [runtime]: text } });
   return (
     <div

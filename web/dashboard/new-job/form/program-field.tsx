@@ -16,7 +16,7 @@ export function ProgramField({
   programs: readonly DraftFile[];
   error: string | undefined;
   onCommand: (command: string) => void;
-  onRemove: (file: DraftFile) => void;
+  onRemove: (files: readonly DraftFile[]) => void;
   onFiles: (files: readonly PickedFile[]) => void;
 }) {
   const id = useId();

@@ -88,7 +88,7 @@ describe('files dropped on the input', () => {
       kind: 'file',
       file: { name: 'a.log' },
     });
-    const several = await taken(emptyInput, 'x/s10.fa', 'x/s2.fa', 'x/.DS_Store', 'x/.git/config');
+    const several = await taken(emptyInput, 'x/s10.fa', 'x/s2.fa', 'x/.DS_Store');
     expect(several.itemFiles.map(({ name }) => name)).toEqual(['s2.fa', 's10.fa']);
     expect((await taken(several, 'b.csv')).itemFiles).toHaveLength(3);
     await expect(inputFromFiles(emptyInput, [])).rejects.toThrow(

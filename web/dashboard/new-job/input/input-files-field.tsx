@@ -1,7 +1,7 @@
-import { useRef } from 'react';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../../text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
+import { ChooseFiles } from '../files/file-list.tsx';
 import { itemFileBytesMax, oversizedFiles } from './input-draft.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
@@ -11,9 +11,6 @@ export interface ControlProps {
   readonly 'aria-invalid': boolean;
   readonly 'aria-describedby': string;
 }
-
-/** React's types lack this attribute. */
-const folders = { webkitdirectory: '' };
 
 /** Picks files or a folder as items. Shows their count, and warns about oversized files. */
 export function InputFilesField({
@@ -27,7 +24,6 @@ export function InputFilesField({
   onFiles: (files: readonly File[]) => void;
   onPick: (picked: Promise<readonly PickedFile[]>) => void;
 }) {
-  const folder = useRef<HTMLInputElement>(null);
   const large = oversizedFiles(files);
   const take = (input: HTMLInputElement) => {
     const chosen = chosenFiles(input.files ?? []);
@@ -53,23 +49,18 @@ export function InputFilesField({
         </span>
       )}
       <div className="actions">
-        <button type="button" className="btn ghost small" onClick={() => folder.current?.click()}>
-          Choose a folder
-        </button>
+        <ChooseFiles
+          words="Choose a folder"
+          label="Folder of items"
+          folder
+          onFiles={(chosen) => onPick(Promise.resolve(chosen))}
+        />
         {files.length === 0 ? null : (
           <button type="button" className="btn ghost small" onClick={() => onFiles([])}>
             Remove all
           </button>
         )}
       </div>
-      <input
-        ref={folder}
-        type="file"
-        hidden
-        {...folders}
-        aria-label="Folder of items"
-        onChange={({ currentTarget }) => take(currentTarget)}
-      />
       {large.length === 0 ? null : (
         <Notice tone="dusk">
           {large.length === 1

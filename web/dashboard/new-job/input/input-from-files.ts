@@ -1,5 +1,6 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
 import { readFileBytes } from '../files/draft-files.ts';
+import { isSystemPath } from '../files/dropped-files.ts';
 import type { InputDraft } from './input-draft.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
@@ -7,9 +8,6 @@ import type { PickedFile } from '../files/picked-file.ts';
 export const filesMax = 20_000;
 
 const isTable = ({ file }: PickedFile) => /\.(?:csv|tsv|tab|xlsx|xlsm|xls)$/i.test(file.name);
-/** Hidden files, the contents of hidden subfolders, and folder metadata. */
-const isSystemFile = ({ path, file }: PickedFile) =>
-  path.includes('/.') || /^\.|^(?:Thumbs\.db|desktop\.ini)$/.test(file.name);
 
 /**
  * Several files become one item each, a table one item per row, and any other file is split into
@@ -20,7 +18,7 @@ export async function inputFromFiles(
   { kind, itemFiles }: InputDraft,
   picked: readonly PickedFile[],
 ): Promise<Partial<InputDraft>> {
-  const files = picked.filter((each) => !isSystemFile(each));
+  const files = picked.filter(({ file }) => !isSystemPath(file.name));
   const [first] = files;
   if (first === undefined) throw new Error('The selection contains no usable files.');
   if (kind === 'files' || files.length > 1) {

@@ -5,6 +5,8 @@ import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import { cellsOf, encodeRow } from '../../../values/table-row-codec.ts';
 import { encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../values/decode-value.ts';
+import { encodeListing } from '../../../values/pack-listing.ts';
+import { buffersPerMessageMax } from '../../../kernel/limits.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
@@ -75,6 +77,25 @@ async function encodeItem(item: unknown): Promise<Uint8Array> {
   return cells === undefined ? encodeWithFiles(item, itemBytesMaxOf({})) : encodeRow(cells);
 }
 
+/** A request holds few buffers, so many local files travel as one pack. */
+function withPack(files: readonly DraftFile[]): readonly DraftFile[] {
+  const isPackable = ({ role, from }: DraftFile) => role === 'data' && from instanceof File;
+  if (files.length < buffersPerMessageMax) return files;
+  const packed = files.filter(isPackable);
+  const fileOf = (role: DraftFile['role'], parts: BlobPart[]): DraftFile => {
+    const from = new File(parts, 'The shared folder');
+    return { role, path: role, bytes: from.size, from };
+  };
+  return [
+    ...files.filter((file) => !isPackable(file)),
+    fileOf('listing', [encodeListing([packed.map(({ path, bytes }) => [path, bytes])]).slice()]),
+    fileOf(
+      'pack',
+      packed.map(({ from }) => from!),
+    ),
+  ];
+}
+
 export const trialSource = (bus: () => Bus): TrialSource => ({
   async run(program, args, indices, values) {
     const { runtime, code, files } = program;
@@ -82,7 +103,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     const buffers = [packed];
     // A trial stores nothing: local files are sent with the request.
     const shared: LocalSharedFile[] = [];
-    for (const { role, path, bytes, from } of files) {
+    for (const { role, path, bytes, from } of withPack(files)) {
       if (from instanceof File)
         shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
       else if (from !== null) shared.push({ role, path, bytes, from: objectId(from) });
