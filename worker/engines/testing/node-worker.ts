@@ -53,6 +53,12 @@ export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): TestEngi
     ),
   );
 
+const bundles = new Map<string, Promise<Uint8Array>>();
+function bundled(entry: string): Promise<Uint8Array> {
+  if (!bundles.has(entry)) bundles.set(entry, bundleEngineScript(entry));
+  return bundles.get(entry)!;
+}
+
 export class EngineInNode {
   #worker: Worker;
   #nextId = 0;
@@ -67,8 +73,8 @@ export class EngineInNode {
 
   static async start(engine: string): Promise<EngineInNode> {
     const workerData = {
-      engine: await bundleEngineScript(engine),
-      host: await bundleEngineScript('engines/testing/host.ts'),
+      engine: await bundled(engine),
+      host: await bundled('engines/testing/host.ts'),
     };
     const worker = new Worker(start, { eval: true, workerData });
     await new Promise((resolve, reject) => worker.once('message', resolve).once('error', reject));
