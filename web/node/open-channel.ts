@@ -18,8 +18,11 @@ export async function openChannel(
 ): Promise<Channel> {
   let fallbackReason = await browserFallbackReason(opened, env);
   if (fallbackReason === undefined) {
-    const peer = await import('./peer/peer-channel.ts').catch(() => undefined);
-    if (peer !== undefined) return peer.openPeerChannel({ ...opened, identity });
+    const native = await import('./peer/peer.ts').catch(() => undefined);
+    if (native !== undefined) {
+      const { openPeerChannel } = await import('./peer/peer-channel.ts');
+      return openPeerChannel(await native.startPeer({ ...opened, identity }), identity);
+    }
     fallbackReason = 'node-datachannel does not load on this machine';
   }
   if (env['LULL_DEBUG'])

@@ -43,6 +43,7 @@ export interface StartOptions {
   readonly digest?: Digest;
   readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
+  readonly cores?: number;
   readonly mayGoDormant?: boolean;
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
@@ -100,7 +101,7 @@ export class TestGroup extends World {
     const opening = this.openTab({
       name: `${this.options.seed} ${options.identityOf ?? name}`,
       boot: { bootDocument, catalogue, network: 'test', ...options.network },
-      cores: 2,
+      cores: options.cores ?? 2,
       clock: this.clock,
       random,
       digest: options.digest ?? testDigest,

@@ -4,7 +4,8 @@ import { watchChanges } from '../../embed/watch-changes.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
-import { startPeer, type PeerOptions } from './peer.ts';
+import type { KernelHost } from '../../sdk/host/kernel-host.ts';
+import type { Lull } from '../../sdk/types.ts';
 import { lazyAnalyzer } from '../../sdk/functions/lazy-analyzer.ts';
 
 /**
@@ -24,8 +25,10 @@ function portPair(): [Port, Port] {
   return [end(a, b), end(b, a)];
 }
 
-export async function openPeerChannel(options: PeerOptions): Promise<Channel> {
-  const peer = await startPeer(options);
+export function openPeerChannel(
+  peer: { readonly lull: Lull; readonly kernel: KernelHost; stop(): Promise<void> },
+  identity: string,
+): Channel {
   const [port, hostPort] = portPair();
   const host = new EmbedHost({
     analyze: lazyAnalyzer,
@@ -33,7 +36,7 @@ export async function openPeerChannel(options: PeerOptions): Promise<Channel> {
     port: hostPort,
     clock: peer.kernel.clock,
     watch: (listener) => watchChanges(peer.kernel, listener),
-    exportIdentity: () => Promise.resolve(options.identity),
+    exportIdentity: () => Promise.resolve(identity),
     kept: true,
     readsAnyJob: true,
     allowances: { messages: unlimited, calls: unlimited, costly: unlimited },

@@ -1,5 +1,6 @@
 """Runs scripts as a user would, with `lull.map` connected straight to a donor's engine."""
 
+import contextlib
 import io
 import json
 import os
@@ -7,7 +8,6 @@ import pathlib
 import subprocess
 import sys
 import textwrap
-import threading
 import types
 
 import pytest
@@ -22,10 +22,10 @@ HERE = pathlib.Path(__file__).parent
 os.environ["PYTHON_MIRROR"] = "off"
 
 
-@pytest.fixture(scope="session")
-def pyodide():
-    """The engine that browsers run, in Node."""
-    command = ["node", "--import", "tsx", "worker/engines/testing/stdio-donor.ts"]
+@contextlib.contextmanager
+def node(program):
+    """Yields a function that sends it a request, and returns the response."""
+    command = ["node", "--import", "tsx", program]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen(command, cwd=HERE.parents[2], **pipes) as process:
 
@@ -34,6 +34,19 @@ def pyodide():
             process.stdin.flush()
             return json.loads(process.stdout.readline())
 
+        yield request
+
+
+@pytest.fixture(scope="session")
+def pyodide():
+    """The engine that browsers run, in Node."""
+    with node("worker/engines/testing/stdio-donor.ts") as request:
+        yield request
+
+
+@pytest.fixture(scope="session")
+def gateway_process():
+    with node("web/terminal/testing/stdio-gateway.ts") as request:
         yield request
 
 
@@ -121,16 +134,15 @@ def script(tmp_path, monkeypatch):
 
 
 @pytest.fixture
-def open_gateway(pyodide, monkeypatch):
-    with OpenGateway(pyodide) as gateway:
+def open_gateway(gateway_process, pyodide, monkeypatch):
+    with OpenGateway(gateway_process, pyodide) as gateway:
         monkeypatch.setenv("LULL_GATEWAY", gateway.url)
         monkeypatch.setenv("PYTHONPATH", str(HERE.parent))
         monkeypatch.delenv("LULL_URL", raising=False)
         monkeypatch.setattr(lull._gateway, "_gateways", {})
-        threading.Thread(target=gateway.serve_forever, args=(0.01,)).start()
         yield gateway
-        gateway.shutdown()
-        # Evicting an idle job later would close the one with its id on another test's gateway.
+        # Idle jobs must not outlive their gateway.
+        job_registry._end_all()
         job_registry.clear()
 
 

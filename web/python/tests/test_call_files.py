@@ -149,7 +149,8 @@ def deliver_effects(gateway, pool, *effects):
 def test_calls_that_replace_one_file_are_reported(manual, main):
     write = {"written": [(0, "list", b"new", False)]}
     with lull.Pool(outputs="out") as pool, pytest.warns(match="Several calls wrote"):
-        deliver_effects(manual, pool, write, write)[1].get()
+        for result in deliver_effects(manual, pool, write, write):
+            result.get()
 
 
 def test_a_call_whose_files_have_changed_runs_again(open_gateway, main):
@@ -161,7 +162,10 @@ def test_a_call_whose_files_have_changed_runs_again(open_gateway, main):
 
 def test_an_unshared_file_fails_later_calls_and_is_reported_unasked(manual, main, capsys):
     with lull.Pool() as pool:
-        results = deliver_effects(manual, pool, {"missing": ["run.ini"]}, {})
+        results = deliver_effects(manual, pool, {"missing": ["run.ini"]})
+        results.append(pool.apply_async(abs, [0]))
+        results[0].wait()
+        manual.deliver(sent(manual, 2), encoded(1, 0))
         pool.close()
         pool.join()
     assert [result.successful() for result in results] == [False, False]

@@ -10,6 +10,7 @@ import threading
 import dask
 import dask.array
 import joblib
+import numpy
 import pytest
 from open_gateway import encoded, sent
 
@@ -30,7 +31,7 @@ def test_calls_made_together_travel_together_and_later_ones_join_the_job(open_ga
         assert list(pool.map(abs, range(-300, 0))) == list(range(300, 0, -1))
         assert pool.submit(abs, -2.5).result() == 2.5
     [job] = open_gateway.jobs
-    assert ([len(batch) for batch in job.batches], job.ended_by) == ([300, 1], "close")
+    assert (job.batches, job.ended_by) == ([300, 1], "close")
 
 
 @pytest.mark.parametrize("limits", [{}, {"itemMs": 5000}])
@@ -132,11 +133,11 @@ def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
             import wave
             raise type("Odd", (wave.Error, OverflowError), {})("odd")
     """)
-    with lull.Executor() as pool, pool._dispatcher.batching():
+    with lull.Executor(limits={"memoryMiB": 64}) as pool, pool._dispatcher.batching():
         before = pool.submit(main.double, 1)
         refused = {
             r"args\[1\] is a lock": pool.submit(max, 1, threading.Lock()),
-            "too large": pool.submit(len, bytes(17 * 2**20)),
+            "limit for one item is 16 MiB": pool.submit(len, bytes(17 * 2**20)),
             "locked -> lock cannot be serialized": pool.submit(main.locked),
             "Local is not one of the classes": pool.submit(main.local_class),
             "result is a .*iterator": pool.submit(iter, []),
@@ -154,7 +155,7 @@ def test_a_call_that_cannot_travel_fails_alone(open_gateway, script):
         odd[1].result()
 
 
-def test_results_arrive_as_they_finish_and_survive_a_cut_connection(manual):
+def test_results_arrive_as_they_finish(manual):
     with lull.Executor() as pool:
         futures = [pool.submit(abs, n) for n in range(3)]
         job = sent(manual, 3)
@@ -163,19 +164,18 @@ def test_results_arrive_as_they_finish_and_survive_a_cut_connection(manual):
         assert futures[0].running()
         with pytest.raises(concurrent.futures.TimeoutError):
             futures[0].result(timeout=0)
-        manual.deliver(job, None, {"index": 0, "value": 0}, {"index": 1, "value": 1})
+        manual.deliver(job, {"index": 0, "value": 0}, {"index": 1, "value": 1})
     assert [future.result() for future in futures] == [0, 1, 2]
 
 
-def test_calls_are_released_as_they_return_and_again_after_a_reconnection(manual):
-    manual.features["releases"] = True
+def test_calls_are_released_as_they_return(manual):
     with lull.Executor() as pool:
         pool.map(abs, range(3))
         job = sent(manual, 3)
         manual.deliver(job, {"index": 2, "value": 2})
-        manual.until(lambda: job.releases == [[], [[2, 3]]])
-        manual.deliver(job, None, {"index": 0, "value": 0}, {"index": 1, "value": 1})
-    assert (job.releases[2], job.releases[-1]) == ([[2, 3]], [[0, 3]])
+        manual.until(lambda: job.release.get("received") == [[2, 3]])
+        manual.deliver(job, {"index": 0, "value": 0}, {"index": 1, "value": 1})
+    manual.until(lambda: job.release["received"] == [[0, 3]])
 
 
 def test_donors_stop_once_only_cancelled_calls_are_left(manual):
@@ -221,12 +221,10 @@ def test_ctrl_c_cancels_the_job(manual, code):
 
 def test_a_refused_or_ended_job_fails_its_calls_and_not_later_ones(manual):
     with lull.Executor() as pool:
-        manual.refusal = "The site lacks numpy."
-        assert "lacks numpy" in str(pool.submit(abs, 0).exception())
-        manual.refusal = None
+        assert "site does not have it" in str(pool.submit(numpy.sqrt, 0).exception())
         ended = pool.submit(abs, 1)
-        manual.deliver(sent(manual, 1), {"code": "job-ended", "message": "Out of time."})
-        assert "Out of time" in str(ended.exception())
+        lull.job(sent(manual, 1).id).cancel()
+        assert "cancelled" in str(ended.exception())
         later = pool.submit(abs, 2)
         manual.deliver(sent(manual, 1, job=1), {"index": 0, "value": 2})
     assert later.result() == 2
@@ -264,7 +262,7 @@ def test_a_path_from_a_donor_does_not_send_its_file(manual, tmp_path):
         manual.deliver(job, encoded(0, [secret, given]))
         manual.deliver(sent(manual, 2), {"index": 1})
         done.result()
-    item = job.batches[1][0]["lull:python"]
+    item = job.items[1]["lull:python"]
     assert b"my samples" in item and b"my password" not in item
 
 

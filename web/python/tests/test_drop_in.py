@@ -44,6 +44,7 @@ def test_multiprocessing_pool(compare):
 
 def test_numpy_arrays(compare, open_gateway):
     open_gateway.donor = desktop
+    open_gateway.call("addSitePackage", "numpy")
     compare("numpy_arrays.py", *POOL)
 
 

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import threading
 import types
+from unittest import mock
 
 from jupyter_client.manager import run_kernel
 
@@ -13,6 +14,7 @@ from lull import _upload_display
 from lull._calls.upload_meter import UploadMeter
 from lull._display import _progress_line
 from lull._download_meter import DownloadMeter
+from lull._progress_bars import NotebookBar, TerminalBar
 
 WAITS = """
 import lull
@@ -35,17 +37,26 @@ def test_in_a_terminal_it_fits_one_line_and_is_erased(open_gateway):
         shown = b""
         while b"######.................. 1 of 4" not in shown:
             shown += os.read(screen, 4096)
-        open_gateway.reason = "A long reason. " * 9
-        while b"\r1 of 4" not in shown:
-            shown += os.read(screen, 4096)
         deliver(open_gateway, 1, 2, 3)
     while not shown.endswith(b" \r"):
         shown += os.read(screen, 4096)
-    assert max(map(len, shown.split(b"\r"))) == 69 and b"\n" not in shown
+    assert b"\n" not in shown
+
+
+def test_a_long_text_replaces_the_bar_and_is_cut_to_one_line(monkeypatch, capsys):
+    monkeypatch.setenv("COLUMNS", "15")
+    TerminalBar().draw(0.25, "A long reason. " * 9)
+    assert capsys.readouterr().err == "\rA long reason."
+
+
+def test_a_notebook_shows_markup_as_text():
+    with mock.patch("IPython.display.display") as display:
+        NotebookBar().draw(None, "No <idle> donor.")
+    assert display.call_args.args[0]["text/html"].endswith("No &lt;idle&gt; donor.")
 
 
 def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
-    open_gateway.donor, open_gateway.reason = None, "No <idle> donor."
+    open_gateway.donor = None
     outputs = []
     with run_kernel(startup_timeout=120) as kernel:
 
@@ -60,7 +71,7 @@ def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
         kernel.execute_interactive(WAITS, output_hook=watch, timeout=120)
     assert [kind for kind, _ in outputs].count("display_data") == 1
     quarter = next(markup for _, markup in outputs if "1 of 4" in markup)
-    assert quarter.startswith('<progress value="0.2500"') and "No &lt;idle&gt; donor" in quarter
+    assert quarter.startswith('<progress value="0.2500"')
     assert outputs[-1] == ("update_display_data", "")
 
 

@@ -26,7 +26,8 @@ def fit(number):
 
 
 def test_a_private_network_returns_library_objects(open_gateway, script, capsys):
-    main, open_gateway.network = script(SCRIPT), "digest"
+    main = script(SCRIPT)
+    open_gateway.call("setNetwork", "digest")
     with lull.Pool(unpickle=True) as pool:
         address, model, alias, path = pool.apply(main.fit, [1])
         with pytest.raises(ValueError, match="does not appear to be"):
@@ -57,11 +58,11 @@ def test_a_pickle_needs_both_the_option_and_a_private_network(
         def __reduce__(self):
             return os.mkdir, (str(tmp_path / "made"),)
 
-    manual.network = "digest"
+    manual.call("setNetwork", "digest")
     value = to_typed({"lull:python": pack(["pickle", pickle.dumps(Attack()), ""])}, "")
     with lull.Executor(unpickle=unpickle) as pool:
         future = pool.submit(abs, 1)
-        manual.network = later_network
+        manual.call("setNetwork", later_network)
         lull.current_gateway()._connect(instead_of=manual.url)
         manual.deliver(sent(manual, 1), {"index": 0, "value": value})
     assert "only with unpickle=True" in str(future.exception())

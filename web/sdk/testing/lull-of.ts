@@ -27,7 +27,15 @@ export function lullOf(
   bus: Bus = peer.kernel.bus,
   host: Partial<KernelHost> = {},
 ): Lull {
-  return createLull({
+  return createLull({ ...hostOf(group, peer, bus), ...host });
+}
+
+export function hostOf(
+  group: { readonly clock: Clock },
+  peer: Pick<TestPeer, 'name' | 'kernel'>,
+  bus: Bus = peer.kernel.bus,
+): KernelHost {
+  return {
     started: Promise.resolve(),
     bus: () => bus,
     onKernel: (listener) => {
@@ -38,6 +46,5 @@ export function lullOf(
     random: seededRandom(`page ${peer.name}`),
     codec,
     signerOf: (seed) => Promise.resolve(testSigner(seed.join())),
-    ...host,
-  });
+  };
 }

@@ -11,6 +11,8 @@ import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
 
 interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly args: unknown;
+  /** Consecutive requests that name the same interpreter share it. Default: a fresh one. */
+  readonly interpreter?: string;
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
 
@@ -20,11 +22,16 @@ const startEngine = () => EngineInNode.start('engines/python.ts');
 const assets = unpacked(await pythonAssets());
 let engine = await startEngine();
 let jobs = 0;
+let openInterpreter: string | undefined;
 const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
 
-async function compute({ items, ...job }: Job): Promise<object[]> {
-  if (++jobs % jobsPerWorker === 0) engine = await engine.end().then(startEngine);
-  await engine.open({ ...job, assets });
+async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
+  if (interpreter === undefined || interpreter !== openInterpreter) {
+    openInterpreter = undefined;
+    if (++jobs % jobsPerWorker === 0) engine = await engine.end().then(startEngine);
+    await engine.open({ ...job, assets });
+    openInterpreter = interpreter;
+  }
   const results: object[] = [];
   for (const [index, item] of items) {
     const outcome = await engine
@@ -42,7 +49,9 @@ for await (const line of createInterface(process.stdin)) {
   else
     console.log(
       JSON.stringify(
-        await compute(request).catch((error: Error) => [{ index: 0, ...failure(error) }]),
+        await compute(request).catch((error: Error) =>
+          request.items.map(([index]) => ({ index, ...failure(error) })),
+        ),
         typedJsonReplacer,
       ),
     );

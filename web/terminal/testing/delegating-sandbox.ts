@@ -1,0 +1,87 @@
+// A sandbox that hands out its spans as plain data, and reports the results that it is given.
+import { inputOf } from '../../../worker/item/item-value-codec.ts';
+import { ResultBatch } from '../../../worker/sandbox/result-batch.ts';
+import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
+import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
+import { success } from '../../kernel/lib/outcome.ts';
+import type { Clock, Sandbox, SandboxHost } from '../../kernel/platform.ts';
+import type {
+  SandboxError,
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+} from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import { decodeForPython } from '../../values/decode-value.ts';
+
+export interface ItemOutcome {
+  readonly index: number;
+  readonly value?: unknown;
+  readonly error?: Omit<SandboxError, 'index'>;
+  readonly logs?: readonly string[];
+  readonly tookMs?: number;
+}
+
+export class DelegatingSandbox implements Sandbox {
+  readonly #started: [span: number, request: object][] = [];
+  /** By the number of a span. */
+  readonly #listeners: SandboxHost['event'][] = [];
+
+  constructor(private readonly clock: Clock) {}
+
+  /** The spans that have started since the last call, as requests for stdio-donor.ts. */
+  takeStarted(): [span: number, request: object][] {
+    return this.#started.splice(0);
+  }
+
+  finish(span: number, outcomes: readonly ItemOutcome[]): void {
+    const emit = this.#listeners[span]!;
+    const batch = new ResultBatch();
+    for (const { index, value, error, logs = [], tookMs = 0 } of outcomes) {
+      emit({ type: 'log', lines: logs.map((text) => ({ index, text })) });
+      if (error === undefined) batch.add(index, encodeValue(value), tookMs, undefined);
+      else batch.add(index, new Uint8Array(), tookMs, { ...error, index });
+    }
+    emit({ type: 'results', results: batch.take() });
+    emit({ type: 'finished' });
+  }
+
+  async open(job: SandboxJob, host: SandboxHost): ReturnType<Sandbox['open']> {
+    const shared = [];
+    for (const [file, { role, path, bytes }] of (job.shared ?? []).entries()) {
+      const chunks = await host.read!({ file, from: 0, end: bytes });
+      if (!chunks.ok) return chunks;
+      shared.push({ role, path, content: concatBytes(chunks.value) });
+    }
+    const { code, args, seed, epochMs, version, seeded = false } = job;
+    const program = {
+      code: typeof code === 'string' ? code : new TextDecoder().decode(code),
+      args: decodeForPython(args),
+      shared,
+      semantics: { seed, epochMs, version, seeded },
+    };
+    let isAlive = true;
+    const emit = (event: SandboxEvent) => void (isAlive && host.event(event));
+    const kill = () => void (isAlive = false);
+    const run = (span: SandboxSpan) => {
+      this.#started.push([this.#listeners.length, { ...program, items: itemsOf(span) }]);
+      this.#listeners.push(emit);
+    };
+    this.clock.after(0, () => emit({ type: 'ready' }));
+    return success({
+      run,
+      kill,
+      pause: async () => kill(),
+      resume: () => undefined,
+      save: async () => undefined,
+      setLayers: () => undefined,
+    });
+  }
+
+  warm(): void {}
+}
+
+const itemsOf = (span: SandboxSpan) =>
+  Array.from({ length: span.end - span.first }, (_, at) => [
+    span.first + at,
+    inputOf(span, span.first + at, decodeForPython),
+  ]);

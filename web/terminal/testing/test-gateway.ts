@@ -1,0 +1,155 @@
+// The real gateway and SDK, on a network of two full kernels in virtual time: its own and a donor.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import lockFile from 'pyodide/pyodide-lock.json' with { type: 'json' };
+import { noSandbox } from '../../embed/stub-ports.ts';
+import { jobId } from '../../kernel/lib/ids.ts';
+import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
+import type { NodeNet } from '../../node/connect.ts';
+import { openPeerChannel } from '../../node/peer/peer-channel.ts';
+import { reduceRunner } from '../../node/reduce.ts';
+import { deferred } from '../../sdk/lib/deferred.ts';
+import { createLull } from '../../sdk/lull.ts';
+import { createPortConnection } from '../../sdk/remote/remote-net.ts';
+import { SitePackages } from '../../sdk/runtimes/site-packages.ts';
+import { hostOf } from '../../sdk/testing/lull-of.ts';
+import type { Inputs, Job, JobSpec } from '../../sdk/types.ts';
+import { lockFileName } from '../../values/python/pyodide-lock-file.ts';
+import { gatewayServer } from '../gateway/server.ts';
+import { DelegatingSandbox, type ItemOutcome } from './delegating-sandbox.ts';
+
+/** What a client has asked of a job. */
+interface JobLog {
+  readonly id: string;
+  readonly spec: object;
+  /** The number of items in its submission, and in each append. */
+  readonly batches: number[];
+  endedBy: 'close' | 'cancel' | null;
+}
+
+export class TestGateway {
+  readonly #group: TestGroup;
+  readonly #sandbox: DelegatingSandbox;
+  readonly #server = createServer();
+  readonly #about = { network: null as string | null, attached: false };
+  readonly #jobs: JobLog[] = [];
+  readonly #sitePackages: string[] = [];
+  #peers!: [own: TestPeer, donor: TestPeer];
+
+  constructor(seed: string) {
+    this.#group = new TestGroup({ seed, script: () => 'hang' });
+    this.#sandbox = new DelegatingSandbox(this.#group.clock);
+  }
+
+  /** Returns its address, with the token. */
+  async start(donorCores: number): Promise<string> {
+    const group = this.#group;
+    const own = await group.start('gateway', { sandbox: noSandbox });
+    const donor = await group.start('donor', { sandbox: this.#sandbox, cores: donorCores });
+    this.#peers = [own, donor];
+    await group.donate(donor, donorCores);
+    await group.joined(this.#peers, 1);
+    const net = await group.clock.finish(this.#connect(own));
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+    const host = `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    const app = gatewayServer({
+      net: async () => net,
+      about: this.#about,
+      delayExit: () => undefined,
+      token: 'secret',
+      url: () => `http://${host}`,
+    });
+    this.#server.on('request', app);
+    return `http://lull:secret@${host}`;
+  }
+
+  /** Returns the bugs that its kernels have reported. */
+  stop(): string[] {
+    this.#server.close().closeAllConnections();
+    return this.#peers.flatMap(({ bugs }) => bugs);
+  }
+
+  /** Returns the spans that the donor has started meanwhile. Each runs until `finish`. */
+  async advance(ms: number) {
+    await this.#group.clock.advance(ms);
+    return this.#sandbox.takeStarted();
+  }
+
+  finish(span: number, outcomes: readonly ItemOutcome[]): void {
+    this.#sandbox.finish(span, outcomes);
+  }
+
+  jobIds(): string[] {
+    return this.#jobs.map(({ id }) => id);
+  }
+
+  logged(id: string, field: keyof JobLog): unknown {
+    return this.#jobs.find((job) => job.id === id)![field];
+  }
+
+  /** What the donor may drop of the job. */
+  async release(id: string) {
+    return (await this.#group.summary(this.#peers[1], jobId(id)))?.release ?? {};
+  }
+
+  setNetwork(digest: string | null): void {
+    this.#about.network = digest;
+  }
+
+  /** Its wheel is empty, so the donor must have the package already. */
+  addSitePackage(name: keyof typeof lockFile.packages): void {
+    this.#sitePackages.push(lockFile.packages[name].file_name);
+  }
+
+  /** As `connect()` in Node does. */
+  async #connect(peer: TestPeer): Promise<NodeNet> {
+    const fetch = async (path: string) => this.#siteFile(path.split('/').at(-1)!);
+    const kernel = { ...hostOf(this.#group, peer), runsCode: false, fetch };
+    const stop = () => peer.kernel.stop();
+    const { port } = openPeerChannel({ lull: createLull(kernel), kernel, stop }, '');
+    const closed = deferred<void>();
+    const { net, up } = createPortConnection(port, 'http://localhost', {
+      onEnd: () => closed.resolve(),
+      runReduce: reduceRunner(() => peer.kernel.self.identity),
+    });
+    await up;
+    const submit = net.submit.bind(net);
+    return Object.assign(net, {
+      embedded: false,
+      closed: closed.promise,
+      close: stop,
+      hasPythonPackage: async (name: string) => (await SitePackages.open(fetch)).has(name),
+      submit: async (spec: JobSpec) => this.#withLog(await submit(spec), spec),
+    });
+  }
+
+  #siteFile(name: string): Response {
+    if (name === lockFileName) return Response.json(lockFile);
+    return new Response('', { status: this.#sitePackages.includes(name) ? 200 : 404 });
+  }
+
+  #withLog(job: Job, { code, limits, inputs }: JobSpec): Job {
+    const batches = [sizeOf(inputs)];
+    const log: JobLog = { id: job.id, spec: { code, limits }, batches, endedBy: null };
+    this.#jobs.push(log);
+    const append = job.append.bind(job);
+    job.append = async (more) => {
+      const first = await append(more);
+      batches.push(sizeOf(more));
+      return first;
+    };
+    for (const method of ['close', 'cancel'] as const) {
+      const end = job[method].bind(job);
+      job[method] = () => {
+        log.endedBy = method;
+        return end();
+      };
+    }
+    return job;
+  }
+}
+
+/** Pools send lists. */
+const sizeOf = (inputs: Inputs | readonly unknown[]) =>
+  'items' in inputs ? inputs.items.length : 0;
