@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import time
 from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
@@ -13,14 +12,13 @@ from lull._download_meter import DownloadMeter
 from lull._errors import ItemError, LullError, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
-from lull._lines import read_lines
+from lull._lines import Backoff, read_lines
 from lull._results import Results
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import Decoder
 
 ENCODED_VALUE = "lull:python"
 _TABLE_ROW = "lull:row"
-RECONNECTS_MAX = 3
 
 
 class Job:
@@ -138,7 +136,7 @@ class Job:
         form = "encoded" if self._gateway.reads_encoded_values else "typed"
         query = "&acknowledge=off" if self._gateway.releases_data else ""
         self._has_omissions = False
-        next_index, reconnects = 0, 0
+        next_index, backoff = 0, Backoff()
         while True:
             # Each connection starts again from the first result.
             display.meter = DownloadMeter()
@@ -149,7 +147,7 @@ class Job:
                     if line["index"] >= next_index:
                         outcome = self._outcome(line)
                         display.log(line["index"], line.get("logs", []))
-                        next_index, reconnects = line["index"] + 1, 0
+                        next_index, backoff.failures = line["index"] + 1, 0
                         yield line["index"], outcome
                 return
             except ImportError as error:
@@ -159,10 +157,7 @@ class Job:
                 form = "typed"
             except LullError as error:
                 # The job goes on without its gateway.
-                if error.code != "unreachable" or reconnects == RECONNECTS_MAX:
-                    raise
-                time.sleep(0.25 * 2**reconnects)
-                reconnects += 1
+                backoff.wait_or_raise(error)
 
     def _lines(self, resource: str, meter: DownloadMeter | None = None) -> Iterator[Any]:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}", meter)

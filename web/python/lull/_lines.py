@@ -13,6 +13,27 @@ from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._typed_json import load_typed
 
+_RECONNECTS_MAX = 3
+# Longer than it can take to find that no gateway responds or starts.
+_STABLE_SECONDS = 300
+
+
+class Backoff:
+    """Paces the reconnections of a stream. Only failures in quick succession count."""
+
+    def __init__(self) -> None:
+        self.failures = 0
+        self._retried_at = time.monotonic()
+
+    def wait_or_raise(self, error: LullError) -> None:
+        if time.monotonic() - self._retried_at >= _STABLE_SECONDS:
+            self.failures = 0
+        if error.code != "unreachable" or self.failures == _RECONNECTS_MAX:
+            raise error
+        time.sleep(0.25 * 2**self.failures)
+        self.failures += 1
+        self._retried_at = time.monotonic()
+
 
 class _Body(io.RawIOBase):
     """The response's own `readline` would take a cut connection for its end."""

@@ -2,7 +2,8 @@
 import { jobMethods } from '../../api/job-methods.ts';
 import { pageItemsMax } from '../../api/method.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
-import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
+import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
+import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Job, JobSpec } from '../../sdk/types.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
@@ -13,6 +14,7 @@ import {
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
+import { gracePeriodMs } from './attached-jobs.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
 import { jobWithFilesType, parseJobWithFiles, splitBody } from './parse-job-with-files.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
@@ -78,20 +80,16 @@ const asciiJson = (value: unknown) =>
 async function* chunksOf(
   resultStream: FormattedResultStream,
   signal: AbortSignal,
-  onRead?: (items: number) => void,
+  sent?: RangeSet,
 ): AsyncGenerator<ResultChunk> {
   signal.addEventListener('abort', () => resultStream.stop(), { once: true });
   for await (const { chunks, ranges } of resultStream) {
-    for (const [first, end] of ranges) onRead?.(end - first);
+    for (const range of ranges) sent?.add(...range);
     yield* chunks;
   }
 }
 
-function streamResults(
-  job: Job,
-  exchange: RequestContext,
-  onRead?: (items: number) => void,
-): Promise<void> {
+function streamResults(job: Job, exchange: RequestContext, sent?: RangeSet): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
   const withAttachments =
@@ -104,7 +102,7 @@ function streamResults(
   };
   async function* chunks(): AsyncGenerator<ResultChunk> {
     const formatted = new FormattedResultStream(job, form, options);
-    yield* chunksOf(formatted, signal, onRead);
+    yield* chunksOf(formatted, signal, sent);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
     if (query['acknowledge'] !== 'off' && !formatted.hasOmissions)
       exchange.acknowledgeWhenSent(job);
@@ -113,32 +111,12 @@ function streamResults(
   return exchange.stream(withAttachments ? attachmentsType : forms[form], chunks());
 }
 
-/**
- * Cancels the job on disconnect, so that donors do not keep computing for a client that was killed.
- */
-async function streamAttached(job: Job, exchange: RequestContext): Promise<void> {
-  // Not `progress.committed`, which may lag behind the results.
-  let delivered = 0;
-  try {
-    await streamResults(job, exchange, (count) => (delivered += count));
-  } catch (error) {
-    // The client's calls fail with this error, so nobody would read their results.
-    if (error instanceof LullError && error.code === 'storage') await job.cancel();
-    throw error;
-  } finally {
-    if (exchange.signal.aborted && !hasEnded(job)) {
-      if (delivered < job.progress.items) await job.cancel();
-      else if (job.open) await job.close();
-    }
-  }
-}
-
 /** A job runs during its upload, and a script that is interrupted then has no id to cancel it by. */
 async function submit(
   { net, about, signal, delayExit }: RequestContext,
   spec: JobSpec,
 ): Promise<Job> {
-  if (!about.attached) return net.submit(spec);
+  if (!about.attached && spec.transient !== true) return net.submit(spec);
   const abandoned = new AbortController();
   const abandon = () => abandoned.abort();
   signal.throwIfAborted();
@@ -212,15 +190,16 @@ export const jobRoutes: readonly GatewayRoute[] = [
       attached: {
         enum: ['on', 'off'],
         default: 'off',
-        description:
-          'on: if this client disconnects, the job is cancelled, or closed if it is open and all results were sent.',
+        description: `on: if this client disconnects and does not attach again within ${gracePeriodMs / 1_000} s, the job is cancelled, or closed if it is open and all results were sent.`,
       },
     },
     responses: results,
     async handle(exchange) {
       const job = await exchange.job();
       if (exchange.query['attached'] !== 'on') return streamResults(job, exchange);
-      const streaming = streamAttached(job, exchange);
+      const streaming = exchange.attachedJobs.attach(job, exchange.signal, (sent) =>
+        streamResults(job, exchange, sent),
+      );
       exchange.delayExit(streaming);
       return streaming;
     },

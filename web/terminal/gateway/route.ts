@@ -3,6 +3,7 @@ import type { BodySchema, MethodDescriptor } from '../../api/method.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
 import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
+import type { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { parseBody } from './parse-job-request.ts';
 import type { RunningUploads } from './running-uploads.ts';
@@ -11,6 +12,7 @@ import { schemaOf, type Schema, type SchemaName } from './schemas.ts';
 export interface RequestContext {
   readonly net: NodeNet;
   readonly about: GatewayInfo;
+  readonly attachedJobs: AttachedJobs;
   readonly uploads: RunningUploads;
   /** The `{id}` path parameter. */
   readonly id: string;

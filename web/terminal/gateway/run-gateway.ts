@@ -6,11 +6,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { NodeNet } from '../../node/connect.ts';
 import { configFolder } from '../../node/folders.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { GatewayCommand } from '../commands/gateway.ts';
 import { connectFor, type CommandContext } from '../command-context.ts';
+import { gracePeriodMs } from './attached-jobs.ts';
 import { gatewayInfoOf } from './gateway-info.ts';
 import { gatewayServer } from './server.ts';
 
@@ -48,6 +50,8 @@ export async function runGateway(
     net: connection.current,
     about: gatewayInfoOf(command),
     delayExit,
+    // No client can return to a gateway that is shutting down.
+    gracePeriod: () => Promise.race([delay(gracePeriodMs, undefined, { ref: false }), shutdown]),
     token,
     url: () => url,
   });

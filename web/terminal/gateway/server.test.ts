@@ -126,6 +126,7 @@ beforeAll(async () => {
     gatewayServer({
       about,
       net: async () => net,
+      gracePeriod: async () => undefined,
       delayExit: () => undefined,
       token,
       url: () => url,
@@ -284,15 +285,18 @@ describe('requests', () => {
     expect(await listed()).toEqual(['Uploading a job.']);
   });
 
-  test("a script's own gateway abandons a submission when the script disconnects", async () => {
-    about.attached = true;
+  test.each([
+    ["to a script's own gateway", true, false],
+    ['of a pool', false, true],
+  ])('a submission %s is abandoned when the script disconnects', async (_, attached, transient) => {
+    about.attached = attached;
     onTestFinished(() => void (about.attached = false));
     const script = new AbortController();
     const submit = vi.spyOn(net, 'submit').mockImplementationOnce(() => {
       script.abort();
       return new Promise(() => undefined);
     });
-    const body = JSON.stringify({ code: 'c', inputs: [1] });
+    const body = JSON.stringify({ code: 'c', inputs: [1], transient });
     await ask('/jobs', { method: 'POST', body, signal: script.signal }).catch(() => undefined);
     await vi.waitFor(() => expect(submit.mock.lastCall![0].signal!.aborted).toBe(true));
   });

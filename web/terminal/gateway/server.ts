@@ -9,6 +9,7 @@ import { badInput, LullError } from '../../sdk/errors.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import type { ResultChunk } from '../output/formatted-result-stream.ts';
+import { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { openApi } from './openapi.ts';
 import type { RequestContext, GatewayRoute } from './route.ts';
@@ -47,12 +48,18 @@ interface GatewayServerDeps {
   readonly net: () => Promise<NodeNet>;
   readonly about: GatewayInfo;
   readonly delayExit: RequestContext['delayExit'];
+  /** Resolves when a client that has just disconnected counts as gone. */
+  readonly gracePeriod: () => Promise<unknown>;
   readonly token: string;
   readonly url: () => string;
 }
 
 export function gatewayServer({ token, url, ...deps }: GatewayServerDeps): Express {
-  const context = { ...deps, uploads: new RunningUploads() };
+  const context = {
+    ...deps,
+    uploads: new RunningUploads(),
+    attachedJobs: new AttachedJobs(deps.gracePeriod),
+  };
   const app = express().disable('x-powered-by').disable('etag');
   app.get('/openapi.json', (_, response) => void response.json(openApi(url())));
   app.use((request, response, next) => {
@@ -114,7 +121,7 @@ async function handleRequest(
   route: GatewayRoute,
   request: Request,
   response: Response,
-  deps: Omit<GatewayServerDeps, 'token' | 'url'> & Pick<RequestContext, 'uploads'>,
+  deps: Omit<GatewayServerDeps, 'token' | 'url'> & Pick<RequestContext, 'uploads' | 'attachedJobs'>,
   address: string,
 ): Promise<void> {
   const query = checkedQuery(route, request.query);
@@ -129,6 +136,7 @@ async function handleRequest(
       net,
       about: deps.about,
       uploads: deps.uploads,
+      attachedJobs: deps.attachedJobs,
       delayExit: deps.delayExit,
       id,
       job: async () => net.job(id) ?? net.find(id),

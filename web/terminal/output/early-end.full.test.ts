@@ -41,6 +41,7 @@ beforeAll(async () => {
   gateway = gatewayServer({
     about: { network: null, attached: false },
     net: connect,
+    gracePeriod: async () => undefined,
     delayExit: () => undefined,
     token: 'secret',
     url: () => '',

@@ -1,6 +1,6 @@
 // The real gateway and SDK, on a network of two full kernels in virtual time: its own and a donor.
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import lockFile from 'pyodide/pyodide-lock.json' with { type: 'json' };
 import { noSandbox } from '../../embed/stub-ports.ts';
@@ -35,6 +35,8 @@ export class TestGateway {
   readonly #about = { network: null as string | null, attached: false };
   readonly #jobs: JobLog[] = [];
   readonly #sitePackages: string[] = [];
+  readonly #streams = new Set<ServerResponse>();
+  #gracePeriod = deferred<void>();
   #peers!: [own: TestPeer, donor: TestPeer];
 
   constructor(seed: string) {
@@ -57,10 +59,14 @@ export class TestGateway {
       net: async () => net,
       about: this.#about,
       delayExit: () => undefined,
+      gracePeriod: () => this.#gracePeriod.promise,
       token: 'secret',
       url: () => `http://${host}`,
     });
-    this.#server.on('request', app);
+    this.#server.on('request', app).on('request', ({ url }, response) => {
+      if (url?.includes('/results'))
+        this.#streams.add(response.on('close', () => this.#streams.delete(response)));
+    });
     return `http://lull:secret@${host}`;
   }
 
@@ -78,6 +84,21 @@ export class TestGateway {
 
   finish(span: number, outcomes: readonly ItemOutcome[]): void {
     this.#sandbox.finish(span, outcomes);
+  }
+
+  openStreams(): number {
+    return this.#streams.size;
+  }
+
+  /** Breaks the connections that carry results. */
+  async cutStreams(): Promise<void> {
+    await Promise.all([...this.#streams].map((stream) => once(stream.destroy(), 'close')));
+  }
+
+  /** They never end by themselves, because clients reconnect in real time. */
+  endGracePeriods(): void {
+    this.#gracePeriod.resolve();
+    this.#gracePeriod = deferred();
   }
 
   jobIds(): string[] {

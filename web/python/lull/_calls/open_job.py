@@ -14,8 +14,8 @@ from lull._calls.receipts import Receipts
 from lull._display import printable
 from lull._errors import LullError
 from lull._gateway import Gateway
-from lull._job import ENCODED_VALUE, RECONNECTS_MAX
-from lull._lines import read_lines
+from lull._job import ENCODED_VALUE
+from lull._lines import Backoff, read_lines
 from lull._request_body import post_fields
 from lull._submit import post_job
 
@@ -141,23 +141,25 @@ class OpenJob:
         if self._gateway.attaches_results:
             # The job then ends even if this process is killed.
             path += "&attached=on"
-        reconnects = 0
+        backoff = Backoff()
         while True:
             try:
-                if reconnects > 0:
+                if backoff.failures > 0:
                     # A new gateway must not wait for the results that were released.
                     self._receipts.send(again=True)
                 for line in read_lines(self._gateway, path):
                     if "index" not in line:
                         raise LullError(printable(line["message"]), line["code"])
                     if self._deliver(line):
-                        reconnects = 0
+                        backoff.failures = 0
                 return
             except LullError as error:
-                if error.code != "unreachable" or reconnects == RECONNECTS_MAX or not self._pending:
-                    raise
-                time.sleep(0.25 * 2**reconnects)
-                reconnects += 1
+                # An idle job is not worth a new gateway, but an append may be under way.
+                with self._appending:
+                    if not self._pending:
+                        self._is_open = False
+                        raise
+                backoff.wait_or_raise(error)
 
     def _deliver(self, line: dict[str, Any]) -> bool:
         if line["index"] >= self._size:

@@ -1,0 +1,103 @@
+"""A broken connection to the gateway costs nothing, and a killed script's calls end."""
+
+import contextlib
+import subprocess
+import sys
+
+import pytest
+from open_gateway import sent
+
+import lull
+from lull import _lines
+
+
+def result(index):
+    return {"index": index, "value": index}
+
+
+def await_streams(gateway, count):
+    gateway.until(lambda: gateway.call("openStreams") == count)
+
+
+def cut(gateway):
+    await_streams(gateway, 1)
+    gateway.call("cutStreams")
+
+
+@contextlib.contextmanager
+def killed_afterwards(gateway, code):
+    command = [sys.executable, "-B", "-c", f"import lull; {code}; input()"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE) as script:
+        try:
+            await_streams(gateway, 1)
+            yield gateway.jobs[0]
+        finally:
+            script.kill()
+    await_streams(gateway, 0)
+    gateway.call("endGracePeriods")
+
+
+def test_a_pool_continues_its_job_after_a_cut(manual):
+    with lull.Pool() as pool:
+        calls = [pool.apply_async(abs, [n]) for n in range(3)]
+        job = sent(manual, 3)
+        manual.deliver(job, result(2))
+        manual.until(lambda: job.release.get("received") == [[2, 3]])
+        cut(manual)
+        manual.deliver(job, result(0))
+        assert calls[0].get() == 0
+        manual.call("endGracePeriods")
+        manual.deliver(job, result(1))
+        assert [call.get() for call in calls] == [0, 1, 2]
+    manual.until(lambda: job.release["received"] == [[0, 3]])
+    assert job.ended_by == "close"
+
+
+@pytest.mark.parametrize("is_stable", [True, False])
+def test_only_cuts_in_quick_succession_fail_a_call(manual, monkeypatch, is_stable):
+    monkeypatch.setattr(_lines, "_RECONNECTS_MAX", 1)
+    monkeypatch.setattr(_lines, "_STABLE_SECONDS", 0 if is_stable else 3600)
+    with lull.Pool() as pool:
+        call = pool.apply_async(abs, [0])
+        cut(manual)
+        cut(manual)
+        manual.deliver(sent(manual, 1), result(0))
+        call.wait()
+    assert call.successful() == is_stable
+
+
+def test_a_call_that_is_being_sent_survives_the_cut_of_an_idle_job(manual, monkeypatch):
+    post = lull._calls.open_job.post_fields
+    monkeypatch.setattr(lull._calls.open_job, "post_fields", lambda *a: cut(manual) or post(*a))
+    with lull.Pool() as pool:
+        for n in range(2):
+            call = pool.apply_async(abs, [n])
+            manual.deliver(sent(manual, n + 1), result(n))
+            assert call.get() == n
+
+
+def test_the_job_of_a_killed_pool_is_cancelled_and_released(manual):
+    with killed_afterwards(manual, "lull.Pool().apply(abs, [0])") as job:
+        cut(manual)
+        await_streams(manual, 1)
+        assert job.ended_by is None
+    manual.until(lambda: job.release.get("state") == "discarded")
+    assert lull.job(job.id).status()["state"] == "cancelled"
+
+
+def test_an_idle_job_is_closed_although_two_streams_carried_its_results(manual):
+    with killed_afterwards(manual, "pool = lull.Executor(); pool.map(abs, [0, 1])") as job:
+        manual.deliver(sent(manual, 2), result(0))
+        manual.until(lambda: job.release.get("received") == [[0, 1]])
+        cut(manual)
+        manual.deliver(job, result(1))
+        manual.until(lambda: job.release["received"] == [[0, 2]])
+    manual.until(lambda: job.ended_by)
+    assert job.ended_by == "close"
+
+
+def test_the_job_of_a_killed_map_can_be_collected(manual):
+    with killed_afterwards(manual, "lull.map(abs, [0, 1])") as job:
+        manual.deliver(job, result(0))
+    manual.deliver(job, result(1))
+    assert lull.job(job.id).results() == [0, 1]

@@ -1,0 +1,53 @@
+// Ends a job whose attached client is gone, so that donors do not compute for a killed program. A
+// broken connection looks the same, so the client has a grace period in which to attach again.
+import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { LullError } from '../../sdk/errors.ts';
+import type { Job } from '../../sdk/types.ts';
+
+/** lull.py makes its last attempt after 1.75 s. */
+export const gracePeriodMs = 5_000;
+
+interface Attachment {
+  /** Open streams, and broken ones in their grace period. */
+  streams: number;
+  /** Not `progress.committed`, which may lag behind the results. */
+  readonly sent: RangeSet;
+}
+
+export class AttachedJobs {
+  readonly #byJob = new Map<string, Attachment>();
+
+  constructor(private readonly gracePeriod: () => Promise<unknown>) {}
+
+  /** Keeps the job attached while `stream` runs, which records the items that it has sent. */
+  async attach(
+    job: Job,
+    disconnected: AbortSignal,
+    stream: (sent: RangeSet) => Promise<void>,
+  ): Promise<void> {
+    const attachment = this.#byJob.get(job.id) ?? { streams: 0, sent: new RangeSet() };
+    this.#byJob.set(job.id, attachment);
+    attachment.streams++;
+    try {
+      if (!disconnected.aborted) await stream(attachment.sent);
+    } catch (error) {
+      // The client's calls fail with this error, so nobody would read their results.
+      if (error instanceof LullError && error.code === 'storage') await job.cancel();
+      throw error;
+    } finally {
+      // A job that finishes during the grace period is abandoned all the same.
+      const isAbandoned = disconnected.aborted && !hasEnded(job);
+      if (isAbandoned) await this.gracePeriod();
+      if (--attachment.streams === 0) {
+        this.#byJob.delete(job.id);
+        if (isAbandoned) await end(job, attachment.sent);
+      }
+    }
+  }
+}
+
+async function end(job: Job, sent: RangeSet): Promise<void> {
+  if (sent.size < job.progress.items) await job.cancel();
+  else if (job.open) await job.close();
+}
