@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Checks and tests the Python packages: npm run test:python
+set -u
+cd "$(dirname "$0")/.."
+
+# What differs most between versions: syntax trees, classes, pickling, futures and HTTP.
+in_oldest_python=(
+  tests/test_functions.py::test_same_answer_as_a_loop
+  tests/test_drop_in.py::test_process_pool
+  tests/test_call_files.py::test_files_are_read_by_their_usual_paths_and_outputs_come_back
+  tests/test_reconnection.py::test_a_pool_continues_its_job_after_a_cut
+)
+# On the core that the static checks leave idle.
+"${OLDEST_PYTHON:-python3.9}" -B -m pytest -q "${in_oldest_python[@]}" &
+oldest=$!
+
+ruff check && ruff format --check && mypy && python3 -B -m pytest -q --numprocesses auto
+status=$?
+wait $oldest && exit $status
