@@ -300,6 +300,8 @@ class Dispatcher:
             activity.current = job
             activity.jobs = [*(other for other in activity.jobs if other is not job), job]
         except Exception as error:
+            # Later calls must not inherit what was refused, such as a package that the site lacks.
+            self.renew()
             for call in batch:
                 call.fail(error)
         finally:
