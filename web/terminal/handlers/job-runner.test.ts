@@ -49,6 +49,9 @@ async function* trickle(): AsyncGenerator<Result> {
   for (let index = 0; index < 3; index++, await nextTurn()) yield valueAt(index, 1);
 }
 
+const peek = async (from: number, max: number) =>
+  [0, 1, 2].slice(from, from + max).map((index) => valueAt(index, 1));
+
 /** Runs `lull map` with an output that accepts `takes` writes and then fails. */
 async function mapped(
   takes: number,
@@ -147,7 +150,12 @@ test('results are written during the upload, so Ctrl-C does not lose them', asyn
     ratePerSecond: 1,
     etaSeconds: 6,
   };
-  const fake = fakeNet(trickle, { state: 'uploading', progress, ready: new Promise(() => {}) });
+  const fake = fakeNet(trickle, {
+    state: 'uploading',
+    progress,
+    peek,
+    ready: new Promise(() => {}),
+  });
   const interrupt = new AbortController();
   let output = '';
   const write = (text: string | Uint8Array) => {
@@ -162,7 +170,7 @@ test('results are written during the upload, so Ctrl-C does not lose them', asyn
 
 test('Ctrl-C warns if the cancellation reached no donor', async () => {
   const interrupt = new AbortController();
-  const fake = fakeNet(trickle, { state: 'running' });
+  const fake = fakeNet(trickle, { state: 'running', peek });
   const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3'];
   const { exitCode, calls, complaints } = await ran(
     argv,
@@ -172,6 +180,25 @@ test('Ctrl-C warns if the cancellation reached no donor', async () => {
   );
   expect([exitCode, calls]).toEqual([exitCodes.interrupted, ['pause', 'cancel']]);
   expect(complaints).toContain(`Try again later with "lull cancel ${id}".`);
+});
+
+test.each([
+  ['are offline', async () => [], false],
+  ['fail to arrive', () => Promise.reject(new Error('Timed out.')), false],
+  ['were only to be reduced', peek, true],
+])('Ctrl-C leaves the job paused if finished results %s', async (_, rest, reduces) => {
+  const interrupt = new AbortController();
+  async function* interrupted() {
+    yield valueAt(0, 1);
+    interrupt.abort(exitCodes.interrupted);
+    await new Promise(() => {});
+  }
+  const code = join(folder, 'job.mjs');
+  const argv = ['map', code, '--range', '0..3', ...(reduces ? ['--reduce', code] : [])];
+  const fake = fakeNet(interrupted, { state: 'running', peek: rest });
+  const { exitCode, calls, complaints } = await ran(argv, fake, undefined, interrupt.signal);
+  expect([exitCode, calls]).toEqual([exitCodes.interrupted, ['pause']]);
+  expect(complaints).toContain(`run "lull resume ${id}"`);
 });
 
 const full = new OutputError('Standard output cannot be written: no space left on device.', false);

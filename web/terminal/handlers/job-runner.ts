@@ -50,6 +50,7 @@ import {
   type CommandContext,
 } from '../command-context.ts';
 import { OutputFileWriter, type ItemNames } from '../output/output-file-writer.ts';
+import { countItems } from '../../kernel/lib/collections/range-list.ts';
 
 const drawEveryMs = 500;
 /** How long cancelling or pausing a job may take before the process exits anyway. */
@@ -162,6 +163,8 @@ class JobRunner {
   #feedMeter: FeedMeter | undefined;
   #hasWritten = false;
   #wasClosable = false;
+  /** How many items' results have been written in full. */
+  #savedItems = 0;
   /** The result output that must finish after a signal. */
   #collecting: Promise<unknown> = Promise.resolve();
 
@@ -391,6 +394,7 @@ class JobRunner {
           );
       for (const file of files) await written?.write(file);
       report.add(output);
+      if (!this.#reduces && !results.hasOmissions) this.#savedItems += countItems(output.ranges);
     }
     return {
       isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items),
@@ -425,22 +429,21 @@ class JobRunner {
     return exitCode;
   }
 
-  /** Stops the work and writes the finished results. Cancelling loses them, so it comes last. */
+  /** Stops the work and writes the finished results. Cancels only if that loses none of them. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
     const isFarFromStart = job.id === '' && (job.uploadedShare ?? 1) < 1;
     if (!isFarFromStart) await succeedsWithin(finalCallMsMax, untilStarted(job));
     // A job is announced, and may run, before it is ready.
     if (job.id === '') return this.#report('The job was not submitted.');
     const isPaused = await this.#pause(job);
-    if (!cancels && !this.net.embedded) {
-      if (this.#isFeeding && (await succeedsWithin(finalCallMsMax, job.close())))
-        this.#report('The input was cut short: the job has only the items read so far.');
-      // Before the results, in case SIGKILL follows.
-      this.#report(this.#howToContinue(job, isPaused));
-    }
+    // Before the results, in case SIGKILL follows.
+    if (!cancels && !this.net.embedded) await this.#keep(job, isPaused);
     await succeedsWithin(commitMsMax, this.#untilCommitted(job));
-    await this.#drain();
+    const { committed, failed } = job.progress;
+    const isDrained = await this.#drain();
     if (!cancels || this.net.embedded) return;
+    if (committed > 0 && (!isDrained || this.#savedItems < committed + failed))
+      return this.#keep(job, isPaused);
     const isCancelled = await succeedsWithin(finalCallMsMax, job.cancel());
     const isAlone =
       countOtherPeers(this.net) === 0 &&
@@ -449,6 +452,13 @@ class JobRunner {
       this.#report(
         `The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`,
       );
+  }
+
+  /** Leaves the job for a later command to resume or collect. */
+  async #keep(job: Job, isPaused: boolean): Promise<void> {
+    if (this.#isFeeding && (await succeedsWithin(finalCallMsMax, job.close())))
+      this.#report('The input was cut short: the job has only the items read so far.');
+    this.#report(this.#howToContinue(job, isPaused));
   }
 
   /** A job that has ended stays as it is. */
@@ -482,10 +492,14 @@ class JobRunner {
       await sleep(commitPollMs);
   }
 
-  async #drain(): Promise<void> {
+  async #drain(): Promise<boolean> {
     this.#stopWaiting.abort();
-    if (!(await succeedsWithin(drainMsMax, this.#collecting)))
-      this.#report('Not all finished results could be written.');
+    // The results of an embedded site end with this process. A second Ctrl-C still exits at once.
+    if (this.net.embedded && this.context.signal.reason === exitCodes.interrupted)
+      await this.#collecting.catch(() => undefined);
+    const isDrained = await succeedsWithin(drainMsMax, this.#collecting);
+    if (!isDrained) this.#report('Not all finished results could be written.');
+    return isDrained;
   }
 
   #remedyFor(reason: string, job: Job): string {
