@@ -98,6 +98,32 @@ describe('an embedding page', () => {
     expect(unwrap(known).body.releases.map(({ job }) => job)).toEqual([read.id]);
   });
 
+  it('waits for a job again after a retry, as the site does', async () => {
+    const { group, net, lull } = await served('retry', 1);
+    for (const client of [lull, net]) {
+      const job = client.map('export default (n) => n', { range: [0, 3] });
+      await group.clock.finish(job.done);
+      await group.clock.finish(job.pause());
+      await group.clock.finish(job.retry([1]));
+      expect(await Promise.race([job.done, Promise.resolve(job.activity)])).toEqual({
+        kind: 'paused',
+      });
+      await group.clock.finish(job.resume());
+      expect([await group.clock.finish(job.done), job.state]).toEqual(['done', 'done']);
+    }
+  });
+
+  it('stops waiting for its jobs when the connection ends', async () => {
+    const { group, net } = await served('disconnect', 0);
+    const start = () => net.map('export default (n) => n', { range: [0, 3] });
+    const job = start();
+    await group.clock.finish(job.ready);
+    const ends = Promise.all([job.done, start().done]);
+    net.close();
+    expect(await group.clock.finish(ends)).toEqual(['queued', 'failed']);
+    expect(job.activity).toEqual({ kind: 'unknown', message: expect.stringContaining('closed') });
+  });
+
   it('no longer lists a job that it has deleted', async () => {
     const { group, net } = await served('delete', 1);
     const job = net.map('export default (n) => n', { range: [0, 3] }, { open: true });

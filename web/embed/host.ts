@@ -13,7 +13,7 @@ import type { Semaphore } from '../kernel/runtime/semaphore.ts';
 import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
 import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
-import { StateMirror, snapshotOf } from './state-mirror.ts';
+import { StateMirror, toSentJob } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs-guard.ts';
 import {
   parseArgs,
@@ -268,7 +268,7 @@ export class EmbedHost {
             'refused',
             "That job belongs to another identity. Open its link on the site, or use its submitter's identity.",
           );
-        return { ...snapshotOf(this.#jobs.mirrored(job)), args: job.args };
+        return { ...toSentJob(this.#jobs.mirrored(job)), args: job.args };
       }
       case 'put': {
         const [data, options] = argsOf(method, args);

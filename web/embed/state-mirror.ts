@@ -2,7 +2,8 @@
 // changes are sent.
 import type { AppInfo } from '../sdk/app-types.ts';
 import type { Job, Lull } from '../sdk/types.ts';
-import type { JobSnapshot, StateUpdate } from '../sdk/remote/port-protocol.ts';
+import type { SentJob, StateUpdate } from '../sdk/remote/port-protocol.ts';
+import { snapshotOf } from '../sdk/jobs/job-snapshot.ts';
 
 export interface MirroredJob {
   readonly job: Job;
@@ -10,35 +11,7 @@ export interface MirroredJob {
   readonly key: number | null;
 }
 
-export function snapshotOf({ job, key }: MirroredJob): JobSnapshot {
-  const {
-    id,
-    name,
-    state,
-    reason,
-    open,
-    progress,
-    closable,
-    notes,
-    hasReduce,
-    createdAt,
-    submitter,
-  } = job;
-  return {
-    key,
-    id,
-    name,
-    state,
-    reason,
-    open,
-    progress,
-    closable,
-    notes,
-    hasReduce,
-    createdAt,
-    submitter,
-  };
-}
+export const toSentJob = ({ job, key }: MirroredJob): SentJob => ({ ...snapshotOf(job), key });
 
 export class StateMirror {
   readonly #lastSent = new WeakMap<Job, string>();
@@ -72,7 +45,7 @@ export class StateMirror {
     const groups = this.lull.groups();
     const metrics = this.lull.metrics();
     const fresh = jobs.flatMap((mirrored) => {
-      const snapshot = snapshotOf(mirrored);
+      const snapshot = toSentJob(mirrored);
       const text = JSON.stringify(snapshot);
       const before = this.#lastSent.get(mirrored.job);
       if (before === text) return [];

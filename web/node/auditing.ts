@@ -1,8 +1,8 @@
 // Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
 // the first audit is due.
-import { auditReason } from '../kernel/lib/verification/audit-reason.ts';
 import type { Net } from '../sdk/remote/net.ts';
 import type { LocalDonors } from './local-donors.ts';
+import { isWaitingFor } from '../kernel/lib/jobs/activity.ts';
 
 const pollIntervalMs = 1_000;
 
@@ -18,8 +18,9 @@ export function auditLocally(
   const seen = new Set<string>();
   const audit = async (job: string) => (await (await donors()).auditor()).follow(job);
   const timer = setInterval(() => {
-    for (const { id, name, reason, submitter } of net.jobs()) {
-      if (reason !== auditReason || submitter !== net.self.identity || seen.has(id)) continue;
+    for (const job of net.jobs()) {
+      const { id, name, submitter } = job;
+      if (!isWaitingFor(job, 'audit') || submitter !== net.self.identity || seen.has(id)) continue;
       seen.add(id);
       audit(id).catch((error: unknown) =>
         onNotice(

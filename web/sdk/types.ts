@@ -11,8 +11,10 @@ import type { Running } from '../kernel/protocol/contracts/executor.ts';
 import type { Result } from './result-types.ts';
 import type { Constraint } from './status-types.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
+import type { JobActivity } from '../kernel/lib/jobs/activity.ts';
 
 export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
+export type { JobActivity } from '../kernel/lib/jobs/activity.ts';
 export type { JobSpec } from '../api/job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
@@ -43,14 +45,13 @@ export interface Progress {
   readonly etaSeconds: number | null;
 }
 
-export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobMethods<Value> {
+/** A job at one moment, as plain data. Every client sees the same. */
+export interface JobSnapshot {
   readonly id: JobId | string;
   readonly name: string;
   readonly state: JobState;
-  /**
-   * A message that says why the job failed, what it is waiting for, or how far its programs are
-   * prepared; otherwise ''.
-   */
+  readonly activity: JobActivity;
+  /** The activity as a message; '' if the state says it all. */
   readonly reason: string;
   /**
    * Whether the job accepts more input. An open job ends only when it is closed and all its items
@@ -58,13 +59,30 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
    */
   readonly open: boolean;
   readonly progress: Progress;
+  /** True once `ready` has resolved and another member also stores the job. */
+  readonly closable: boolean;
+  /**
+   * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
+   * the page that submitted the job.
+   */
+  readonly notes: readonly string[];
+  /** Who submitted the job. Only this identity may pause, resume or cancel it. */
+  readonly submitter: IdentityId;
+  readonly hasReduce: boolean;
+  /** By the submitter's clock, in ms since 1970. */
+  readonly createdAt: number;
+}
+
+export interface Job<Value = unknown>
+  extends JobSnapshot, AsyncIterable<Result<Value>>, JobMethods<Value> {
   /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
   readonly ready: Promise<void>;
   /** From 0 to 1 while the job runs during its upload. Only the site's own pages have it. */
   readonly uploadedShare?: number | undefined;
-  /** True once `ready` has resolved and another member also stores the job. */
-  readonly closable: boolean;
-  /** Resolves with the final state. Never rejects. */
+  /**
+   * Resolves with the final state, or the last known one if the connection ends first. Never
+   * rejects. After `retry`, this is a new promise.
+   */
   readonly done: Promise<JobState>;
   /**
    * Results in input order, from the first one on. If the job failed without any result, for
@@ -95,18 +113,8 @@ export interface Job<Value = unknown> extends AsyncIterable<Result<Value>>, JobM
    * failed item, and with code 'job-ended' if the job ended early.
    */
   reduce<A>(step: (before: A, value: Value, index: number) => A, initial: A): Promise<A>;
-  /**
-   * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
-   * the page that submitted the job.
-   */
-  readonly notes: readonly string[];
   /** The job's arguments: `task.args`. */
   readonly args: unknown;
-  /** Who submitted the job. Only this identity may pause, resume or cancel it. */
-  readonly submitter: IdentityId;
-  readonly hasReduce: boolean;
-  /** By the submitter's clock, in ms since 1970. */
-  readonly createdAt: number;
   /** Runs the reduce step over all values. Rejects if the job has none. */
   reduced(options?: ReduceOptions): Promise<unknown>;
   subscribe(listener: () => void): () => void;

@@ -4,6 +4,7 @@ import { isFile, isPicture } from '../kernel/lib/encoding/file-values.ts';
 import { cellsOf } from '../values/table-row-codec.ts';
 import type { TableCell } from '../values/table-cell.ts';
 import { languageTag } from './language-tag.ts';
+import type { Transfer } from '../kernel/lib/jobs/activity.ts';
 
 export interface NumberFormats {
   count(n: number): string;
@@ -122,11 +123,10 @@ export function bytes(n: number): string {
 }
 
 /** '12 MB of 200 MB at 1.2 MB/s, about 3 min left'. */
-export function formatTransfer(doneBytes: number, totalBytes: number, elapsedMs: number): string {
+export function formatTransfer({ doneBytes, totalBytes, bytesPerSecond }: Transfer): string {
   const amount = `${bytes(doneBytes)} of ${bytes(totalBytes)}`;
-  if (doneBytes === 0 || elapsedMs === 0) return amount;
-  const perSecond = (1_000 * doneBytes) / elapsedMs;
-  return `${amount} at ${bytes(perSecond)}/s, ${formatTimeLeft((totalBytes - doneBytes) / perSecond)}`;
+  if (bytesPerSecond === 0) return amount;
+  return `${amount} at ${bytes(bytesPerSecond)}/s, ${formatTimeLeft((totalBytes - doneBytes) / bytesPerSecond)}`;
 }
 
 /** 0, 0.04, 1.3, 21, 1 204. */

@@ -1,11 +1,12 @@
 // Downloads of objects into files. Like uploads, they continue when the user navigates to another
 // page.
 import { useStore } from 'zustand';
-import { startTransferMeter } from '../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { save } from '../downloads/save-blob.ts';
 import { previewCharactersMax, previewKind, objectFileName } from './object-names.ts';
+import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { formatTransfer } from '../../text/format.ts';
 
 export type Preview =
   | { readonly kind: 'image'; readonly url: string }
@@ -39,9 +40,9 @@ export const downloads = {
     if (controllers.has(id)) return;
     const controller = new AbortController();
     controllers.set(id, controller);
-    const describe = startTransferMeter();
+    const meter = new TransferMeter(performance);
     const onProgress = (doneBytes: number) =>
-      set(id, { kind: 'getting', doneBytes, status: describe(doneBytes, size) });
+      set(id, { kind: 'getting', doneBytes, status: formatTransfer(meter.read(doneBytes, size)) });
     onProgress(0);
     try {
       const blob = await lull.get(id, {

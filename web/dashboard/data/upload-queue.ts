@@ -1,10 +1,11 @@
 // The upload queue. Uploads continue when the user navigates to another page.
 import { useStore } from 'zustand';
-import { startTransferMeter } from '../formatting/transfer-meter.ts';
 import { createStore } from 'zustand/vanilla';
 import type { Lull } from '../../sdk/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
 import { uploadSizeError } from './storage-messages.ts';
+import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { formatTransfer } from '../../text/format.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }
@@ -49,9 +50,13 @@ export function createUploads() {
   const put = async (lull: Pick<Lull, 'put'>, key: number, file: File) => {
     const controller = new AbortController();
     controllers.set(key, controller);
-    const describe = startTransferMeter();
+    const meter = new TransferMeter(performance);
     const onProgress = (doneBytes: number) =>
-      update(key, { kind: 'putting', doneBytes, status: describe(doneBytes, file.size) });
+      update(key, {
+        kind: 'putting',
+        doneBytes,
+        status: formatTransfer(meter.read(doneBytes, file.size)),
+      });
     onProgress(0);
     try {
       await assertReadable(file);

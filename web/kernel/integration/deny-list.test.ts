@@ -15,6 +15,7 @@ import type { DenyEntry } from '../protocol/operator/deny-list.ts';
 import { FakeOperatorClient, signedAccess, signedList } from '../testing/fake-operator.ts';
 import { testSigner } from '../testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
+import { describeActivity } from '../../text/describe-activity.ts';
 
 const reason = 'It sends spam.';
 const soonMs = 4_000;
@@ -89,7 +90,7 @@ test('a denied job stops everywhere and is neither stored nor claimed; its submi
   }
   const cause = `The operator of this site has denied this job: ${reason}`;
   const denied = (await group.summary(submitter, job))!;
-  expect([denied.state, denied.reason]).toEqual(['failed', cause]);
+  expect([denied.state, describeActivity(denied.activity)]).toEqual(['failed', cause]);
   const signed = unwrap(
     await submitter.kernel.bus.ask(ledgerContract, 'jobs', 'get', { job }),
   ).body;
@@ -133,7 +134,10 @@ test('a denied identity loses its links and its stored data, and cannot connect'
   }
   await group.crash(submitter);
   const again = await group.start('submitter', { operator: desk });
-  const cause = async () => (await group.summary(again, job))?.reason;
+  const cause = async () => {
+    const summary = await group.summary(again, job);
+    return summary && describeActivity(summary.activity);
+  };
   await group.clock.until(
     async () => (await cause())?.includes('denied all work from this submitter') === true,
     soonMs,
@@ -348,7 +352,7 @@ test('if submitting needs a credential, tabs accept jobs of its holders until it
       'paused',
       0,
     ]);
-  expect((await group.summary(submitter, job))!.reason).toContain(
+  expect(describeActivity((await group.summary(submitter, job))!.activity)).toContain(
     `to submit jobs. The owner's public key is ${identity}. ${contact}`,
   );
   noBugs(peers);

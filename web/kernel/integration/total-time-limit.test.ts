@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
+import { describeActivity } from '../../text/describe-activity.ts';
 
 const itemMs = 500;
 
@@ -25,13 +26,13 @@ test('a job that exceeds its processor time ends everywhere with that reason, ke
   const job = await group.submit(submitter, 10_000, undefined, true, { totalMs: 20_000 });
   const summary = await group.ended(submitter, job, 120_000);
   const reason = 'The job reached its processor time limit of 20 seconds.';
-  expect([summary.state, summary.reason]).toEqual(['failed', reason]);
+  expect([summary.state, describeActivity(summary.activity)]).toEqual(['failed', reason]);
   // Work in flight at the end overshoots by a few parts at most.
   expect(summary.committed * itemMs).toBeGreaterThanOrEqual(18_000);
   expect(summary.committed * itemMs).toBeLessThan(40_000);
   await group.clock.advance(3_000);
   for (const donor of donors) {
-    expect((await group.summary(donor, job))!.reason).toBe(reason);
+    expect(describeActivity((await group.summary(donor, job))!.activity)).toBe(reason);
     expect(
       unwrap(await donor.kernel.bus.ask(executorContract, 'runs', 'query', {})).body.running,
     ).toEqual([]);

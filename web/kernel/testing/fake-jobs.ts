@@ -61,7 +61,7 @@ export function summaryOf(
     id,
     manifest,
     state: 'running',
-    reason: '',
+    activity: { kind: 'running' },
     open: false,
     batches: 1,
     tail: null,

@@ -148,10 +148,10 @@ export class LedgerCluster extends MessageNetwork {
         over: [],
       }),
     ).body;
-    const { state, reason, committed, failed, priority, events } = summary;
+    const { state, activity, committed, failed, priority, events } = summary;
     return {
       state,
-      reason,
+      activity,
       committed,
       failed,
       priority,

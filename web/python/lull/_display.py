@@ -9,12 +9,13 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._download_meter import Download, DownloadMeter
 from lull._errors import LullError, warn
 from lull._files.notices import FILE_NOTICES, applies_here
 from lull._progress_bars import progress_bar
 
 _LOG_LINES_MAX = 20
+_TRANSFERS = ("uploading", "downloading")
+PRINT_EVERY_SECONDS = 15.0
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
@@ -28,7 +29,6 @@ class Display:
     def __init__(self, job_id: str, status: Callable[[], Any], progress: bool) -> None:
         self.job_id = job_id
         self.logs_caveat = ""
-        self.meter = DownloadMeter()
         self._status = status
         self._bar = progress_bar() if progress else None
         self._closed = threading.Event()
@@ -80,7 +80,7 @@ class Display:
             self._closed.set()
 
     def _watch(self) -> None:
-        reason = ""
+        reason, printed_at = "", time.monotonic()
         while not self._closed.wait(0.5 if self._bar else 5):
             try:
                 status = self._status()
@@ -88,12 +88,16 @@ class Display:
                 # The thread that reads the results reports this.
                 return
             if self._bar:
-                line = _progress_line(status, self.meter.read(time.monotonic()))
+                line = _progress_line(status)
                 with self._lock:
                     if not self._closed.is_set():
                         self._bar.draw(_fraction_done(status), printable(line))
             elif _waiting_reason(status) not in ("", reason):
-                reason = _waiting_reason(status)
+                # A transfer's message changes all the time.
+                is_recent = time.monotonic() - printed_at < PRINT_EVERY_SECONDS
+                if is_recent and activity_kind(status) in _TRANSFERS:
+                    continue
+                reason, printed_at = _waiting_reason(status), time.monotonic()
                 self._print(reason)
 
     def _print(self, message: str) -> None:
@@ -102,6 +106,11 @@ class Display:
                 if self._bar:
                     self._bar.clear()
                 print(f"lull: {printable(message)}", file=sys.stderr)
+
+
+def activity_kind(status: Any) -> str:
+    """An older gateway reports no activity."""
+    return str(status.get("activity", {}).get("kind", "unknown"))
 
 
 def _waiting_reason(status: Any) -> str:
@@ -115,7 +124,7 @@ def _fraction_done(status: Any) -> float:
     return float((progress["committed"] + progress["failed"]) / (progress["items"] or 1))
 
 
-def _progress_line(status: Any, download: Download | None) -> str:
+def _progress_line(status: Any) -> str:
     progress = status["progress"]
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
     parts = [f"{done:,} of {items:,}"]
@@ -123,12 +132,8 @@ def _progress_line(status: Any, download: Download | None) -> str:
         parts.append(f"{failed:,} failed")
     if progress["ratePerSecond"]:
         parts.append(f"{progress['ratePerSecond']:.3g}/s")
-    left = progress["etaSeconds"] or 0
-    if download:
-        received, size, rate = download
-        parts.append(f"{size / 2**20:,.0f} MB at {rate / 2**20:.2f} MB/s")
-        left = max(left, (items / received - 1) * size / rate)
-    if left:
+    left = progress["etaSeconds"]
+    if left and activity_kind(status) not in ("waiting", *_TRANSFERS):
         minutes, seconds = divmod(round(left), 60)
         parts.append(f"{minutes}:{seconds:02} left")
     if reason := _waiting_reason(status):

@@ -8,7 +8,6 @@ from typing import Any, Callable
 
 from lull._calls.effects import RESULT_BYTES_MAX, split_effects
 from lull._display import Display, printable
-from lull._download_meter import DownloadMeter
 from lull._errors import ItemError, LullError, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
@@ -139,9 +138,8 @@ class Job:
         next_index, backoff = 0, Backoff()
         while True:
             # Each connection starts again from the first result.
-            display.meter = DownloadMeter()
             try:
-                for line in self._lines(f"results?form={form}{query}", display.meter):
+                for line in self._lines(f"results?form={form}{query}"):
                     if "index" not in line:
                         raise LullError(printable(line["message"]), line["code"])
                     if line["index"] >= next_index:
@@ -159,8 +157,8 @@ class Job:
                 # The job goes on without its gateway.
                 backoff.wait_or_raise(error)
 
-    def _lines(self, resource: str, meter: DownloadMeter | None = None) -> Iterator[Any]:
-        return read_lines(self._gateway, f"/jobs/{self.id}/{resource}", meter)
+    def _lines(self, resource: str) -> Iterator[Any]:
+        return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
 
     def _outcome(self, line: dict[str, Any]) -> Any:
         if "error" in line:

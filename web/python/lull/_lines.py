@@ -8,7 +8,6 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from lull._download_meter import DownloadMeter
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._typed_json import load_typed
@@ -50,7 +49,7 @@ class _Body(io.RawIOBase):
         return len(chunk)
 
 
-def read_lines(gateway: Gateway, path: str, meter: DownloadMeter | None = None) -> Iterator[Any]:
+def read_lines(gateway: Gateway, path: str) -> Iterator[Any]:
     with gateway.open("GET", path) as response:
         body = io.BufferedReader(_Body(response), 2**16)
         attachments: list[bytes] = []
@@ -59,8 +58,6 @@ def read_lines(gateway: Gateway, path: str, meter: DownloadMeter | None = None) 
                 if line.startswith(b"#"):
                     attachments.append(body.read(int(line[1:])))
                 else:
-                    if meter:
-                        meter.add(sum(len(part) for part in (line, *attachments)), time.monotonic())
                     value, attachments = load_typed(line, attachments), []
                     yield value
         except (OSError, http.client.HTTPException):

@@ -7,13 +7,12 @@ import sys
 import threading
 from collections.abc import Iterator
 
-from lull._display import printable
+from lull._display import PRINT_EVERY_SECONDS, printable
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._progress_bars import progress_bar
 
 DRAW_EVERY_SECONDS = 0.5
-PRINT_EVERY_SECONDS = 15.0
 
 
 @contextlib.contextmanager

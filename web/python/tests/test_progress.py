@@ -11,9 +11,7 @@ from unittest import mock
 from jupyter_client.manager import run_kernel
 
 from lull import _upload_display
-from lull._calls.upload_meter import UploadMeter
 from lull._display import _progress_line
-from lull._download_meter import DownloadMeter
 from lull._progress_bars import NotebookBar, TerminalBar
 
 WAITS = """
@@ -75,13 +73,12 @@ def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
     assert outputs[-1] == ("update_display_data", "")
 
 
-def test_a_download_that_outlasts_the_job_sets_the_time_left():
-    progress = dict(items=100, committed=100, failed=0, ratePerSecond=0, etaSeconds=None)
-    status, meter = {"state": "done", "reason": "", "progress": progress}, DownloadMeter()
-    meter.add(2**21, 60)
-    assert _progress_line(status, meter.read(61)) == "100 of 100"
-    meter.add(2**21, 61)
-    assert _progress_line(status, meter.read(61)) == "100 of 100  4 MB at 2.00 MB/s  1:38 left"
+def test_the_time_left_is_shown_only_while_computing_decides_it():
+    progress = dict(items=9, committed=3, failed=0, ratePerSecond=0, etaSeconds=98)
+    status = {"state": "running", "reason": "Why.", "progress": progress}
+    kinds = ("delayed", "waiting", "downloading")
+    lines = [_progress_line({**status, "activity": {"kind": kind}}) for kind in kinds]
+    assert lines == ["3 of 9  1:38 left  Why.", "3 of 9  Why.", "3 of 9  Why."]
 
 
 def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
@@ -97,13 +94,3 @@ def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
     with _upload_display.showing_uploads(types.SimpleNamespace(uploads=uploads)):
         assert shown.wait(60)
     assert capsys.readouterr().err == "lull: Uploading 1 MB of 4 MB.\n"
-
-
-def test_the_upload_of_calls_shows_its_rate_while_sending():
-    meter = UploadMeter()
-    meter.begin(16 * 2**20, now=0)
-    assert meter.describe(144 * 2**20) == "Uploading 0 of 160 MB."
-    meter.end(now=8)
-    assert meter.describe(1000) == ""
-    meter.begin(16 * 2**20, now=100)
-    assert meter.describe(128 * 2**20) == "Uploading 16 of 160 MB at 2.00 MB/s, 1:12 left."

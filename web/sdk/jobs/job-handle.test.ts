@@ -91,7 +91,7 @@ class World extends FakeResults {
     Object.assign(this.manifest, changes);
     this.handle = new JobHandle(host, someJob, 'a job', 0);
     this.state('running');
-    this.handle.markSubmitted();
+    this.handle.lifecycle.markSubmitted();
   }
 
   state(state: Exclude<JobState, 'uploading'>): void {
@@ -100,7 +100,7 @@ class World extends FakeResults {
       id: someJob,
       manifest,
       state,
-      reason: '',
+      activity: { kind: 'running' },
       items: manifest.input.items,
       open: false,
       batches: 1,
@@ -130,12 +130,12 @@ async function collected(results: AsyncIterable<Result>, into: Result[]): Promis
 describe('JobHandle', () => {
   it('polls running items while progress is being read, and rarely otherwise', async () => {
     const world = new World(5);
-    await world.handle.refreshClaimed();
-    await world.handle.refreshClaimed();
+    await world.handle.poller.refreshClaimed();
+    await world.handle.poller.refreshClaimed();
     expect(world.looks).toBe(1);
     expect(world.handle.progress.running).toBe(3);
-    await world.handle.refreshClaimed();
-    await world.handle.refreshClaimed();
+    await world.handle.poller.refreshClaimed();
+    await world.handle.poller.refreshClaimed();
     expect(world.looks).toBe(2);
   });
 
@@ -219,14 +219,14 @@ describe('JobHandle', () => {
 
   it('is closable only while another member stores the job', async () => {
     const world = new World(1);
-    await world.handle.checkClosable();
+    await world.handle.poller.checkClosable();
     expect(world.handle.closable).toBe(false);
     world.level = 'replicated';
-    world.handle.membersChanged();
+    world.handle.poller.membersChanged();
     await settled();
     expect(world.handle.closable).toBe(true);
     world.level = 'local';
-    world.handle.membersChanged();
+    world.handle.poller.membersChanged();
     await settled();
     expect(world.handle.closable).toBe(false);
   });
@@ -242,8 +242,8 @@ describe('JobHandle', () => {
       world.state('queued');
       world.unloadableReports = reports;
       world.trial = trial;
-      await world.handle.confirmUnloadable();
-      await world.handle.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
       expect(world.unloadable).toEqual(message === undefined ? [] : [message]);
     }
   });
@@ -256,8 +256,8 @@ describe('JobHandle', () => {
       const world = new World(1, {}, false);
       world.state('queued');
       world.unloadableReports = reports;
-      await world.handle.confirmUnloadable();
-      await world.handle.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
       expect(world.unloadable).toEqual(message === undefined ? [] : [message]);
     }
   });
@@ -270,9 +270,9 @@ describe('JobHandle', () => {
       world.unloadableReports = 3;
       world.trial = 'The code cannot be loaded. SyntaxError: no';
       world.refuses = true;
-      await world.handle.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
       world.refuses = false;
-      await world.handle.confirmUnloadable();
+      await world.handle.poller.confirmUnloadable();
       expect(world.unloadable).toHaveLength(1);
     }
   });

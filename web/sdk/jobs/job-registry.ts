@@ -9,8 +9,9 @@ import type { KernelMonitor } from '../host/kernel-monitor.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
-import { JobHandle, type JobHost } from './job-handle.ts';
+import { JobHandle } from './job-handle.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
+import type { JobHost } from './job-host.ts';
 
 const pollEveryMs = 500;
 
@@ -42,9 +43,9 @@ export class JobRegistry {
       wall: () => host.clock.wall(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
-      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, items) =>
+      upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>
         kernel.retryOnRestart(() => {
-          const uploads = new StagedUploads(host);
+          const uploads = new StagedUploads(host, track);
           const put: PutSource = (source, settings) =>
             uploads.put(source, {
               ...settings,
@@ -89,9 +90,9 @@ export class JobRegistry {
     const watched = [...this.#summaries.values()].filter(({ id }) => this.#handles.has(id));
     for (const { id } of watched) {
       const handle = this.#handles.get(id)!;
-      void handle.refreshClaimed();
-      void handle.checkClosable();
-      void handle.confirmUnloadable();
+      void handle.poller.refreshClaimed();
+      void handle.poller.checkClosable();
+      void handle.poller.confirmUnloadable();
       handle.renewLease();
     }
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
@@ -102,7 +103,7 @@ export class JobRegistry {
   }
 
   membersChanged(): void {
-    for (const handle of this.#handles.values()) handle.membersChanged();
+    for (const handle of this.#handles.values()) handle.poller.membersChanged();
   }
 
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
@@ -153,7 +154,7 @@ export class JobRegistry {
 
   async #forgetIfRemoved(id: JobId): Promise<void> {
     const handle = this.#handles.get(id);
-    await handle?.checkRemoved();
+    await handle?.lifecycle.checkRemoved();
     if (handle?.isRemoved) this.#handles.delete(id);
   }
 
@@ -179,7 +180,7 @@ export class JobRegistry {
     this.#handles.set(summary.id, handle);
     this.updateHandle(summary);
     // The job is in this tab's ledger, so it has already been submitted, here or elsewhere.
-    handle.markSubmitted();
+    handle.lifecycle.markSubmitted();
     return handle;
   }
 
@@ -192,7 +193,7 @@ export class JobRegistry {
   }
 
   /**
-   * Passes the summary to the job's handle, if it has one, with the reasons that only this page can
+   * Passes the summary to the job's handle, if it has one, with the causes that only this page can
    * supply.
    */
   updateHandle(summary: JobSummary): void {

@@ -13,7 +13,7 @@
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
-import type { GroupInfo, Lull, Metrics, PeerInfo, Progress, Result, JobState } from '../types.ts';
+import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '../types.ts';
 
 export const portVersion = 1;
 
@@ -120,21 +120,13 @@ export interface WireFault {
   readonly message: string;
 }
 
-export interface JobSnapshot {
+/** Older frames omit these. */
+type LaterFields = 'activity' | 'notes';
+
+export interface SentJob
+  extends Omit<JobSnapshot, LaterFields>, Partial<Pick<JobSnapshot, LaterFields>> {
   /** The number of a job that this connection started. */
   readonly key: number | null;
-  /** '' until it is known. */
-  readonly id: string;
-  readonly name: string;
-  readonly state: JobState;
-  readonly reason: string;
-  readonly open: boolean;
-  readonly progress: Progress;
-  readonly closable: boolean;
-  readonly notes?: readonly string[];
-  readonly hasReduce: boolean;
-  readonly createdAt: number;
-  readonly submitter: string;
   /** Only in the first snapshot of a job. */
   readonly args?: unknown;
 }
@@ -146,7 +138,7 @@ export interface StateUpdate {
   readonly groups?: readonly GroupInfo[];
   readonly metrics?: Metrics;
   readonly apps?: readonly AppInfo[];
-  readonly jobs?: readonly JobSnapshot[];
+  readonly jobs?: readonly SentJob[];
   /** The ids of all jobs, in order. */
   readonly ids?: readonly string[];
 }

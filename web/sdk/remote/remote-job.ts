@@ -2,7 +2,6 @@
 // forwarded to it.
 import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
-import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
 import { JobResults } from '../results/job-results.ts';
@@ -11,18 +10,20 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type {
   Inputs,
   Job,
+  JobActivity,
   JobState,
   Progress,
   ReduceOptions,
   Result,
   StreamOptions,
 } from '../types.ts';
-import type { JobKey, JobSnapshot, ResultOrder, SentList } from './port-protocol.ts';
+import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import { noticeUnknown } from '../argument-checks.ts';
 import { optionNames } from '../option-names.ts';
+import { JobPromises } from '../jobs/job-promises.ts';
 
 /**
  * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
@@ -50,6 +51,12 @@ export interface RemoteJobHost {
 /** A program may exit without waiting for these, which must still free its job. */
 const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
+/** An older site sends only a message. Its audits would never start unless Node recognised them. */
+const legacyActivityOf = (message: string): JobActivity =>
+  message.startsWith('The results are waiting for their audit')
+    ? { kind: 'waiting', cause: 'audit' }
+    : { kind: 'unknown', message };
+
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
 export interface RemoteJob extends Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
 
@@ -72,7 +79,7 @@ export class RemoteJob extends JobResults implements Job {
     }
   }
 
-  #snapshot: JobSnapshot;
+  #snapshot: SentJob;
   readonly args: unknown;
   /** Whether results in input order leave Python values encoded by default. */
   isEncoded = false;
@@ -80,22 +87,18 @@ export class RemoteJob extends JobResults implements Job {
   checkItems: ((items: unknown) => void) | undefined;
   readonly #listeners = new Listeners();
   #watched = false;
-  readonly #ready = deferred<void>();
-  readonly #done = deferred<JobState>();
-  readonly ready = this.#ready.promise;
-  readonly done = this.#done.promise;
+  readonly #promises = new JobPromises();
+  readonly ready = this.#promises.ready.promise;
 
   constructor(
     private readonly host: RemoteJobHost,
-    snapshot: JobSnapshot,
+    snapshot: SentJob,
   ) {
     super();
     this.#snapshot = snapshot;
     this.args = snapshot.args;
-    // Callers need not handle this rejection.
-    this.ready.catch(() => undefined);
     // A job that this connection did not start has already been submitted.
-    if (snapshot.key === null) this.#ready.resolve();
+    if (snapshot.key === null) this.#promises.ready.resolve();
     this.update(snapshot);
   }
 
@@ -107,6 +110,12 @@ export class RemoteJob extends JobResults implements Job {
   }
   get state(): JobState {
     return this.#snapshot.state;
+  }
+  get done(): Promise<JobState> {
+    return this.#promises.done.promise;
+  }
+  get activity(): JobActivity {
+    return this.#snapshot.activity ?? legacyActivityOf(this.reason);
   }
   get reason(): string {
     return this.#snapshot.reason;
@@ -130,26 +139,36 @@ export class RemoteJob extends JobResults implements Job {
     return this.#snapshot.createdAt;
   }
   get submitter(): IdentityId {
-    return this.#snapshot.submitter as IdentityId;
+    return this.#snapshot.submitter;
   }
 
   get key(): JobKey {
     return this.#snapshot.key ?? this.#snapshot.id;
   }
 
-  update(snapshot: JobSnapshot): void {
+  update(snapshot: SentJob): void {
     this.#snapshot = { ...snapshot, key: this.#snapshot.key ?? snapshot.key };
-    if (hasEnded(snapshot)) this.#done.resolve(snapshot.state);
+    this.#promises.follow(snapshot.state);
     this.#listeners.notify();
   }
 
   markSubmitted(): void {
-    this.#ready.resolve();
+    this.#promises.ready.resolve();
   }
 
   failSubmission(error: LullError): void {
-    this.#ready.reject(error);
-    this.update({ ...this.#snapshot, state: 'failed', reason: error.message });
+    this.#promises.ready.reject(error);
+    const { message } = error;
+    const activity = { kind: 'failed', cause: 'submission', message } as const;
+    this.update({ ...this.#snapshot, state: 'failed', activity, reason: message });
+  }
+
+  /** The job goes on in the network, so it keeps its state. A pending submission fails instead. */
+  async disconnect({ message }: LullError): Promise<void> {
+    await this.ready.catch(() => undefined);
+    if (hasEnded(this)) return;
+    this.update({ ...this.#snapshot, activity: { kind: 'unknown', message }, reason: message });
+    this.#promises.done.resolve(this.state);
   }
 
   stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {

@@ -25,13 +25,15 @@ import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
 import { PortCalls, type Port } from './port-calls.ts';
-import { valuesPerMessageMax, type JobSnapshot, type StateUpdate } from './port-protocol.ts';
+import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../usage-types.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { optionNames } from '../option-names.ts';
+import { noProgress } from '../jobs/job-snapshot.ts';
+import type { IdentityId } from '../../kernel/lib/ids.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -87,6 +89,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     state: (state) => take(state),
     ended: (error) => {
       reject(error);
+      for (const job of byId.values()) void job.disconnect(error);
       hooks.onEnd();
     },
   });
@@ -110,7 +113,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     if (state.apps !== undefined) takeApps(state.apps);
   }
 
-  function jobOf(snapshot: JobSnapshot): RemoteJob {
+  function jobOf(snapshot: SentJob): RemoteJob {
     const existing =
       (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
     existing?.update(snapshot);
@@ -163,20 +166,14 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       id: '',
       name: String(spec.name),
       state: 'uploading',
+      activity: { kind: 'preparing', message: '' },
       reason: '',
       open: spec.open === true,
-      progress: {
-        items: 0,
-        committed: 0,
-        running: 0,
-        failed: 0,
-        ratePerSecond: 0,
-        etaSeconds: null,
-      },
+      progress: noProgress,
       closable: false,
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
-      submitter: self?.identity ?? '',
+      submitter: self?.identity ?? ('' as IdentityId),
       args: spec.args,
     });
     byKey.set(key, job);
@@ -265,7 +262,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     },
     async find(id) {
       await up;
-      return jobOf((await calls.call('find', [id])) as JobSnapshot);
+      return jobOf((await calls.call('find', [id])) as SentJob);
     },
     async put(data, raw) {
       checkOptions(raw);

@@ -12,6 +12,8 @@ import type { ObjectManifest } from '../../kernel/protocol/objects/object-manife
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import { fetchObjectManifest } from '../storage/put-get-objects.ts';
+import { untracked } from '../storage/transfers.ts';
+import type { TrackDownload } from './result-download.ts';
 
 const bytesAhead = 24 * 1024 * 1024;
 const cachedBytesMax = 2 * bytesAhead;
@@ -25,19 +27,13 @@ interface Entry {
   bytes: number;
 }
 
-/** Starts to show the download of a blob so large that its readers see nothing for a while. */
-export type DownloadTracker = (totalBytes: number) => {
-  update(doneBytes: number): void;
-  end(): void;
-};
-
 export class ResultBlobCache {
   readonly #entries = new Map<ObjectId, Entry>();
 
   constructor(
     private readonly bus: () => Bus,
     private readonly job: JobManifest,
-    private readonly trackDownload?: DownloadTracker,
+    private readonly track: TrackDownload = untracked,
   ) {}
 
   /** Undefined if the object is not a result blob. @throws LullError */
@@ -82,17 +78,16 @@ export class ResultBlobCache {
     if (size > resultBlobBytesMaxOf(this.job)) return undefined;
     this.#makeRoomFor(size);
     entry.bytes = size;
-    const download = size > bytesAhead ? this.trackDownload?.(size) : undefined;
-    const chunks: Uint8Array[] = [];
-    try {
+    return this.track(async (report) => {
+      const chunks: Uint8Array[] = [];
+      report(0, size);
       for (const segment of segments.keys()) {
         chunks.push(...(await this.#fetchSegment(entry.id, segment)));
-        download?.update(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+        const doneBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+        report(doneBytes, size);
       }
-    } finally {
-      download?.end();
-    }
-    return decodeResultBlob(concatBytes(chunks));
+      return decodeResultBlob(concatBytes(chunks));
+    });
   }
 
   async #fetchSegment(object: ObjectId, segment: number): Promise<readonly Uint8Array[]> {

@@ -16,9 +16,10 @@ import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
-import { ResultBlobCache, type DownloadTracker } from './result-blob-cache.ts';
+import { ResultBlobCache } from './result-blob-cache.ts';
 import type { Result } from '../types.ts';
 import { votesByItem } from '../../kernel/formats/job-rules.ts';
+import type { TrackDownload } from './result-download.ts';
 
 const spansPerQuery = 1_000;
 /**
@@ -64,7 +65,7 @@ export class ResultReader {
     private readonly onRead?: (unreadable: readonly DecidedSpan[]) => Promise<void>,
     /** Resolves to true if these final results, which cannot be decoded, will be replaced. */
     private readonly onInvalid?: (invalid: readonly DecidedSpan[]) => Promise<boolean>,
-    trackDownload?: DownloadTracker,
+    trackDownload?: TrackDownload,
   ) {
     this.#blobs = new ResultBlobCache(bus, manifest, trackDownload);
   }

@@ -1,8 +1,8 @@
 // Audited jobs on full kernels, through the public API.
 import { expect, test, vi } from 'vitest';
-import { auditReason, auditRunningReason } from '../../kernel/lib/verification/audit-reason.ts';
 import { scriptedSandbox, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
+import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -18,7 +18,7 @@ test('results are pending, and the job says why, until the submitter has recompu
   const net = await open(tripleIn(20));
   const [submitter] = net.tabs;
   const job = await net.map(1_000, audited);
-  await net.eventually(() => job.reason === auditReason);
+  await net.eventually(() => isWaitingFor(job, 'audit'));
   expect(await net.settle(job.peek(0, 1))).toMatchObject([{ value: 0, checked: 'pending' }]);
   await net.clock.advance(10_000);
   expect(job.state).toBe('running');
@@ -33,11 +33,11 @@ test('a long audit says whether it is running', async () => {
   const net = await open(tripleIn(2_000));
   const submitter = net.tabs[0]!;
   const job = await net.map(20, audited);
-  await net.eventually(() => job.reason === auditReason);
+  await net.eventually(() => isWaitingFor(job, 'audit'));
   await net.donate(submitter);
-  await net.eventually(() => job.reason === auditRunningReason, 20_000);
+  await net.eventually(() => job.activity.kind === 'auditing', 20_000);
   await net.settle(submitter.lull.donate(false));
-  await net.eventually(() => job.reason === auditReason, 20_000);
+  await net.eventually(() => isWaitingFor(job, 'audit'), 20_000);
 });
 
 test('audits of several jobs do not start a sandbox for each item', async () => {
@@ -46,7 +46,7 @@ test('audits of several jobs do not start a sandbox for each item', async () => 
   await net.kill([net.tabs[0]!]);
   const submitter = await net.join('submitter', false, { sandbox });
   const jobs = [await net.map(200, audited, submitter), await net.map(201, audited, submitter)];
-  await net.eventually(() => jobs.every(({ reason }) => reason === auditReason));
+  await net.eventually(() => jobs.every((job) => isWaitingFor(job, 'audit')));
   await net.donate(submitter);
   expect(await net.settle(Promise.all(jobs.map(({ done }) => done)))).toEqual(['done', 'done']);
   expect(sandbox.opened.length).toBeLessThanOrEqual(16);
@@ -56,7 +56,9 @@ test('while the submitter is away, others see that the job waits for its audit',
   const net = await open(tripleIn(20));
   const { id } = await net.map(300, audited);
   await net.kill([net.tabs[0]!]);
-  await net.eventually(() => net.tabs.every(({ lull }) => lull.job(id)?.reason === auditReason));
+  await net.eventually(() =>
+    net.tabs.map(({ lull }) => lull.job(id)).every((job) => job && isWaitingFor(job, 'audit')),
+  );
   const { lull } = await net.join('tab 0', true);
   expect(await net.settle(lull.find(id).then((job) => job.values()))).toEqual(tripled(300));
 });
@@ -64,7 +66,7 @@ test('while the submitter is away, others see that the job waits for its audit',
 test("a mismatch voids its author's results and accuses nobody", async () => {
   const net = await open(lying('tab 2'));
   const job = await net.map(1_000, audited);
-  await net.eventually(() => job.reason === auditReason);
+  await net.eventually(() => isWaitingFor(job, 'audit'));
   await net.donate(net.tabs[0]!);
   expect(await net.settle(job.values())).toEqual(tripled(1_000));
   expect((await net.settle(job.overview())).caught ?? []).toEqual([]);
@@ -79,9 +81,9 @@ test('liars who keep returning under new identities fail the job, and none of th
   const [submitter] = net.tabs;
   const job = await net.map(500, audited);
   for (let identity = 1; identity <= 3; identity++) {
-    await net.eventually(() => job.reason === auditReason);
+    await net.eventually(() => isWaitingFor(job, 'audit'));
     await net.donate(submitter!);
-    await net.eventually(() => job.reason !== auditReason);
+    await net.eventually(() => !isWaitingFor(job, 'audit'));
     await net.settle(submitter!.lull.donate(false));
     await net.kill(net.tabs.slice(1));
     await net.clock.advance(12_000);
@@ -115,7 +117,7 @@ test("a deviating result from the submitter's machine voids nothing", async () =
     value: tab === 'tab 0' && !seen.has(index) && seen.add(index) ? -1 : 3 * index,
   }));
   const job = await net.map(200, audited);
-  await net.eventually(() => job.reason === auditReason);
+  await net.eventually(() => isWaitingFor(job, 'audit'));
   await net.donate(net.tabs[0]!);
   expect(await net.settle(job.values())).toEqual(tripled(200));
   expect(net.runs).toBe(200 + 2 * 74);

@@ -78,7 +78,7 @@ test('a job of an older version fails with a reason at the limit of page loads, 
   await net.clock.advance(5_000);
   expect(await net.summary(net.tabs[1]!, jobId(job.id))).toMatchObject({
     state: 'failed',
-    reason: expect.stringContaining('limit of 12 tabs'),
+    activity: { message: expect.stringContaining('limit of 12 tabs') },
   });
   const before = net.runs;
   await net.clock.advance(30_000);

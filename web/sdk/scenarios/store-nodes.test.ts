@@ -3,8 +3,8 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { groupStatsOf } from '../../kernel/protocol/signaling/census.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
-import { noStorageReason } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
+import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -136,9 +136,9 @@ test.each(['room', 'a second donor'])(
     await net.setLimits([store], { storageMiB: 1 });
     await join(net, 'donor', true);
     const job = await net.settle((await join(net, 'reader')).lull.find(id));
-    await net.eventually(() => job.reason === noStorageReason);
+    await net.eventually(() => isWaitingFor(job, 'no-storage'));
     await net.clock.advance(120_000);
-    expect(job.reason).toBe(noStorageReason);
+    expect(job.reason).toMatch(/^Waiting for storage/);
     expect(job.progress.committed).toBeLessThanOrEqual(10);
     await (relief === 'room'
       ? net.setLimits([store], { storageMiB: 100 })

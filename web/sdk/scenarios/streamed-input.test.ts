@@ -80,6 +80,19 @@ test.each([1, 3])('a job goes on after its links to %i donors stop sending', asy
   await expectComplete(job);
 });
 
+test('appends count as one upload, whose rate leaves out the time between them', async () => {
+  const { net, submitter } = await open('appends', { donors: 1 });
+  const job = submitter.lull.map('export default checksum', files.slice(0, 20), { open: true });
+  await net.settle(job.ready);
+  await net.eventually(() => job.activity.kind === 'awaiting-input');
+  await net.clock.advance(60_000);
+  const appending = job.append(files.slice(20));
+  await net.eventually(() => job.activity.kind === 'uploading');
+  expect(job.reason).toMatch(/^Uploading .+ of 3\.8 MB at 1\d\d kB\/s/);
+  await net.settle(appending);
+  expect(job.activity.kind).not.toBe('uploading');
+});
+
 test('a job says that donors wait for its upload', async () => {
   const { net, start } = await open('behind', { donors: 8 });
   const job = await start();

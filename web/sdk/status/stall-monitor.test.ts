@@ -2,10 +2,10 @@ import { expect, test, vi } from 'vitest';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
-import { noStorageReason } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
+import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -36,10 +36,10 @@ test('with full stores a job waits, says why, stops computing, and finishes once
       inputs: { range: [0, items] },
     }),
   );
-  await group.clock.until(() => job.reason === noStorageReason, 120_000, 'the reason');
+  await group.clock.until(() => isWaitingFor(job, 'no-storage'), 120_000, 'the reason');
   const runsBefore = runs;
   await group.clock.advance(200_000);
-  expect([job.state, job.reason, runs]).toEqual(['running', noStorageReason, runsBefore]);
+  expect([job.state, isWaitingFor(job, 'no-storage'), runs]).toEqual(['running', true, runsBefore]);
   await limit(100);
   await group.clock.finish(job.done, 120_000);
   expect([job.state, job.reason]).toEqual(['done', '']);
@@ -52,7 +52,7 @@ test('full stores of another group are reported to the submitter', async () => {
   const net = await TestNetwork.open('full elsewhere', { groups: 2, size: 2, viewers: 2, script });
   await net.setLimits(net.tabs, { storageMiB: 1 });
   const job = await net.map(40);
-  await net.eventually(() => job.reason === noStorageReason);
+  await net.eventually(() => isWaitingFor(job, 'no-storage'));
   await net.setLimits(net.tabs, { storageMiB: 100 });
   expect((await net.settle(job.values())).map(Number)).toEqual([...Array(40).keys()]);
   expect(job.reason).toBe('');

@@ -1,18 +1,15 @@
 // Finds out why a job is stalled. Only the donors know why they do not run it, so the groups that
 // it depends on are probed.
 import { GroupCaller } from '../../kernel/group-caller.ts';
-import { auditReason, auditRunningReason } from '../../kernel/lib/verification/audit-reason.ts';
 import type { GroupId, JobId } from '../../kernel/lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import { trackerContract } from '../../kernel/protocol/contracts/tracker.ts';
-import {
-  noStorageReason,
-  type ExclusionCode,
-} from '../../kernel/protocol/donors/job-exclusions.ts';
+import type { ExclusionCode } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { stallReason } from './stall-reason.ts';
+import { stallCause } from './stall-cause.ts';
+import { isWaitingFor, type JobActivity, type WaitCause } from '../../kernel/lib/jobs/activity.ts';
 
 const probeEveryMs = 5_000;
 /** Long enough for other groups to be invited and to start. */
@@ -21,19 +18,19 @@ const probeTimeoutMs = 12_000;
 /** How many current leaseholders are probed, and likewise how many recent ones. */
 const sampledGroupsMax = 3;
 const recentEventsMax = 100;
-const outdatedReason =
-  'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
+const running: JobActivity = { kind: 'running' };
 const silent: ExclusionCode = 'silent';
 
 const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
 const hasWork = (job: JobSummary) =>
   (job.state === 'queued' || job.state === 'running') &&
-  (decidedOf(job) < job.items || job.reason === auditReason);
+  (decidedOf(job) < job.items || isWaitingFor(job, 'audit'));
 
 interface Stall {
   readonly decided: number;
   probeAt: number;
-  reason: string;
+  /** What the last probe found. */
+  activity: JobActivity;
 }
 
 export class StallMonitor {
@@ -53,19 +50,20 @@ export class StallMonitor {
   }
 
   /**
-   * A reason that the job already has is more specific, except that nothing else matters while
+   * A cause that the ledger reports is more specific, except that nothing else matters while
    * results cannot be stored.
    */
   explain(job: JobSummary): JobSummary {
     const stall = this.#stalls.get(job.id);
     if (stall?.decided !== decidedOf(job) || !hasWork(job)) return job;
-    if (this.#isOutdated && (job.reason !== '' || stall.reason !== ''))
-      return { ...job, reason: outdatedReason };
-    if (job.reason === auditReason)
-      return stall.reason === auditRunningReason ? { ...job, reason: stall.reason } : job;
-    return job.reason === '' || stall.reason === noStorageReason
-      ? { ...job, reason: stall.reason }
-      : job;
+    const { activity } = stall;
+    const isUnexplained = job.activity.kind === 'running';
+    if (this.#isOutdated && !(isUnexplained && activity.kind === 'running'))
+      return { ...job, activity: { kind: 'waiting', cause: 'site-upgraded' } };
+    const applies = isWaitingFor(job, 'audit')
+      ? activity.kind === 'auditing'
+      : activity.kind === 'waiting' && (isUnexplained || activity.cause === 'no-storage');
+    return applies ? { ...job, activity } : job;
   }
 
   /** Probes one stalled job at a time, round robin. */
@@ -74,7 +72,10 @@ export class StallMonitor {
       const [stall, decided] = [this.#stalls.get(job.id), decidedOf(job)];
       return {
         job,
-        stall: stall?.decided === decided ? stall : { decided, probeAt: now + stallMs, reason: '' },
+        stall:
+          stall?.decided === decided
+            ? stall
+            : { decided, probeAt: now + stallMs, activity: running },
       };
     });
     this.#stalls = new Map(waiting.map(({ job, stall }) => [job.id, stall]));
@@ -87,15 +88,13 @@ export class StallMonitor {
       return;
     this.#nextProbeAt = next.stall.probeAt = now + probeEveryMs;
     this.#isProbing = true;
-    const ask = next.job.reason === auditReason ? probeAudit : probe;
-    const reason = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
-    if (reason === next.stall.reason) return;
-    next.stall.reason = reason;
+    const ask = isWaitingFor(next.job, 'audit') ? probeAudit : probe;
+    next.stall.activity = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
     this.onChange();
   }
 }
 
-async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<string> {
+async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<JobActivity> {
   const reply = await bus.ask(
     schedulerContract,
     'standings',
@@ -106,10 +105,15 @@ async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<
   const own = reply.ok
     ? reply.value.body.members.filter(({ identity }) => identity === manifest.submitter)
     : [];
-  return own.some(({ standing }) => (standing?.runs.length ?? 0) > 0) ? auditRunningReason : '';
+  return own.some(({ standing }) => (standing?.runs.length ?? 0) > 0)
+    ? { kind: 'auditing' }
+    : running;
 }
 
-async function probe(bus: Bus, job: JobSummary): Promise<string> {
+const activityOf = (cause: WaitCause | undefined): JobActivity =>
+  cause ? { kind: 'waiting', ...cause } : running;
+
+async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   const caller = new GroupCaller(bus);
   const home = job.away ? job.home : bus.self.group();
   const { current, recent } = await leaseholders(bus, job);
@@ -136,10 +140,12 @@ async function probe(bus: Bus, job: JobSummary): Promise<string> {
       );
     else if (group === home && job.away) facts.silentHome = home;
     else if (current.includes(group)) facts.silentLeaseholder ??= group;
-    if (facts.exclusions.includes('')) return stallReason(facts);
+    if (facts.exclusions.includes('')) return activityOf(stallCause(facts));
   }
   const tracker = await bus.ask(trackerContract, 'census', 'get', {});
-  return stallReason({ ...facts, census: tracker.ok ? tracker.value.body.census : null });
+  return activityOf(
+    stallCause({ ...facts, census: tracker.ok ? tracker.value.body.census : null }),
+  );
 }
 
 /** Groups that hold shards of the job, and recent holders that may have returned theirs. */

@@ -14,13 +14,7 @@ import {
   type SegmentSource,
   type StoredObject,
 } from './put-get-objects.ts';
-
-export interface UploadProgress {
-  readonly sentBytes: number;
-  readonly totalBytes: number;
-  /** Donors ask for the data faster than it can be sent. */
-  readonly isBehind: boolean;
-}
+import { untracked, type TrackTransfer } from './transfers.ts';
 
 interface StagedObject {
   readonly stored: StoredObject;
@@ -34,8 +28,7 @@ export class StagedUploads {
 
   constructor(
     private readonly host: { bus(): Bus; readonly random: Random },
-    /** Starts to show the upload of an object that cannot be staged. */
-    private readonly trackUpload?: () => (progress: UploadProgress) => void,
+    private readonly track: TrackTransfer = untracked,
   ) {}
 
   /** `source` may be read more than once. @throws LullError */
@@ -66,19 +59,22 @@ export class StagedUploads {
    * Resolves when the staged objects have been sent, or no member takes them, with the fewest copies
    * that any has. @throws LullError
    */
-  async finish(
+  finish(
     signal?: AbortSignal,
-    onProgress?: (progress: UploadProgress) => void | Promise<void>,
+    onProgress?: (sentBytes: number, totalBytes: number) => void | Promise<void>,
   ): Promise<number | undefined> {
     const totalBytes = this.#staged.reduce((sum, { stored }) => sum + stored.size, 0);
-    while (this.#staged.length > 0) {
-      throwIfAborted(signal);
-      const all = await Promise.all(this.#staged.map((staged) => this.#nextStatus(staged)));
-      const sentBytes = all.reduce((sum, status) => sum + status.sentBytes, 0);
-      await onProgress?.({ sentBytes, totalBytes, isBehind: all.some(({ isBehind }) => isBehind) });
-      if (all.every(({ isDone }) => isDone)) return Math.min(...all.map(({ copies }) => copies));
-    }
-    return undefined;
+    return this.track(async (report) => {
+      while (this.#staged.length > 0) {
+        throwIfAborted(signal);
+        const all = await Promise.all(this.#staged.map((staged) => this.#nextStatus(staged)));
+        const sentBytes = all.reduce((sum, status) => sum + status.sentBytes, 0);
+        report(sentBytes, totalBytes, sentBytes > 0 && all.some(({ isBehind }) => isBehind));
+        await onProgress?.(sentBytes, totalBytes);
+        if (all.every(({ isDone }) => isDone)) return Math.min(...all.map(({ copies }) => copies));
+      }
+      return undefined;
+    });
   }
 
   /** If `work` fails, stops the unfinished uploads and frees their space. */
@@ -102,18 +98,19 @@ export class StagedUploads {
     source: SegmentSource,
     settings: PutSettings,
   ): Promise<StoredObject> {
-    if (this.trackUpload === undefined) return putSegments(bus, source(), settings);
+    if (this.track === untracked) return putSegments(bus, source(), settings);
     let [sentBytes, totalBytes] = [0, 0];
     for await (const segment of source()) {
       throwIfAborted(settings.signal);
       totalBytes += segment.length;
     }
-    const show = this.trackUpload();
-    const onSegment = (bytes: number) => {
-      settings.onSegment?.(bytes);
-      show({ sentBytes: (sentBytes += bytes), totalBytes, isBehind: false });
-    };
-    return putSegments(bus, source(), { ...settings, onSegment });
+    return this.track((report) => {
+      const onSegment = (bytes: number) => {
+        settings.onSegment?.(bytes);
+        report((sentBytes += bytes), totalBytes);
+      };
+      return putSegments(bus, source(), { ...settings, onSegment });
+    });
   }
 
   async #nextStatus(staged: StagedObject) {

@@ -19,7 +19,7 @@ export function uploadFile(
       (source, settings) => uploads.put(source, { ...settings, nonce: host.random.bytes(16) }),
     );
     let reported = 0;
-    const copies = await uploads.finish(options.signal, ({ sentBytes, totalBytes }) => {
+    const copies = await uploads.finish(options.signal, (sentBytes, totalBytes) => {
       if (sentBytes > reported) options.onProgress?.((reported = sentBytes), totalBytes);
     });
     return { ...stored, copies: copies ?? stored.copies };

@@ -14,8 +14,7 @@ import type { JobHandle } from '../jobs/job-handle.ts';
 import type { JobRegistry } from '../jobs/job-registry.ts';
 import { withResolvedLayers } from './resolve-layers.ts';
 import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
-import { StagedUploads, type UploadProgress } from '../storage/staged-uploads.ts';
-import { uploadStatusOf } from '../storage/transfer-status.ts';
+import { StagedUploads } from '../storage/staged-uploads.ts';
 import { preparationOf } from '../runtimes/preparation.ts';
 import { JobQuota } from './job-quota.ts';
 import { JobUploads } from './job-uploads.ts';
@@ -64,8 +63,8 @@ export class JobSubmitter {
   start(spec: JobSpec, fn?: object): JobHandle {
     const handle = this.jobs.createHandle(spec.name);
     void this.#submit(handle, spec, fn).then(
-      () => handle.markSubmitted(),
-      (error: unknown) => handle.failSubmission(error),
+      () => handle.lifecycle.markSubmitted(),
+      (error: unknown) => handle.lifecycle.failSubmission(error),
     );
     return handle;
   }
@@ -76,7 +75,7 @@ export class JobSubmitter {
       spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
     }
     await this.host.started;
-    const staged = new StagedUploads(this.host, () => this.#trackUpload(handle));
+    const staged = new StagedUploads(this.host, handle.uploads.track);
     const uploads = new JobUploads(this.host, spec, staged);
     try {
       const announce = () => this.#announce(handle, spec, uploads);
@@ -104,7 +103,9 @@ export class JobSubmitter {
     throwIfAborted(spec.signal);
     checkSpec(spec);
     const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
-    const files = await this.#prepareFiles(resolved, (message) => handle.setStatus(message));
+    const files = await this.#prepareFiles(resolved, (message) =>
+      handle.lifecycle.report('preparation', message),
+    );
     const { manifest, notes } = await kernel.retryOnRestart(() =>
       uploads.staged.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads)),
     );
@@ -143,26 +144,10 @@ export class JobSubmitter {
   ): Promise<void> {
     const { kernel, jobs } = this;
     const id = handle.id as JobId;
-    const show = this.#trackUpload(handle);
-    const onProgress = async (progress: UploadProgress) => {
-      show(progress);
+    const onProgress = async () => {
       if (jobs.summaryOf(id)?.state === 'cancelled') await uploads.abandon();
     };
-    try {
-      await kernel.retryOnRestart(() => uploads.finish(signal, onProgress));
-    } finally {
-      handle.setUploadStatus('');
-    }
-  }
-
-  #trackUpload(handle: JobHandle): (progress: UploadProgress) => void {
-    const { clock } = this.host;
-    const startedAt = clock.now();
-    return (progress) =>
-      handle.setUploadStatus(
-        uploadStatusOf(progress, clock.now() - startedAt),
-        progress.sentBytes / progress.totalBytes,
-      );
+    await kernel.retryOnRestart(() => uploads.finish(signal, onProgress));
   }
 
   /** Takes minutes for a large program, so it is not repeated after a kernel restart. */
@@ -186,7 +171,7 @@ export class JobSubmitter {
     const deadline = host.clock.now() + waitMs;
     const isOver = () => hasEnded(jobs.summaryOf(handle.id as JobId) ?? handle);
     for (;;) {
-      const isPending = (await handle.checkClosable(true)) || kernel.group === undefined;
+      const isPending = (await handle.poller.checkClosable(true)) || kernel.group === undefined;
       if (handle.closable || !isPending || isOver() || host.clock.now() >= deadline) return;
       await jobs.nextChange(closablePollMs);
     }

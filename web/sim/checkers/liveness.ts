@@ -129,9 +129,9 @@ async function isDonating({ kernel }: TabProcess): Promise<boolean> {
   return state.ok && state.value.body.donating;
 }
 
-const hasEndedCorrectly = ({ plan }: SimJob, { state, reason }: JobSummary): boolean =>
+const hasEndedCorrectly = ({ plan }: SimJob, { state, activity }: JobSummary): boolean =>
   isNondeterministic(plan)
-    ? state === 'failed' && reason.includes('nondeterministic')
+    ? activity.kind === 'failed' && ['nondeterminism', 'audit-mismatch'].includes(activity.cause)
     : state === 'done';
 
 /** L: no home continues a job that has ended. S11: no shard, record or lock of the job remains. */
@@ -147,7 +147,7 @@ export async function awaitCleanUp(
         const job = byId.get(summary.id);
         if (job === undefined || summary.away || hasEndedCorrectly(job, summary)) continue;
         if (!(job.cancelAsked && summary.state === 'cancelled'))
-          return `job ${job.number} is ${summary.state} in tab ${process.number}: ${summary.reason}`;
+          return `job ${job.number} is ${summary.state} in tab ${process.number}: ${JSON.stringify(summary.activity)}`;
       }
     return undefined;
   });

@@ -207,6 +207,9 @@ async function checkJob(
   if (summary?.state === 'done' && at !== job.plan.items)
     world.violations.add('S1', `job ${job.number} is done with ${at} of ${job.plan.items} items`);
   if (summary?.state === 'failed' || (summary?.state === 'cancelled' && !job.cancelAsked))
-    world.violations.add('S1', `job ${job.number} ended as ${summary.state}: ${summary.reason}`);
+    world.violations.add(
+      'S1',
+      `job ${job.number} ended as ${summary.state}: ${JSON.stringify(summary.activity)}`,
+    );
   return reads;
 }

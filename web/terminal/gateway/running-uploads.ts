@@ -1,16 +1,17 @@
 // Describes what the gateway is sending to the network, for clients whose requests wait for it.
 import type { NodeNet } from '../../node/connect.ts';
-import { uploadStatusOf } from '../../sdk/storage/transfer-status.ts';
 import type { ObjectRef, PutOptions } from '../../sdk/types.ts';
+import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
+import { describeActivity } from '../../text/describe-activity.ts';
 
 export class RunningUploads {
   readonly #puts = new Map<Blob, string>();
 
   async put(net: NodeNet, data: Blob, options: PutOptions): Promise<ObjectRef> {
-    const startedAt = performance.now();
+    const meter = new TransferMeter(performance);
     const onProgress = (sentBytes: number, totalBytes: number) => {
-      const progress = { sentBytes, totalBytes, isBehind: false };
-      this.#puts.set(data, uploadStatusOf(progress, performance.now() - startedAt));
+      const upload = meter.read(sentBytes, totalBytes);
+      this.#puts.set(data, describeActivity({ kind: 'uploading', ...upload, isBehind: false }));
     };
     try {
       return await net.put(data, { ...options, onProgress });

@@ -120,15 +120,19 @@ test('conflicting options are rejected before the site is contacted', async () =
   expect(fake.submitted).toEqual([]);
 });
 
-test('a signal during an upload that precedes the job says that nothing was submitted', async () => {
+test('a signal during an upload that precedes the job says at once that nothing was submitted', async () => {
   const ready = new Promise<void>(() => {});
-  const fake = fakeNet(trickle, { id: '', state: 'uploading', uploadedShare: 0.2, ready });
+  const sent = { doneBytes: 1, totalBytes: 5, bytesPerSecond: 1, isBehind: false };
+  const activity = { kind: 'uploading', ...sent } as const;
+  const fake = fakeNet(trickle, { id: '', state: 'uploading', activity, ready });
   const interrupt = new AbortController();
   const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3'];
   const running = ran(argv, fake, undefined, interrupt.signal);
   while (fake.submitted.length === 0) await nextTurn();
   interrupt.abort(exitCodes.interrupted);
-  expect(await running).toMatchObject({ complaints: 'lull: The job was not submitted.\n' });
+  expect(await Promise.race([running, nextTurn('still waiting')])).toMatchObject({
+    complaints: 'lull: The job was not submitted.\n',
+  });
 });
 
 test('lull retry forwards its items', async () => {

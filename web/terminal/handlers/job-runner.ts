@@ -1,12 +1,10 @@
 // Implements the commands that act on one job: submits it, streams its input and results, and
 // handles interruption.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import type { Job } from '../../sdk/types.ts';
-import { unreadableReason } from '../../sdk/results/unreadable-reason.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
@@ -14,8 +12,6 @@ import { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { printCommands } from './dry-run.ts';
 import { untilStarted } from './until-started.ts';
-import { DownloadMeter } from '../output/download-meter.ts';
-import { FeedMeter } from '../output/feed-meter.ts';
 import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -33,7 +29,12 @@ import {
 } from '../output/formatted-result-stream.ts';
 import { retryUnreadable } from './retry-unreadable.ts';
 import { StallDetector } from '../output/stall-detector.ts';
-import { countOtherPeers, statusLine, jobStatusReportOf } from '../output/job-status.ts';
+import {
+  countOtherPeers,
+  statusLine,
+  jobStatusReportOf,
+  withBacklog,
+} from '../output/job-status.ts';
 import {
   inputsOf,
   jsonParserFor,
@@ -51,6 +52,7 @@ import {
 } from '../command-context.ts';
 import { OutputFileWriter, type ItemNames } from '../output/output-file-writer.ts';
 import { countItems } from '../../kernel/lib/collections/range-list.ts';
+import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const drawEveryMs = 500;
 /** How long cancelling or pausing a job may take before the process exits anyway. */
@@ -155,12 +157,11 @@ const untilClosable = (job: Job) =>
 
 class JobRunner {
   readonly #bar: ProgressBar;
-  readonly #download = new DownloadMeter();
   /** Once aborted, result streams end with the results that exist. */
   readonly #stopWaiting = new AbortController();
   #job: Job | undefined;
   #isFeeding = false;
-  #feedMeter: FeedMeter | undefined;
+  #source: PreparedSubmission['source'] | undefined;
   #hasWritten = false;
   #wasClosable = false;
   /** How many items' results have been written in full. */
@@ -186,8 +187,7 @@ class JobRunner {
     const { first, program, spec, python } = submission;
     const parse = jsonParserFor(program, this.net.encodedValues);
     this.#isFeeding = !first.last;
-    if (!first.last)
-      this.#feedMeter = new FeedMeter(() => submission.source.position?.(), performance.now());
+    this.#source = submission.source;
     return this.#unlessInterrupted(async () => {
       const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
       this.context.signal.throwIfAborted();
@@ -326,7 +326,6 @@ class JobRunner {
       });
       if (this.context.signal.aborted) return;
       if (!isEmpty) await job.append(inputsOf(inputs, parse));
-      this.#feedMeter?.markSent(performance.now());
       isOver = last;
     }
     await job.close();
@@ -382,8 +381,6 @@ class JobRunner {
     });
     for await (const output of results) {
       const { chunks, failures, files } = output;
-      // A table is formatted only after all results have arrived.
-      if (form !== 'csv') this.#download.add(output, performance.now());
       // After SIGHUP there is no terminal to write to, but --out still gets its files.
       if (!this.#reduces && this.context.signal.reason !== exitCodes.hungUp)
         for (const chunk of chunks)
@@ -431,7 +428,7 @@ class JobRunner {
 
   /** Stops the work and writes the finished results. Cancels only if that loses none of them. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
-    const isFarFromStart = job.id === '' && (job.uploadedShare ?? 1) < 1;
+    const isFarFromStart = job.id === '' && job.activity.kind === 'uploading';
     if (!isFarFromStart) await succeedsWithin(finalCallMsMax, untilStarted(job));
     // A job is announced, and may run, before it is ready.
     if (job.id === '') return this.#report('The job was not submitted.');
@@ -502,11 +499,11 @@ class JobRunner {
     return isDrained;
   }
 
-  #remedyFor(reason: string, job: Job): string {
-    if (reason === unreadableReason)
+  #remedyFor(job: Job): string {
+    if (isWaitingFor(job, 'offline-results'))
       return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
     const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
-    return isUndelivered && !isTransferStatus(reason)
+    return isUndelivered && !isTransferring(job)
       ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.'
       : '';
   }
@@ -516,11 +513,10 @@ class JobRunner {
     const stalls = new StallDetector(this.context.stderr.isTTY);
     const draw = () => {
       this.#wasClosable ||= job.closable;
-      const own = jobStatusReportOf(job, this.net);
-      const status = this.#feedMeter?.overlay(own) ?? own;
-      this.#bar.show(status, this.#download.read(performance.now()));
+      const status = withBacklog(jobStatusReportOf(job, this.net), this.#source?.bytesLeft?.());
+      this.#bar.show(status);
       const stall = this.command.quiet ? undefined : stalls.check(status, performance.now());
-      if (stall !== undefined) this.#report(stall + this.#remedyFor(stall, job));
+      if (stall !== undefined) this.#report(stall + this.#remedyFor(job));
     };
     draw();
     const timer = setInterval(draw, drawEveryMs);

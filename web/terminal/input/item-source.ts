@@ -29,19 +29,14 @@ export interface ItemBatch {
   readonly last: boolean;
 }
 
-export interface FilePosition {
-  readonly takenBytes: number;
-  readonly totalBytes: number;
-}
-
 export interface ItemSource {
   /**
    * Returns the available items once `settled` resolves, or earlier if the input ends.
    * @throws UsageError
    */
   take(settled: Promise<void>): Promise<ItemBatch>;
-  /** How much of a file of lines has been taken; undefined if its size is unknown. */
-  position?(): FilePosition | undefined;
+  /** How much of a file of lines is still to be taken; 0 if its size is unknown. */
+  bytesLeft?(): number;
   /** The user's name for item `index`, if it has one. */
   nameOf(index: number): string | undefined;
 }
@@ -93,8 +88,7 @@ export async function openItemSource(
   const file =
     lines === '-' || are === 'arguments' ? undefined : await stat(lines).catch(() => undefined);
   return {
-    position: () =>
-      file?.isFile() ? { takenBytes: batcher.takenBytes, totalBytes: file.size } : undefined,
+    bytesLeft: () => (file?.isFile() ? Math.max(0, file.size - batcher.takenBytes) : 0),
     async take(settled) {
       const { lines: taken, last } = await batcher
         .take(settled)

@@ -1,11 +1,9 @@
 // A job's status as the command line and the gateway report it.
-import type { Job, Lull } from '../../sdk/types.ts';
+import type { Job, JobSnapshot, Lull } from '../../sdk/types.ts';
+import { snapshotOf } from '../../sdk/jobs/job-snapshot.ts';
+import { describeActivity } from '../../text/describe-activity.ts';
 
-export interface JobStatusReport extends Pick<
-  Job,
-  'name' | 'state' | 'reason' | 'closable' | 'progress'
-> {
-  readonly id: string;
+export interface JobStatusReport extends Omit<JobSnapshot, 'notes'> {
   /** Members of the group besides this process. */
   readonly others: number;
   /** Notes on the input table; absent if there are none. */
@@ -15,20 +13,16 @@ export interface JobStatusReport extends Pick<
 export const countOtherPeers = (net: Pick<Lull, 'peers'>): number =>
   net.peers().filter(({ self }) => !self).length;
 
-export function jobStatusReportOf(
-  { id, name, state, reason, closable, progress, notes }: Job,
-  net: Pick<Lull, 'peers'>,
-): JobStatusReport {
-  return {
-    id,
-    name,
-    state,
-    reason,
-    closable,
-    progress,
-    others: countOtherPeers(net),
-    ...(notes.length > 0 && { notes }),
-  };
+export function jobStatusReportOf(job: Job, net: Pick<Lull, 'peers'>): JobStatusReport {
+  const { notes, ...snapshot } = snapshotOf(job);
+  return { ...snapshot, others: countOtherPeers(net), ...(notes.length > 0 && { notes }) };
+}
+
+/** Adds input that the job has not been given yet to the total of its upload. */
+export function withBacklog(status: JobStatusReport, bytes = 0): JobStatusReport {
+  if (status.activity.kind !== 'uploading') return status;
+  const activity = { ...status.activity, totalBytes: status.activity.totalBytes + bytes };
+  return { ...status, activity, reason: describeActivity(activity) };
 }
 
 /** What `lull status` prints. */

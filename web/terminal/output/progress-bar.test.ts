@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { DownloadMeter } from './download-meter.ts';
 import { progressLine } from './progress-bar.ts';
+import { withBacklog, type JobStatusReport } from './job-status.ts';
 
 test('the bar shows the available figures and fits the terminal width', () => {
   const progress = {
@@ -14,22 +14,25 @@ test('the bar shows the available figures and fits the terminal width', () => {
   const status = {
     id: '',
     name: '',
+    activity: { kind: 'running' },
     reason: '',
     closable: true,
     others: 2,
     state: 'running',
     progress,
-  } as const;
+  } as JobStatusReport;
   expect(progressLine(status, 100)).toBe(
     '######.................. 500 of 2,000  1 failed  12/s  3 min left',
   );
   expect(progressLine(status, 20)).toHaveLength(19);
-  const meter = new DownloadMeter();
-  const files = [{ index: 0, path: 'a', bytes: new Uint8Array(2 ** 21) }];
-  meter.add({ chunks: [], files, ranges: [[0, 1]] }, 60_000);
-  expect(meter.read(61_000)).toBeUndefined();
-  meter.add({ chunks: [], files, ranges: [[1, 2]] }, 61_000);
-  expect(progressLine(status, 100, meter.read(61_000))).toMatch(/ 4 MB at 2 MB\/s {2}34 min left$/);
+  const lineFor = (activity: JobStatusReport['activity']) =>
+    progressLine(withBacklog({ ...status, activity, reason: 'Why.' }, 104 * 2 ** 20), 100);
+  const transfer = { doneBytes: 2 ** 23, totalBytes: 2 ** 24, bytesPerSecond: 2 ** 21 };
+  expect(lineFor({ kind: 'waiting', cause: 'no-server' })).toMatch(/12\/s {2}Why\.$/);
+  expect(lineFor({ kind: 'downloading', ...transfer })).toBe('500 of 2,000  Why.');
+  expect(lineFor({ kind: 'uploading', ...transfer, isBehind: true })).toBe(
+    'Uploading 8 MB of 120 MB at 2 MB/s, about 60 s left. Donors await it.',
+  );
   const nothing = {
     ...status,
     others: 0,

@@ -1,57 +1,38 @@
 // A single-line progress bar for a terminal.
-import { bytes } from '../../text/format.ts';
-import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
-import type { Download } from './download-meter.ts';
 import type { JobStatusReport } from './job-status.ts';
 
 const barWidth = 24;
 const integerFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 0 });
 
 /** A job's progress in at most `columns` characters. */
-export function progressLine(
-  { state, reason, progress, others }: JobStatusReport,
-  columns: number,
-  download?: Download,
-): string {
-  const isOnlyProgress = state === 'uploading' || (isTransferStatus(reason) && !download);
-  if (isOnlyProgress && reason !== '') return reason.slice(0, Math.max(0, columns - 1));
-  const { items, committed, failed, ratePerSecond } = progress;
-  const etaSeconds = Math.max(
-    progress.etaSeconds ?? 0,
-    download ? secondsLeft(download, items) : 0,
-  );
+export function progressLine(status: JobStatusReport, columns: number): string {
+  const { state, activity, reason, progress } = status;
+  const fit = (line: string) => line.slice(0, Math.max(0, columns - 1));
+  if ((state === 'uploading' || activity.kind === 'uploading') && reason !== '') return fit(reason);
+  const { items, committed, failed, ratePerSecond, etaSeconds } = progress;
+  const count = `${integerFormat.format(committed)} of ${integerFormat.format(items)}`;
+  if (activity.kind === 'downloading') return fit(`${count}  ${reason}`);
   const share = items === 0 ? 0 : (committed + failed) / items;
-  const isStalled = reason.startsWith('Waiting for ');
   const parts = [
-    `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${integerFormat.format(committed)} of ${integerFormat.format(items)}`,
+    `${'#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '.')} ${count}`,
     ...(failed > 0 ? [`${integerFormat.format(failed)} failed`] : []),
     ...(ratePerSecond > 0
       ? [`${ratePerSecond < 10 ? ratePerSecond.toFixed(1) : integerFormat.format(ratePerSecond)}/s`]
       : []),
-    ...(download
-      ? [`${bytes(download.bytes)} at ${bytes(Math.round(download.bytesPerSecond))}/s`]
-      : []),
-    ...(etaSeconds > 0 && !isStalled ? [`${formatRemaining(etaSeconds)} left`] : []),
-    ...activityOf({ state, progress, others }),
+    ...(etaSeconds && activity.kind !== 'waiting' ? [`${formatRemaining(etaSeconds)} left`] : []),
+    ...startNoticeOf(status),
     ...(state === 'paused' ? ['paused'] : []),
     ...(reason === '' ? [] : [reason]),
   ];
-  return parts.join('  ').slice(0, Math.max(0, columns - 1));
+  return fit(parts.join('  '));
 }
 
 /** What is going on, where the figures do not show it. */
-function activityOf({
-  state,
-  progress,
-  others,
-}: Pick<JobStatusReport, 'state' | 'progress' | 'others'>): string[] {
+function startNoticeOf({ state, progress, others }: JobStatusReport): string[] {
   if (others === 0 && progress.running === 0) return ['no other peers yet'];
   if (progress.committed > 0 || state !== 'queued') return [];
   return [progress.running > 0 ? 'running' : 'waiting for an idle donor'];
 }
-
-const secondsLeft = (download: Download, items: number) =>
-  ((items / download.items - 1) * download.bytes) / download.bytesPerSecond;
 
 function formatRemaining(seconds: number): string {
   if (seconds < 60) return `${Math.ceil(seconds)} s`;
@@ -68,10 +49,10 @@ export class ProgressBar {
     private readonly isShown: boolean,
   ) {}
 
-  show(status: JobStatusReport, download?: Download): void {
+  show(status: JobStatusReport): void {
     if (!this.isShown) return;
     this.clear();
-    this.#line = progressLine(status, this.stream.columns || 80, download);
+    this.#line = progressLine(status, this.stream.columns || 80);
     this.stream.write(this.#line);
   }
 

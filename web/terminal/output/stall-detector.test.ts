@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import { StallDetector } from './stall-detector.ts';
 
+const waiting = { kind: 'waiting', cause: 'no-donor' } as const;
+const downloading = {
+  kind: 'downloading',
+  doneBytes: 1,
+  totalBytes: 2,
+  bytesPerSecond: 1,
+} as const;
+
 /** Checks every 30 s, with these numbers of finished items and reasons. */
 function messages(...checks: [committed: number, reason: string][]): string[] {
   const watch = new StallDetector();
@@ -13,7 +21,9 @@ function messages(...checks: [committed: number, reason: string][]): string[] {
       ratePerSecond: 0,
       etaSeconds: null,
     };
-    return watch.check({ state: 'running', reason, progress }, at * 30_000) ?? [];
+    return (
+      watch.check({ state: 'running', activity: waiting, reason, progress }, at * 30_000) ?? []
+    );
   });
 }
 
@@ -42,7 +52,9 @@ test('a finished job whose results cannot be fetched is a stall', () => {
     etaSeconds: null,
   };
   expect(
-    [0, 30_000].map((at) => watch.check({ state: 'done', reason: 'Offline.', progress }, at)),
+    [0, 30_000].map((at) =>
+      watch.check({ state: 'done', activity: waiting, reason: 'Offline.', progress }, at),
+    ),
   ).toEqual([undefined, 'Offline.']);
 });
 
@@ -54,7 +66,12 @@ test.each([
   const rest = { items: 99, failed: 0, running: 0, ratePerSecond: 0, etaSeconds: null };
   const check = (at: number) =>
     watch.check(
-      { state: 'uploading', reason: `${at} s`, progress: { ...rest, committed: at } },
+      {
+        state: 'uploading',
+        activity: { kind: 'preparing', message: '' },
+        reason: `${at} s`,
+        progress: { ...rest, committed: at },
+      },
       at * 1_000,
     );
   expect([0, 5, 15, 20, 30].flatMap((at) => check(at) ?? [])).toEqual(reported);
@@ -71,6 +88,9 @@ test('a download is reported at intervals too', () => {
     etaSeconds: null,
   };
   const check = (at: number) =>
-    watch.check({ state: 'done', reason: `Downloading ${at} MB`, progress }, at * 1_000);
+    watch.check(
+      { state: 'done', activity: downloading, reason: `Downloading ${at} MB`, progress },
+      at * 1_000,
+    );
   expect([0, 11, 15, 16].flatMap((at) => check(at) ?? [])).toEqual(['Downloading 15 MB']);
 });

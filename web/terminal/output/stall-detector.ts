@@ -1,7 +1,7 @@
 // Detects that a job makes no progress, and reports why. There is no progress bar to show that when
 // standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
-import { isTransferStatus } from '../../sdk/storage/transfer-status.ts';
+import { isTransferring } from '../../kernel/lib/jobs/activity.ts';
 
 const stallMs = 10_000;
 const transferEveryMs = 15_000;
@@ -18,12 +18,13 @@ export class StallDetector {
    * reported.
    */
   check(
-    { state, reason, progress }: Pick<JobStatusReport, 'state' | 'reason' | 'progress'>,
+    job: Pick<JobStatusReport, 'state' | 'activity' | 'reason' | 'progress'>,
     nowMs: number,
   ): string | undefined {
+    const { state, reason, progress } = job;
     const decided = progress.committed + progress.failed;
     // A transfer's reason changes all the time, so it is reported at intervals.
-    if ((state === 'uploading' || isTransferStatus(reason)) && this.#decided >= 0) {
+    if ((state === 'uploading' || isTransferring(job)) && this.#decided >= 0) {
       if (nowMs - this.#since < transferEveryMs || reason === '' || this.hasBar) return undefined;
       this.#since = nowMs;
       return reason;

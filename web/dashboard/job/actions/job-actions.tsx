@@ -44,7 +44,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
             Pause
           </button>
         ) : null}
-        {open && job.state === 'paused' && job.reason === '' ? (
+        {open && job.state === 'paused' && job.activity.kind !== 'suspended' ? (
           <button
             type="button"
             className="btn ghost"

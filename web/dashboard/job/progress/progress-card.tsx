@@ -1,5 +1,4 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { isStallReason } from '../../../kernel/protocol/donors/job-exclusions.ts';
 import type { Job, Overview } from '../../../sdk/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
@@ -33,7 +32,7 @@ export function ProgressCard({
   );
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && committed + failed >= items;
-  const isStalled = !waits && isStallReason(job.reason);
+  const isStalled = job.activity.kind === 'waiting';
   // A job's first parts are tiny, and say little about its rate.
   const firstGuess = of(committed) >= 0.05 ? etaSeconds : null;
   const left = waits

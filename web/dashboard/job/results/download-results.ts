@@ -11,8 +11,10 @@ import {
 } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { save } from '../../downloads/save-blob.ts';
-import { formatTransfer, plural } from '../../../text/format.ts';
+import { plural } from '../../../text/format.ts';
 import { finishedResults } from '../../../api/finished-results.ts';
+import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
+import { describeActivity } from '../../../text/describe-activity.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
 
@@ -50,7 +52,8 @@ export async function downloadResults(
 ): Promise<void> {
   const { committed, failed } = job.progress;
   const results: Result[] = [];
-  const began = performance.now();
+  const meter = new TransferMeter(performance);
+  meter.resume();
   let [size, reported] = [0, 0];
   for await (const result of finishedResults(job)) {
     results.push(result);
@@ -58,7 +61,7 @@ export async function downloadResults(
     if (size - reported < progressEveryBytes) continue;
     reported = size;
     const total = size * Math.max(1, (committed + failed) / results.length);
-    onProgress?.(`Downloading ${formatTransfer(size, total, performance.now() - began)}.`);
+    onProgress?.(describeActivity({ kind: 'downloading', ...meter.read(size, total) }));
   }
   await saveResults(job, results, kind, reduce && results.length >= committed + failed, columns);
   const missing =

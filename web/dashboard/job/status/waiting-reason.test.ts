@@ -5,15 +5,23 @@ import {
 } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
 import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
+import { describeActivity } from '../../../text/describe-activity.ts';
+import type { JobActivity, JobState } from '../../../sdk/types.ts';
 
 const held = (...codes: ReasonCode[]) => {
   const reasons = codes.map((code) => ({ code, sentence: localReasonMessage(code) }));
   return fakeResourceState({ workersAllowed: 0, reasons, reason: reasons[0]! });
 };
 const off = { ...held('not-donating'), donating: false };
+const jobWith = (activity: JobActivity, state: JobState = 'queued') => ({
+  state,
+  activity,
+  reason: describeActivity(activity),
+  open: activity.kind === 'awaiting-input',
+});
 const of = (change: Partial<WaitingFacts>) =>
   waitingReasonOf({
-    job: { state: 'queued', reason: '', open: false },
+    job: jobWith({ kind: 'running' }),
     mine: true,
     left: 5,
     resources: fakeResourceState(),
@@ -69,20 +77,17 @@ describe('the waiting reason', () => {
   });
 
   it.each([
-    [
-      'Waiting for more donors: 3 in one group must agree on each result, and no group has more than 2.',
-      null,
-    ],
-    ['No donor is running the job. Donors report: not enough memory.', 'donate'],
-  ])('passes on the reason of the job in a group without donors: %s', (reason, remedy) => {
-    const job = { state: 'queued', reason, open: false } as const;
+    [{ cause: 'too-few-donors', quorum: 3, largestGroup: 2 }, null],
+    [{ cause: 'unclaimed', constraints: ['not enough memory'] }, 'donate'],
+  ] as const)('passes on the reason of the job in a group without donors: %j', (cause, remedy) => {
+    const job = jobWith({ kind: 'waiting', ...cause });
     expect(
       of({ job, resources: off, hasOtherGroups: true, waitsFor: '2 members: not donating.' }),
-    ).toEqual({ message: reason, remedy });
+    ).toEqual({ message: job.reason, remedy });
   });
 
   it('offers to donate when the network has no donor', () => {
-    const job = { state: 'queued', reason: 'Waiting for a donor to join.', open: false } as const;
+    const job = jobWith({ kind: 'waiting', cause: 'no-donor' });
     expect(of({ job, resources: off, hasOtherGroups: true })?.remedy).toBe('donate');
   });
 
@@ -97,9 +102,7 @@ describe('the waiting reason', () => {
   });
 
   it('is null for a paused job, or when all items are done', () => {
-    expect(of({ job: { state: 'paused', reason: '', open: false }, resources: off })).toBeNull();
-    expect(
-      of({ left: 0, job: { state: 'running', reason: 'Waits for more input.', open: true } }),
-    ).toBeNull();
+    expect(of({ job: jobWith({ kind: 'paused' }, 'paused'), resources: off })).toBeNull();
+    expect(of({ left: 0, job: jobWith({ kind: 'awaiting-input' }, 'running') })).toBeNull();
   });
 });

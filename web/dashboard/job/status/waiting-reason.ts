@@ -1,14 +1,9 @@
 // Explains what an unfinished job is waiting for, and what its submitter can do about it. Pure.
-import { auditReason } from '../../../kernel/lib/verification/audit-reason.ts';
 import type { Job } from '../../../sdk/types.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import {
-  noDonorReason,
-  noDonorRunningReason,
-  noIdleDonorReason,
-} from '../../../kernel/protocol/donors/job-exclusions.ts';
 import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 
 /**
  * 'donate': this tab could compute. 'anyway': it could also compute while the machine is in use.
@@ -21,7 +16,7 @@ export interface WaitingReason {
 }
 
 export interface WaitingFacts {
-  readonly job: Pick<Job, 'state' | 'reason' | 'open'>;
+  readonly job: Pick<Job, 'state' | 'activity' | 'reason' | 'open'>;
   readonly mine: boolean;
   /** Items without an outcome. */
   readonly left: number;
@@ -68,7 +63,7 @@ export function waitingReasonOf({
 }: WaitingFacts): WaitingReason | null {
   const own =
     job.reason === '' || (job.open && left === 0) ? null : { message: job.reason, remedy: null };
-  const awaitsAudit = mine && job.reason === auditReason;
+  const awaitsAudit = mine && isWaitingFor(job, 'audit');
   if (job.state === 'paused' || (left === 0 && !awaitsAudit) || resources === null) return own;
   const { donating, reason } = resources;
   const remedy: WaitingRemedy = donating
@@ -83,12 +78,14 @@ export function waitingReasonOf({
       message: 'Before you get the results, this machine has to recompute a random sample of them.',
       remedy,
     };
-  const lacksDonor =
-    job.reason === noIdleDonorReason || job.reason.startsWith(noDonorRunningReason);
+  const { activity } = job;
+  const lacksDonor = isWaitingFor(job, 'no-idle-donor', 'no-server', 'unclaimed');
   // The page knows more about its own group than the job's reason does, but less about other
   // groups.
   const isGeneral =
-    ['', noDonorReason, noDonorRunningReason].includes(job.reason) ||
+    activity.kind === 'running' ||
+    isWaitingFor(job, 'no-donor') ||
+    ('constraints' in activity && activity.constraints.length === 0) ||
     (lacksDonor && !hasOtherGroups);
   if (!isGeneral)
     return hasOtherGroups || waitsFor === ''

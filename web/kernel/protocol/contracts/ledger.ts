@@ -59,6 +59,7 @@ import {
   teamContributionSchema,
   teamContributionsMax,
 } from './ledger-work.ts';
+import type { JobActivity } from '../../lib/jobs/activity.ts';
 
 export * from './ledger-work.ts';
 
@@ -77,7 +78,8 @@ const jobSummarySchema = v.strictObject({
    * 'queued' until the first item is decided, then 'running'. This follows from the events alone.
    */
   state: v.picklist(jobStates),
-  reason: text(2_000),
+  /** Not validated: a tab reads only its own ledger's summaries. */
+  activity: v.custom<JobActivity>(() => true),
   /** For an open job, the items it has so far. */
   items: natural,
   /** Whether more input may be appended. */

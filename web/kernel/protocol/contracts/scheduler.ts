@@ -191,7 +191,6 @@ export const schedulerContract = contract({
         v.strictObject({ job: jobIdSchema }),
         v.strictObject({
           state: v.picklist(jobStates),
-          reason: text(2_000),
           items: natural,
           committed: natural,
           failed: natural,

@@ -60,20 +60,6 @@ const messages = {
 
 export type ExclusionCode = keyof typeof messages;
 
-export const noStorageReason =
-  'Waiting for storage: donors have no room for the results. Delete jobs or files on the Jobs and Data pages or with "lull delete", add a donor, or raise a storage limit or quota.';
-
-export const noDonorRunningReason = 'No donor is running the job.';
-export const noDonorReason = 'Waiting for a donor to join.';
-export const noIdleDonorReason = 'Waiting for an idle donor: all machines are in use or paused.';
-
-/**
- * Whether a job's reason means that no donor is running it. Other reasons are notes on a job that
- * is progressing.
- */
-export const isStallReason = (reason: string): boolean =>
-  reason.startsWith('Waiting for ') || reason.startsWith(noDonorRunningReason);
-
 const isExclusionCode = (code: string): code is ExclusionCode => Object.hasOwn(messages, code);
 
 /** The message about another member; '' if it is not excluded. */

@@ -13,6 +13,7 @@ import type { ServiceContext } from '../../service.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
 import { JobLog } from './storage/job-log.ts';
 import type { HeldJob } from './storage/archived-job.ts';
+import type { JobActivity } from '../../lib/jobs/activity.ts';
 
 /** How many ranges one publication may have, by the contract. */
 const rangesMax = 10_000;
@@ -149,20 +150,28 @@ function asRunning({
   return runsHere ? [{ id, name: manifest.name, items, done: committed + failed, home }] : [];
 }
 
+function activityOf(log: JobLog): JobActivity {
+  const { failure, suspension, refusal, state } = log;
+  if (failure !== undefined) return { kind: 'failed', cause: 'refused', message: failure };
+  if (state === 'cancelled') return { kind: 'ended' };
+  if (state === 'paused' && suspension !== undefined)
+    return { kind: 'suspended', message: suspension };
+  if (state === 'queued' && refusal !== undefined)
+    return { kind: 'waiting', cause: 'refused', message: refusal };
+  const { activity } = log.fold;
+  return activity.kind === 'running' && log.hasExhaustedDonor
+    ? { kind: 'delayed', cause: 'ledger-share' }
+    : activity;
+}
+
 function summaryOf(log: JobLog, nowMs: number): JobSummary {
-  const { fold, failure, state } = log;
-  const refusal = state === 'queued' ? log.refusal : undefined;
-  const suspension = log.ended ? undefined : log.suspension;
-  const quotaReason =
-    !log.ended && log.hasExhaustedDonor
-      ? "A donor has used up its share of the job's ledger, so others must finish it."
-      : '';
+  const { fold, state } = log;
   const isAdvancing = log.rate.isAdvancing(nowMs);
   return {
     id: log.id,
     manifest: log.manifest,
     state,
-    reason: failure ?? suspension ?? refusal ?? (fold.reason || quotaReason),
+    activity: activityOf(log),
     items: fold.items,
     open: fold.open,
     batches: fold.batches.length,

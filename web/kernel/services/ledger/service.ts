@@ -122,7 +122,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   function describe(log: JobLog): Partial<JobSummary> {
     const placement = router.describe(log);
     if (log.isExcerpt && roles.isFollowed(log) && !log.ended)
-      return { ...placement, reason: "Waiting for a group that has the job's ledger." };
+      return { ...placement, activity: { kind: 'waiting', cause: 'no-ledger' } };
     const noMemory = log.ended
       ? undefined
       : store.events.quotaError(log, self.identity, eventBytesMax);
@@ -130,7 +130,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       return {
         ...placement,
         unwritable: true,
-        reason: `${noMemory} The job waits until older jobs expire or are deleted with \`lull delete\`.`,
+        activity: { kind: 'waiting', cause: 'ledger-full', message: noMemory },
       };
     const isOverQuota =
       placement.sharding === undefined &&

@@ -95,9 +95,8 @@ export async function groupJobStatus(
   };
 }
 
-const ledgerFacts = ({ state, reason, items, committed, failed, home }: JobSummary) => ({
+const ledgerFacts = ({ state, items, committed, failed, home }: JobSummary) => ({
   state,
-  reason,
   items,
   committed,
   failed,

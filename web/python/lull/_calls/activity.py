@@ -2,31 +2,29 @@
 
 from __future__ import annotations
 
+import contextlib
 import threading
 import time
-from typing import Any, Callable
+from typing import Any
 
 from lull._calls.call import CallFuture
 from lull._calls.open_job import OpenJob
-from lull._display import Display
-
-# What an open job says between two batches.
-_AWAITS_INPUT = "Waits for more input."
+from lull._display import Display, activity_kind
+from lull._errors import LullError
+from lull._gateway import Gateway
 
 
 class Activity:
     """The time from a call until none is unsettled."""
 
-    def __init__(
-        self, unsettled: set[CallFuture], has_bar: bool, describe_upload: Callable[[], str]
-    ) -> None:
+    def __init__(self, unsettled: set[CallFuture], has_bar: bool, gateway: Gateway) -> None:
         self.submitted = 0
         self.finished = threading.Event()
         self.current: OpenJob | None = None
         self.jobs: list[OpenJob] = []
         """Those with pending calls."""
         self._unsettled = unsettled
-        self._describe_upload = describe_upload
+        self._gateway = gateway
         self._began_at = time.monotonic()
         self.display = Display("", self._status, has_bar)
         self.display.logs_caveat = "; a pool keeps it only with expiresAt="
@@ -40,9 +38,12 @@ class Activity:
         """That of the oldest job, with the progress of all calls."""
         jobs = self.jobs
         status: Any = jobs[0].status() if jobs else {"state": "queued", "reason": ""}
-        if status["reason"] == _AWAITS_INPUT:
+        if activity_kind(status) == "awaiting-input":
             status["reason"] = ""
-        status["reason"] = status["reason"] or self._describe_upload()
+        if self.current is None and not status["reason"]:
+            # A job has no status until it is submitted. An older gateway lists no uploads.
+            with contextlib.suppress(LullError):
+                status["reason"] = " ".join(self._gateway.uploads())
         left = len(self._unsettled)
         done = self.submitted - left
         rate = done / (time.monotonic() - self._began_at)

@@ -17,7 +17,6 @@ from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
-from lull._calls.upload_meter import UploadMeter
 from lull._errors import ItemError, LullError
 from lull._files.file_rules import without_file_options
 from lull._files.file_session import FileSession
@@ -69,7 +68,6 @@ class Dispatcher:
             take_unpickle_option(self._options, self._gateway),
             watches_arguments,
         )
-        self._upload = UploadMeter()
         # Guards the bundles.
         self._encoding = threading.RLock()
         self._bundle: CallBundle | None = None
@@ -216,7 +214,7 @@ class Dispatcher:
                 self._changed.notify_all()
 
     def _start(self) -> Activity:
-        activity = Activity(self._unsettled, self._has_bar, self._describe_upload)
+        activity = Activity(self._unsettled, self._has_bar, self._gateway)
         arguments = activity, self._finished
         CallThread(
             target=self._run, args=arguments, name="lull-calls", daemon=self._is_daemon
@@ -286,7 +284,6 @@ class Dispatcher:
     def _send(self, activity: Activity, batch: list[Call]) -> None:
         if not batch:
             return
-        self._upload.begin(sum(len(call.item) for call in batch), time.monotonic())
         try:
             workspace = self._files.current_workspace()
             for call in batch:
@@ -304,17 +301,6 @@ class Dispatcher:
             self.renew()
             for call in batch:
                 call.fail(error)
-        finally:
-            self._upload.end(time.monotonic())
-
-    def _describe_upload(self) -> str:
-        if not self._upload.is_sending:
-            return ""
-        # The gateway describes the upload of a new job, but not appends. An older one does neither.
-        with contextlib.suppress(LullError):
-            if uploads := self._gateway.uploads():
-                return " ".join(uploads)
-        return self._upload.describe(self._queued_bytes)
 
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:

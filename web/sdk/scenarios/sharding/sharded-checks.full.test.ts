@@ -1,8 +1,8 @@
 // Flaky functions and audits in jobs that span several groups.
 import { expect, test, vi } from 'vitest';
-import { auditReason } from '../../../kernel/lib/verification/audit-reason.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../../testing/test-network.ts';
+import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
@@ -47,7 +47,7 @@ test('an audit voids what a group of liars has delivered', async () => {
   });
   const net = await TestNetwork.open('audited shards', { groups: 3, script });
   const job = await net.map(600, { redundancy: 'audited', wrongMax: 0.1 });
-  await net.eventually(() => job.reason === auditReason);
+  await net.eventually(() => isWaitingFor(job, 'audit'));
   const pending = await net.settle(job.peek(0, 600));
   expect(
     pending.filter((result) => 'value' in result && result.value === -1).length,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { someIdentity } from '../../../testing/fake-jobs.ts';
-import { Interruptions, formatLongItem } from './interruption-counter.ts';
+import { Interruptions } from './interruption-counter.ts';
+import { describeActivity } from '../../../../text/describe-activity.ts';
 
 test('marks an item as long after three interruptions, with its longest run time', () => {
   const told = new Interruptions();
@@ -25,7 +26,9 @@ test('ignores arrival order and skips decided items', () => {
   expect(told.longIn(0, 100, 10).map(({ item }) => item)).toEqual([4, 9]);
   expect(told.first((item) => item !== 4)).toMatchObject({ item: 9 });
   expect(told.first(() => false)).toBeUndefined();
-  expect(formatLongItem(told.first(() => true)!)).toBe(
+  expect(
+    describeActivity({ kind: 'delayed', cause: 'interruptions', ...told.first(() => true)! }),
+  ).toBe(
     'Item 4 takes longer than donors stay idle: it was interrupted 3 times, after up to 10 s. Split it into smaller items, or use task.checkpoint.',
   );
 });

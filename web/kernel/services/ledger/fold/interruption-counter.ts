@@ -9,7 +9,7 @@ interface ItemInterruptions {
   ranMs: number;
 }
 
-/** How many long items are scanned for the job's reason. */
+/** How many long items are scanned for the job's activity. */
 const scannedMax = 16;
 
 export class Interruptions {
@@ -57,9 +57,3 @@ export class Interruptions {
 /** Each identity counts at most `interruptionsMax` times. */
 const timesOf = ({ times }: ItemInterruptions) =>
   [...times.values()].reduce((sum, count) => sum + Math.min(count, interruptionsMax), 0);
-
-/** Addressed to the submitter, who alone can fix it. */
-export function formatLongItem({ item, times, ranMs }: LongItem): string {
-  const seconds = Math.max(1, Math.round(ranMs / 1_000));
-  return `Item ${item} takes longer than donors stay idle: it was interrupted ${times} times, after up to ${seconds} s. Split it into smaller items, or use task.checkpoint.`;
-}

@@ -12,6 +12,7 @@ import {
   someGroup,
   someIdentity,
 } from '../../../testing/fake-jobs.ts';
+import { describeActivity } from '../../../../text/describe-activity.ts';
 
 const items = 24;
 type Named = readonly [EventId, LedgerEvent];
@@ -103,7 +104,7 @@ function foldOf(list: readonly Named[], failuresMax = items): JobFold {
 
 const pictureOf = (fold: JobFold) => ({
   state: fold.state,
-  reason: fold.reason,
+  activity: fold.activity,
   committed: fold.committed,
   failed: fold.failed,
   surplus: fold.surplus,
@@ -420,14 +421,17 @@ describe('the fold of a job', () => {
     const strict = foldOf([], 0);
     for (const n of [1, 2, 3])
       strict.add(someEvent(n), eventOf(computed([0, 1], { failed: [[0, 1]] })));
-    expect([strict.state, strict.reason]).toEqual(['failed', '1 item failed; this job allows 0.']);
+    expect([strict.state, describeActivity(strict.activity)]).toEqual([
+      'failed',
+      '1 item failed; this job allows 0.',
+    ]);
     const broken = foldOf([]);
     for (const n of [1, 2, 3])
       broken.add(
         someEvent(n),
         eventOf({ kind: 'unloadable', message: `SyntaxError ${n}` }, someIdentity(n)),
       );
-    expect([broken.state, broken.reason]).toEqual([
+    expect([broken.state, describeActivity(broken.activity)]).toEqual([
       'failed',
       'The code cannot be loaded: SyntaxError 1',
     ]);
@@ -487,7 +491,7 @@ it('names the time limit after the first attempt that reaches it, until the item
   ];
   const reasons = attempts.map((attempt, n) => {
     fold.add(someEvent(n), eventOf(computed([3, 4], attempt), someIdentity(n)));
-    return fold.reason;
+    return describeActivity(fold.activity);
   });
   expect(reasons).toEqual(['', expect.stringMatching(/^Item 3 .* time limit .*limits=/), '']);
 });

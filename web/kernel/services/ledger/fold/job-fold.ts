@@ -45,6 +45,7 @@ import { NondeterministicItems } from '../voting/nondeterministic-items.ts';
 import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
+import type { JobActivity } from '../../../lib/jobs/activity.ts';
 
 /** By then, the submitter has seen items fail. */
 const timeoutsScannedMax = 16;
@@ -253,9 +254,8 @@ export class JobFold {
     return this.#status().state;
   }
 
-  /** Why the job failed, or what it is waiting for; otherwise ''. */
-  get reason(): string {
-    return this.#status().reason;
+  get activity(): JobActivity {
+    return this.#status().activity;
   }
 
   get ended(): boolean {

@@ -1,18 +1,16 @@
-// Derives a job's state and reason from its fold. Pure.
-import { auditReason } from '../../../lib/verification/audit-reason.ts';
-import { formatDurationLong } from '../../../lib/jobs/format-duration.ts';
+// Derives a job's state and activity from its fold. Pure.
 import { intersect } from '../../../lib/collections/range-list.ts';
 import type { DecidedSpan, JobSummary, LongItem } from '../../../protocol/contracts/ledger.ts';
 import { isAudited, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { DecidedRun } from './batch-fold.ts';
-import { formatLongItem } from './interruption-counter.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
 import type { SettingsFold } from './settings-fold.ts';
 import type { WorkMeter } from './work-meter.ts';
 import type { Votes } from '../voting/vote-fold.ts';
+import type { DelayCause, FailureCause } from '../../../lib/jobs/activity.ts';
 
 export type JobState = JobSummary['state'];
-export type JobStatus = Pick<JobSummary, 'state' | 'reason'>;
+export type JobStatus = Pick<JobSummary, 'state' | 'activity'>;
 
 /** The subset of `JobFold` that the status depends on. */
 interface FoldState {
@@ -37,55 +35,53 @@ interface StatusFacts {
   timedOutItem(): number | undefined;
 }
 
-const nondeterministicCause =
-  'The function is nondeterministic: take random numbers from task.random() and the time from task.now().';
-
 export function jobStatusOf(fold: FoldState, manifest: JobManifest, facts: StatusFacts): JobStatus {
   const { settings, items, open } = fold;
-  if (settings.cancelled) return { state: 'cancelled', reason: '' };
+  if (settings.cancelled) return { state: 'cancelled', activity: { kind: 'ended' } };
   const failure = failureOf(fold, manifest, facts);
-  if (failure !== undefined) return { state: 'failed', reason: failure };
+  if (failure !== undefined) return { state: 'failed', activity: { kind: 'failed', ...failure } };
   const decided = fold.committed + fold.failed;
   const isAllDecided = decided >= items;
   const closing = fold.closingChecks().length > 0;
   const auditing = isAllDecided && isAudited(manifest) && fold.unaccepted > 0;
-  if (isAllDecided && !closing && !auditing && !open) return { state: 'done', reason: '' };
+  if (isAllDecided && !closing && !auditing && !open)
+    return { state: 'done', activity: { kind: 'ended' } };
   const { totalMs } = manifest;
   if (totalMs !== undefined && fold.work.spentMs >= totalMs && !auditing)
-    return {
-      state: 'failed',
-      reason: `The job reached its processor time limit of ${formatDurationLong(totalMs)}.`,
-    };
-  if (settings.paused) return { state: 'paused', reason: '' };
+    return { state: 'failed', activity: { kind: 'failed', cause: 'time-limit', totalMs } };
+  if (settings.paused) return { state: 'paused', activity: { kind: 'paused' } };
   const state = decided > 0 ? 'running' : 'queued';
-  if (closing)
-    return { state, reason: 'The last results are waiting for another donor to check them.' };
-  if (auditing) return { state, reason: auditReason };
-  if (isAllDecided) return { state, reason: 'Waits for more input.' };
-  const timedOut = facts.timedOutItem();
-  if (timedOut !== undefined)
-    return {
-      state,
-      reason: `Item ${timedOut} seems to need more than its time limit of ${manifest.itemMs / 1_000} s, and is being retried. To allow more, submit it with a higher limit: limits={"itemMs": ...} or --item-seconds.`,
-    };
+  if (closing) return { state, activity: { kind: 'waiting', cause: 'last-checks' } };
+  if (auditing) return { state, activity: { kind: 'waiting', cause: 'audit' } };
+  if (isAllDecided) return { state, activity: { kind: 'awaiting-input' } };
+  const delay = delayOf(fold, manifest, facts);
+  return { state, activity: delay ? { kind: 'delayed', ...delay } : { kind: 'running' } };
+}
+
+function delayOf(
+  fold: FoldState,
+  { itemMs }: JobManifest,
+  facts: StatusFacts,
+): DelayCause | undefined {
+  const item = facts.timedOutItem();
+  if (item !== undefined) return { cause: 'item-timeout', item, itemMs };
   const long = facts.longItem();
-  return { state, reason: long === undefined ? (fold.votes?.reason ?? '') : formatLongItem(long) };
+  return long ? { cause: 'interruptions', ...long } : fold.votes?.delay;
 }
 
 function failureOf(
   fold: FoldState,
   { failuresMax }: JobManifest,
   { isUnloadable, nondeterministicPrefix }: StatusFacts,
-): string | undefined {
-  if (isUnloadable) return `The code cannot be loaded: ${fold.loadError}`.slice(0, 2_000);
-  if (fold.failed > failuresMax)
-    return `${fold.failed} ${fold.failed === 1 ? 'item' : 'items'} failed; this job allows ${failuresMax}.`;
-  if (nondeterministicPrefix !== undefined)
-    return `Donors got different results for most of the first ${nondeterministicPrefix} items. ${fold.votes!.nondeterminismCause ?? nondeterministicCause}`;
+): FailureCause | undefined {
+  if (isUnloadable) return { cause: 'unloadable', message: fold.loadError };
+  if (fold.failed > failuresMax) return { cause: 'failed-items', failed: fold.failed, failuresMax };
+  if (nondeterministicPrefix !== undefined) {
+    const disagreement = fold.votes!.nondeterminismCause ?? null;
+    return { cause: 'nondeterminism', items: nondeterministicPrefix, disagreement };
+  }
   const { abandoned, failedSamples, mismatch } = fold.settings.audit;
-  return abandoned
-    ? `The audit failed ${failedSamples} times, last at item ${mismatch}. Donors are lying, or the function is nondeterministic.`
-    : undefined;
+  return abandoned ? { cause: 'audit-mismatch', times: failedSamples, item: mismatch } : undefined;
 }
 
 /**

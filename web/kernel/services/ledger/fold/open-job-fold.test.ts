@@ -10,6 +10,7 @@ import {
   someIdentity,
 } from '../../../testing/fake-jobs.ts';
 import { JobFold } from './job-fold.ts';
+import { describeActivity } from '../../../../text/describe-activity.ts';
 
 const own = 4;
 type Named = readonly [EventId, LedgerEvent];
@@ -195,7 +196,7 @@ function chainOf(list: readonly Named[]): { parts: Chunk[]; open: boolean } {
 
 const pictureOf = (fold: JobFold) => ({
   state: fold.state,
-  reason: fold.reason,
+  activity: fold.activity,
   items: fold.items,
   open: fold.open,
   tail: fold.tail,
@@ -318,13 +319,13 @@ describe('the fold of an open job', () => {
 
   it('is done only when closed and fully decided, and waits for input until then', () => {
     const fold = foldOf([[someEvent(1), eventOf(computed([0, own]))]]);
-    expect([fold.state, fold.reason, fold.ended]).toEqual([
+    expect([fold.state, describeActivity(fold.activity), fold.ended]).toEqual([
       'running',
       'Waits for more input.',
       false,
     ]);
     fold.add(someEvent(2), eventOf(appendOf(null, own, 3), submitter));
-    expect([fold.state, fold.reason, fold.items, fold.tail]).toEqual([
+    expect([fold.state, describeActivity(fold.activity), fold.items, fold.tail]).toEqual([
       'running',
       '',
       own + 3,

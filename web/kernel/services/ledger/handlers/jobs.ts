@@ -13,7 +13,7 @@ import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 import { JobLog } from '../storage/job-log.ts';
 
-/** A later refusal becomes the job's reason instead of an error. */
+/** A later refusal becomes the job's activity instead of an error. */
 const refusalWaitMs = 2_000;
 
 export function jobHandlers(

@@ -1,6 +1,7 @@
 // Summarises the cost and findings of checking for a job's submitter. Nothing is decided here.
 import { checksPerReplyMax, type Findings } from '../../../protocol/jobs/votes.ts';
 import { allResults, isNear, opinionOf, type CheckedPart } from './part-results.ts';
+import type { Disagreement } from '../../../lib/jobs/activity.ts';
 
 export function findingsIn(parts: readonly CheckedPart[]): Omit<Findings, 'disputed' | 'problem'> {
   const repeated = parts.flatMap(({ sampled }) => sampled?.repeated ?? []);
@@ -30,11 +31,9 @@ export function findingsIn(parts: readonly CheckedPart[]): Omit<Findings, 'dispu
 export function disagreementCause(
   parts: readonly CheckedPart[],
   error: string,
-): string | undefined {
-  if (error !== '') return `Results could not be compared. ${error}`;
-  return parts.some(differsInLastDigits)
-    ? 'Results differ in the last digits between browsers. Submit the job with a tolerance, or for one engine only.'
-    : undefined;
+): Disagreement | undefined {
+  if (error !== '') return { cause: 'comparator', message: error };
+  return parts.some(differsInLastDigits) ? { cause: 'rounding' } : undefined;
 }
 
 function differsInLastDigits(part: CheckedPart): boolean {

@@ -54,6 +54,7 @@ import { awaitsSecondRun, isDeclaredTied, winnerOf } from './quorum.ts';
 import { TrackRecords } from './track-records.ts';
 import { currentVotingRules, type VotingRules } from './voting-rules.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';
+import type { DelayCause, Disagreement } from '../../../lib/jobs/activity.ts';
 
 /** An event about a part other than a result. */
 export type VoteEvent = EventOfKind<'sealed' | 'tied' | 'recomputed' | 'compared' | 'repeated'>;
@@ -284,17 +285,15 @@ export class Votes {
     return this.#convictions?.evidence(this.#judged.convicted, beginsIn(within)) ?? [];
   }
 
-  /** What the job waits for because results differ; '' if none do. */
-  get reason(): string {
+  /** Undefined unless results differ. */
+  get delay(): DelayCause | undefined {
     const tied = this.#tied();
-    return tied.length === 0
-      ? ''
-      : (disagreementCause(tied, this.#comparatorError) ??
-          'Some results differ and need another donor to break the tie.');
+    if (tied.length === 0) return undefined;
+    return disagreementCause(tied, this.#comparatorError) ?? { cause: 'tie' };
   }
 
   /** Why donors could not agree on items, if it is not the job's function. */
-  get nondeterminismCause(): string | undefined {
+  get nondeterminismCause(): Disagreement | undefined {
     return disagreementCause([...this.#nondeterministic], this.#comparatorError);
   }
 

@@ -18,7 +18,6 @@ import { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import { durabilityContract } from '../../../protocol/contracts/durability.ts';
 import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
-import { noStorageReason } from '../../../protocol/donors/job-exclusions.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import { jobTagOf } from '../../../protocol/objects/release.ts';
@@ -29,6 +28,7 @@ import { planComputedEvents, type PlannedEvent, type RoundSpan } from './commit-
 import { encodeResultMetadata, resultType } from '../../../formats/result-metadata.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import type { JobBackoff } from '../donor/job-backoff.ts';
+import { noStorageMessage } from '../../../lib/jobs/activity.ts';
 
 const retryAfterMs = 500;
 const storeTimeoutMs = 60_000;
@@ -184,7 +184,7 @@ export class Committer {
         retryAfterMs,
         fullRetryMsMax + run.bytes.length / storeBytesPerMs,
       );
-      this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageReason);
+      this.backoff.backOffFor(job, pauseMs + storeTimeoutMs, 1, 'no-storage', noStorageMessage);
       if (!(await this.context.scope.sleep(pauseMs))) break;
       if (this.isNeeded(job)) stored = await this.#store(job, manifest, run);
     }
