@@ -13,6 +13,7 @@ import { EmbedHost, type HostPort } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 import { analyzeFunctions } from '../sdk/functions/analyze-functions.ts';
+import { StateMirror } from './state-mirror.ts';
 
 /** Two ends of a port that delivers cloned messages in order. */
 function ports(): { page: Port; host: HostPort; messages: { t: string }[] } {
@@ -122,6 +123,29 @@ describe('an embedding page', () => {
     net.close();
     expect(await group.clock.finish(ends)).toEqual(['queued', 'failed']);
     expect(job.activity).toEqual({ kind: 'unknown', message: expect.stringContaining('closed') });
+  });
+
+  it('is sent a new job without the cost of its earlier ones', async () => {
+    const { group, net, lull, messages } = await served('history', 1);
+    const run = async (client: Pick<typeof net, 'map'>) => {
+      const job = client.map('export default (n) => n', { range: [0, 3] });
+      await group.clock.finish(job.values());
+      await group.clock.advance(60_000);
+      return job.id;
+    };
+    const earlier = await run(net);
+    const reads = vi.spyOn(lull.job(earlier)!, 'progress', 'get');
+    messages.length = 0;
+    const later = [await run(net), await run(lull)];
+    expect(reads).not.toHaveBeenCalled();
+    expect(JSON.stringify(messages)).not.toContain(earlier);
+    const ids = [earlier, ...later].toReversed();
+    expect(net.jobs().map(({ id }) => id)).toEqual(ids);
+
+    const forOlderPage = new StateMirror(lull);
+    const jobs = lull.jobs().map((job) => ({ job, key: null, isListed: true }));
+    expect(forOlderPage.changes(jobs.toReversed())?.ids).toEqual(ids);
+    expect(forOlderPage.changes([{ ...jobs[0]!, isListed: false }])?.ids).toEqual(ids.slice(1));
   });
 
   it('no longer lists a job that it has deleted', async () => {

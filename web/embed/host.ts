@@ -8,10 +8,15 @@ import { TokenBucket } from '../kernel/lib/async/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
 import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
-import { netMethods, type ToPage, type WireFault } from '../sdk/remote/port-protocol.ts';
+import {
+  netMethods,
+  type StateUpdate,
+  type ToPage,
+  type WireFault,
+} from '../sdk/remote/port-protocol.ts';
 import type { Semaphore } from '../kernel/runtime/semaphore.ts';
 import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
-import type { Inputs, JobSpec, Lull, ObjectRef, PutOptions } from '../sdk/types.ts';
+import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../sdk/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, toSentJob } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs-guard.ts';
@@ -24,6 +29,7 @@ import {
 } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 import type { Analyzer } from '../sdk/functions/analysis-types.ts';
+import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
 
 /** Subset of MessagePort. */
 export interface HostPort {
@@ -37,7 +43,7 @@ export interface HostPort {
 }
 
 export interface EmbedHostOptions {
-  readonly lull: Lull;
+  readonly lull: LocalLull;
   readonly port: HostPort;
   readonly clock: Clock;
   /** Calls `listener` whenever jobs or members may have changed. */
@@ -74,12 +80,14 @@ const appHandlesMax = 256;
 type Call = Extract<EmbedFrame, { t: 'call' }>;
 
 export class EmbedHost {
-  readonly #lull: Lull;
+  readonly #lull: LocalLull;
   readonly #port: HostPort;
   readonly #clock: Clock;
   readonly #limits: EmbedLimits;
   readonly #jobs: OwnJobs;
   readonly #mirror: StateMirror;
+  /** The jobs that may have changed since the last push. */
+  #touched = new Set<Job>();
   readonly #messages: TokenBucket;
   readonly #callRate: TokenBucket;
   readonly #costlyRate: TokenBucket;
@@ -148,7 +156,12 @@ export class EmbedHost {
   #onReady(): void {
     if (this.#stopped) return;
     this.#up = true;
+    this.#touched = new Set(this.#lull.jobs());
     const watches = [
+      this.#lull[jobFeed].subscribe((job) => {
+        this.#touched.add(job);
+        this.#changed();
+      }),
       this.options.watch(() => this.#changed()),
       this.#lull.onApps((apps) => {
         this.#mirror.setApps(apps);
@@ -156,12 +169,18 @@ export class EmbedHost {
       }),
     ];
     this.#unwatch = () => watches.forEach((cancel) => cancel());
-    const methods = [...Object.keys(jobMethods), ...netMethods, 'encoded-completed', 'transient'];
+    const methods = [
+      ...Object.keys(jobMethods),
+      ...netMethods,
+      'encoded-completed',
+      'transient',
+      'omit-ids',
+    ];
     this.#send({
       t: 'up',
       kept: this.options.kept,
       methods,
-      state: this.#mirror.changes(this.#jobs.all()) ?? {},
+      state: this.#takeChanges() ?? {},
     });
   }
 
@@ -192,6 +211,8 @@ export class EmbedHost {
       case 'watch':
         // Watching an unknown job fails silently.
         return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
+      case 'omit-ids':
+        return void (this.#mirror.sendsIds = false);
       case 'ping':
         return this.#send({ t: 'pong', n: frame.n });
     }
@@ -333,14 +354,11 @@ export class EmbedHost {
       signal,
     });
     this.#jobs.started(key, job);
-    const unsubscribe = job.subscribe(() => this.#changed());
     try {
       await job.ready;
     } catch (error) {
       this.#jobs.forget(key);
       throw error;
-    } finally {
-      unsubscribe();
     }
   }
 
@@ -452,9 +470,15 @@ export class EmbedHost {
     });
   }
 
+  #takeChanges(): StateUpdate | undefined {
+    const jobs = this.#jobs.update(this.#touched);
+    this.#touched.clear();
+    return this.#mirror.changes(jobs);
+  }
+
   #pushState(): void {
     if (this.#stopped || !this.#up) return;
-    const state = this.#mirror.changes(this.#jobs.all());
+    const state = this.#takeChanges();
     if (state !== undefined) this.#send({ t: 'state', state });
   }
 

@@ -1,22 +1,25 @@
 // Restricts an embedding page to the jobs of its own identity. Other jobs appear not to exist.
-import { hasEnded } from '../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../sdk/errors.ts';
 import type { JobKey } from '../sdk/remote/port-protocol.ts';
-import type { Job, Lull } from '../sdk/types.ts';
+import type { Job } from '../sdk/types.ts';
 import type { MirroredJob } from './state-mirror.ts';
+import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
+
+/** So many removed jobs can still say why they are gone. Older ones are simply not found. */
+const removedMax = 256;
 
 export class OwnJobs {
   /** Jobs started over this connection, by the page's key. */
   readonly #started = new Map<number, Job>();
   readonly #keys = new WeakMap<Job, number>();
-  /** Mirrored until they have ended, even before the ledger lists them or after it drops them. */
-  #unfinished = new Set<Job>();
+  /** Keys of jobs that are no longer listed, the oldest first. */
+  readonly #removed = new Set<number>();
 
   /** Jobs of other identities that were found by their id. */
   readonly #foreign = new Set<Job>();
 
   constructor(
-    private readonly lull: Lull,
+    private readonly lull: LocalLull,
     private readonly readsAnyJob: boolean,
   ) {}
 
@@ -27,12 +30,11 @@ export class OwnJobs {
   started(key: number, job: Job): void {
     this.#started.set(key, job);
     this.#keys.set(job, key);
-    this.#unfinished.add(job);
   }
 
   forget(key: number): void {
-    this.#unfinished.delete(this.#started.get(key)!);
     this.#started.delete(key);
+    this.#removed.delete(key);
   }
 
   /** @throws LullError 'not-found' for an unknown job or another identity's */
@@ -58,12 +60,23 @@ export class OwnJobs {
   }
 
   mirrored(job: Job): MirroredJob {
-    return { job, key: this.#keys.get(job) ?? null };
+    return { job, key: this.#keys.get(job) ?? null, isListed: this.lull[jobFeed].isListed(job) };
   }
 
-  all(): MirroredJob[] {
-    const jobs = [...new Set([...this.lull.jobs(), ...this.#unfinished, ...this.#foreign])];
-    this.#unfinished = new Set(jobs.filter((job) => !hasEnded(job)));
-    return jobs.map((job) => this.mirrored(job));
+  /** Call with jobs that have changed. Returns those that the client may see. */
+  update(changed: Iterable<Job>): MirroredJob[] {
+    const visible = [...changed]
+      .filter((job) => this.#owns(job) || this.#foreign.has(job))
+      .map((job) => this.mirrored(job));
+    for (const { job, key, isListed } of visible) {
+      if (key === null || job.id === '') continue;
+      if (isListed) this.#removed.delete(key);
+      else this.#removed.add(key);
+    }
+    for (const key of this.#removed) {
+      if (this.#removed.size <= removedMax) break;
+      this.forget(key);
+    }
+    return visible.filter(({ job, key }) => job.id !== '' || (key !== null && this.has(key)));
   }
 }

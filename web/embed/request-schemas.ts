@@ -38,6 +38,7 @@ const frameSchema = v.variant('t', [
   }),
   v.strictObject({ t: v.literal('shut'), id }),
   v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),
+  v.strictObject({ t: v.literal('omit-ids') }),
   v.strictObject({ t: v.literal('ping'), n: natural }),
 ]);
 export type EmbedFrame = v.InferOutput<typeof frameSchema>;

@@ -9,23 +9,24 @@ export interface MirroredJob {
   readonly job: Job;
   /** The page's key for the job, if the page started it. */
   readonly key: number | null;
+  readonly isListed: boolean;
 }
 
-export const toSentJob = ({ job, key }: MirroredJob): SentJob => ({ ...snapshotOf(job), key });
+export const toSentJob = ({ job, ...rest }: MirroredJob): SentJob => ({
+  ...snapshotOf(job),
+  ...rest,
+});
 
 export class StateMirror {
-  readonly #lastSent = new WeakMap<Job, string>();
-  #self = '';
-  #peers = '';
-  #groups = '';
-  #metrics = '';
-  #ids = '';
+  /** Older pages need the whole list whenever it changes. */
+  sendsIds = true;
+  readonly #sentJobs = new WeakMap<Job, string>();
+  readonly #sentParts = new Map<string, string>();
+  readonly #listed = new Set<Job>();
   #apps: readonly AppInfo[] = [];
   #appsChanged = false;
 
-  constructor(
-    private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app' | 'job'>,
-  ) {}
+  constructor(private readonly lull: Pick<Lull, 'self' | 'peers' | 'groups' | 'metrics' | 'app'>) {}
 
   /** Apps that have ended are retained, so that the page sees their final state. */
   setApps(alive: readonly AppInfo[]): void {
@@ -36,51 +37,51 @@ export class StateMirror {
     this.#apps = [...alive, ...ended];
   }
 
-  /**
-   * What has changed since the last call, or undefined. `jobs` are those that the client may see.
-   */
-  changes(jobs: readonly MirroredJob[]): StateUpdate | undefined {
-    const { self } = this.lull;
-    const peers = this.lull.peers();
-    const groups = this.lull.groups();
-    const metrics = this.lull.metrics();
-    const fresh = jobs.flatMap((mirrored) => {
-      const snapshot = toSentJob(mirrored);
-      const text = JSON.stringify(snapshot);
-      const before = this.#lastSent.get(mirrored.job);
-      if (before === text) return [];
-      this.#lastSent.set(mirrored.job, text);
-      return before === undefined ? { ...snapshot, args: mirrored.job.args } : snapshot;
+  /** What has changed since the last call, or undefined. Of the jobs, only `touched` may have. */
+  changes(touched: readonly MirroredJob[]): StateUpdate | undefined {
+    const { lull } = this;
+    const parts = {
+      self: lull.self,
+      peers: lull.peers(),
+      groups: lull.groups(),
+      metrics: lull.metrics(),
+    };
+    const jobs = touched.flatMap((mirrored) => {
+      const { job } = mirrored;
+      const sent = toSentJob(mirrored);
+      const isFirst = !this.#sentJobs.has(job);
+      if (!remember(this.#sentJobs, job, sent)) return [];
+      return isFirst ? { ...sent, args: job.args } : sent;
     });
-    const ids = jobs.flatMap(({ job }) =>
-      job.submitter !== self.identity || this.lull.job(job.id) === undefined
-        ? []
-        : [job.id as string],
-    );
-    const [selfText, peersText, groupsText, metricsText, idsText] = [
-      self,
-      peers,
-      groups,
-      metrics,
-      ids,
-    ].map((part) => JSON.stringify(part)) as [string, string, string, string, string];
+    const ids = this.sendsIds ? this.#changedIds(touched) : undefined;
     const state: StateUpdate = {
-      ...(selfText !== this.#self && { self }),
-      ...(peersText !== this.#peers && { peers }),
-      ...(groupsText !== this.#groups && { groups }),
-      ...(metricsText !== this.#metrics && { metrics }),
-      ...(fresh.length > 0 && { jobs: fresh }),
-      ...(idsText !== this.#ids && { ids }),
+      ...Object.fromEntries(
+        Object.entries(parts).filter(([name, part]) => remember(this.#sentParts, name, part)),
+      ),
+      ...(jobs.length > 0 && { jobs }),
+      ...(ids && { ids }),
       ...(this.#appsChanged && { apps: this.#apps }),
     };
     this.#appsChanged = false;
-    [this.#self, this.#peers, this.#groups, this.#metrics, this.#ids] = [
-      selfText,
-      peersText,
-      groupsText,
-      metricsText,
-      idsText,
-    ];
     return Object.keys(state).length === 0 ? undefined : state;
   }
+
+  #changedIds(touched: readonly MirroredJob[]): string[] | undefined {
+    const moved = touched.filter(({ job, isListed }) => isListed !== this.#listed.has(job));
+    if (moved.length === 0) return undefined;
+    for (const { job, isListed } of moved) this.#listed[isListed ? 'add' : 'delete'](job);
+    return [...this.#listed].toSorted((a, b) => b.createdAt - a.createdAt).map(({ id }) => id);
+  }
+}
+
+/** Returns whether the value differs from the last one for this key. */
+function remember<Key>(
+  sent: { get(key: Key): string | undefined; set(key: Key, text: string): unknown },
+  key: Key,
+  value: unknown,
+): boolean {
+  const text = JSON.stringify(value);
+  if (sent.get(key) === text) return false;
+  sent.set(key, text);
+  return true;
 }

@@ -33,6 +33,7 @@ import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
 import { refuseUnknown, noticeUnknown } from './argument-checks.ts';
 import { optionNames } from './option-names.ts';
+import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
 
 const searchTimeoutMs = 30_000;
 /** A setting is written to disk before the reply, which takes a while on a busy machine. */
@@ -48,7 +49,7 @@ const concurrentTransfersMax = 16;
 const concurrentFindsMax = 32;
 
 /** @param analyze needed only if callers pass functions, which those behind a port cannot */
-export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
+export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
   const bus = () => host.bus();
   const createdAt = host.clock.now();
   const isNewPage = () => host.clock.now() - createdAt <= newPageMs;
@@ -94,7 +95,8 @@ export function createLull(host: KernelHost, analyze?: Analyzer): Lull {
     return jobs.handleOf(summary);
   };
 
-  const lull: Lull = {
+  const lull: LocalLull = {
+    [jobFeed]: jobs,
     ...createApps(host, preflight),
     ready,
     get self() {

@@ -5,7 +5,7 @@ import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
 import type { KernelHost } from '../../sdk/host/kernel-host.ts';
-import type { Lull } from '../../sdk/types.ts';
+import type { LocalLull } from '../../sdk/jobs/job-feed.ts';
 import { lazyAnalyzer } from '../../sdk/functions/lazy-analyzer.ts';
 
 /**
@@ -26,7 +26,7 @@ function portPair(): [Port, Port] {
 }
 
 export function openPeerChannel(
-  peer: { readonly lull: Lull; readonly kernel: KernelHost; stop(): Promise<void> },
+  peer: { readonly lull: LocalLull; readonly kernel: KernelHost; stop(): Promise<void> },
   identity: string,
 ): Channel {
   const [port, hostPort] = portPair();

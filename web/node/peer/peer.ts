@@ -22,7 +22,6 @@ import type { InputCodec } from '../../sdk/inputs/upload-inputs.ts';
 import { createLull } from '../../sdk/lull.ts';
 import { PageKernel } from '../../sdk/host/page-kernel.ts';
 import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
-import type { Lull } from '../../sdk/types.ts';
 import { cacheFolder } from '../folders.ts';
 import { isOffline } from '../offline.ts';
 import { configureWebSockets } from '../shims/web-socket.ts';
@@ -31,6 +30,7 @@ import { siteFetch, type SiteAddress } from '../site.ts';
 import { inThread, threadFile } from './in-thread.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
 import { scratchStorage } from './scratch-storage.ts';
+import type { LocalLull } from '../../sdk/jobs/job-feed.ts';
 
 export interface PeerOptions {
   readonly address: SiteAddress;
@@ -44,7 +44,7 @@ export interface PeerOptions {
 }
 
 export interface Peer {
-  readonly lull: Lull;
+  readonly lull: LocalLull;
   readonly kernel: PageKernel;
   /** Leaves the group gracefully. Afterwards the peer does not keep the process alive. */
   stop(): Promise<void>;

@@ -85,6 +85,7 @@ class World extends FakeResults {
       wall: () => 0,
       runsCode,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
+      changed: () => undefined,
       identityOf: () => '' as const,
       upload: async () => ({ input: this.manifest.input, copies: 1 }),
     };

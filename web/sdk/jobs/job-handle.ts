@@ -101,7 +101,10 @@ export class JobHandle extends JobResults implements Job {
     private readonly handleCreatedAt: number,
   ) {
     super();
-    this.lifecycle = new JobLifecycle(host, () => this.#listeners.notify());
+    this.lifecycle = new JobLifecycle(host, () => {
+      host.changed(this);
+      this.#listeners.notify();
+    });
     this.poller = new JobPoller(host, this.lifecycle, () => this.#listeners.size > 0);
     this.uploads = new Transfers(host, (sum, isBehind) =>
       this.lifecycle.report('upload', sum && { ...sum, isBehind }),
@@ -190,8 +193,8 @@ export class JobHandle extends JobResults implements Job {
   }
 
   update(summary: JobSummary): void {
-    if (this.isRemoved) return;
     const before = this.lifecycle.summary;
+    if (this.isRemoved || summary === before) return;
     this.name = summary.manifest.name;
     this.lifecycle.update(summary);
     if (before?.tail !== summary.tail || before.open !== summary.open)
@@ -359,9 +362,11 @@ export class JobHandle extends JobResults implements Job {
     await this.#requireSubmitter();
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    return this.#appends.append(
+    const first = await this.#appends.append(
       Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs),
     );
+    this.host.changed(this);
+    return first;
   }
 
   async close(): Promise<void> {

@@ -12,10 +12,12 @@ import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle } from './job-handle.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
 import type { JobHost } from './job-host.ts';
+import type { JobFeed } from './job-feed.ts';
+import type { Job } from '../types.ts';
 
 const pollEveryMs = 500;
 
-export class JobRegistry {
+export class JobRegistry implements JobFeed {
   /**
    * Handles of jobs that are being submitted, by manifest nonce, because the ledger may publish a
    * job before this page knows its id.
@@ -25,6 +27,7 @@ export class JobRegistry {
   readonly #jobHost: JobHost;
   readonly #handles = new Map<JobId, JobHandle>();
   readonly #waiters = new Set<() => void>();
+  readonly #subscribers = new Set<(job: Job) => void>();
   #summaries = new Map<JobId, JobSummary>();
   /** Own jobs that the ledger has archived, and so no longer publishes. */
   readonly #archived = new Map<JobId, JobSummary>();
@@ -58,6 +61,7 @@ export class JobRegistry {
             return { ...uploaded, copies: (await uploads.finish()) ?? uploaded.copies };
           });
         }),
+      changed: (job) => this.#subscribers.forEach((listener) => listener(job)),
       identityOf: (peer) => kernel.members.find((member) => member.peer === peer)?.identity ?? '',
     };
   }
@@ -65,6 +69,20 @@ export class JobRegistry {
   /** Whether the ledger has published its jobs at least once. */
   get isLoaded(): boolean {
     return this.#isLoaded;
+  }
+
+  subscribe(listener: (job: Job) => void): () => void {
+    this.#subscribers.add(listener);
+    return () => this.#subscribers.delete(listener);
+  }
+
+  isListed(job: Job): boolean {
+    const id = job.id as JobId;
+    return (
+      job.submitter === this.host.bus().self.identity &&
+      this.#handles.get(id)?.isRemoved === false &&
+      (this.summaryOf(id) !== undefined || !hasEnded(job))
+    );
   }
 
   /** Call with each new kernel. */
@@ -154,8 +172,10 @@ export class JobRegistry {
 
   async #forgetIfRemoved(id: JobId): Promise<void> {
     const handle = this.#handles.get(id);
-    await handle?.lifecycle.checkRemoved();
-    if (handle?.isRemoved) this.#handles.delete(id);
+    if (handle === undefined) return;
+    this.#jobHost.changed(handle);
+    await handle.lifecycle.checkRemoved();
+    if (handle.isRemoved) this.#handles.delete(id);
   }
 
   /** Creates the handle of a job that has no id yet. */
@@ -201,6 +221,8 @@ export class JobRegistry {
   }
 
   #updateHandles(): void {
+    // Subscribers also learn of the jobs that this identity has submitted elsewhere.
+    if (this.#subscribers.size > 0) for (const own of this.ownLoaded()) this.handleOf(own);
     for (const summary of this.#summaries.values()) this.updateHandle(summary);
   }
 }

@@ -86,7 +86,9 @@ export class PortCalls {
   }
 
   /** An installed package may be newer than the site. */
-  supports(method: JobMethod | NetMethod | 'encoded-completed' | 'transient'): boolean {
+  supports(
+    method: JobMethod | NetMethod | 'encoded-completed' | 'transient' | 'omit-ids',
+  ): boolean {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 
@@ -206,6 +208,7 @@ export class PortCalls {
     switch (message.t) {
       case 'up':
         this.#methods = message.methods;
+        if (this.supports('omit-ids')) this.port.postMessage({ t: 'omit-ids' } satisfies ToHost);
         this.listener.state(message.state);
         return this.listener.up(message.kept);
       case 'refused':

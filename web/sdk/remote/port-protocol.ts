@@ -81,6 +81,7 @@ export const laterMethods: readonly string[] = [
   'findJobs',
   'encoded-completed',
   'transient',
+  'omit-ids',
   'delete',
   'acknowledge',
   'release',
@@ -113,6 +114,8 @@ export type ToHost =
   | { readonly t: 'shut'; readonly id: number }
   /** The job has subscribers, so the host should also report how many of its items are running. */
   | { readonly t: 'watch'; readonly job: JobKey; readonly on: boolean }
+  /** The page follows `SentJob.isListed`, and needs no `StateUpdate.ids`. */
+  | { readonly t: 'omit-ids' }
   | { readonly t: 'ping'; readonly n: number };
 
 export interface WireFault {
@@ -127,6 +130,8 @@ export interface SentJob
   extends Omit<JobSnapshot, LaterFields>, Partial<Pick<JobSnapshot, LaterFields>> {
   /** The number of a job that this connection started. */
   readonly key: number | null;
+  /** Whether `jobs()` has it. Older frames send only `StateUpdate.ids`. */
+  readonly isListed?: boolean;
   /** Only in the first snapshot of a job. */
   readonly args?: unknown;
 }
@@ -139,7 +144,7 @@ export interface StateUpdate {
   readonly metrics?: Metrics;
   readonly apps?: readonly AppInfo[];
   readonly jobs?: readonly SentJob[];
-  /** The ids of all jobs, in order. */
+  /** The ids of all listed jobs, the newest first. */
   readonly ids?: readonly string[];
 }
 

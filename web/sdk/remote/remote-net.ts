@@ -68,7 +68,8 @@ export interface ConnectionHooks {
 export function createPortConnection(port: Port, site: string, hooks: ConnectionHooks): Connection {
   const byKey = new Map<number, RemoteJob>();
   const byId = new Map<string, RemoteJob>();
-  let ids: readonly string[] = [];
+  let ids = new Set<string>();
+  const listed = () => [...ids].flatMap((id): Job | [] => byId.get(id) ?? []);
   let self: Lull['self'] | undefined;
   let peers: readonly PeerInfo[] = [];
   let groups: readonly GroupInfo[] = [];
@@ -77,7 +78,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   let nextKey = 1;
   let nextList = 1;
   const lists = callSemaphore(concurrentListsMax);
-  const quota = new JobQuota(() => ids.flatMap((id) => byId.get(id)?.state ?? []));
+  const quota = new JobQuota(() => listed().map(({ state }) => state));
   const { promise: up, resolve, reject } = deferred<void>();
   up.catch(() => undefined);
 
@@ -109,13 +110,15 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     groups = state.groups ?? groups;
     metrics = state.metrics ?? metrics;
     for (const snapshot of state.jobs ?? []) jobOf(snapshot);
-    ids = state.ids ?? ids;
+    if (state.ids !== undefined) ids = new Set(state.ids);
     if (state.apps !== undefined) takeApps(state.apps);
   }
 
   function jobOf(snapshot: SentJob): RemoteJob {
     const existing =
       (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
+    if (snapshot.isListed === true) ids.add(snapshot.id);
+    if (snapshot.isListed === false) ids.delete(snapshot.id);
     existing?.update(snapshot);
     const job = existing ?? new RemoteJob(host, snapshot);
     if (snapshot.id !== '') byId.set(snapshot.id, job);
@@ -248,7 +251,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       await job.ready;
       return job;
     },
-    jobs: () => ids.flatMap((id): Job | [] => byId.get(id) ?? []),
+    jobs: () => listed().toSorted((a, b) => b.createdAt - a.createdAt),
     async findJobs() {
       await up;
       // An older frame catches up with its group before it makes a statement of usage.
@@ -258,7 +261,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     job(id) {
       const job = byId.get(id);
       // An own job that is no longer listed may have been deleted.
-      return job?.submitter !== self?.identity || ids.includes(id) ? job : undefined;
+      return job?.submitter !== self?.identity || ids.has(id) ? job : undefined;
     },
     async find(id) {
       await up;

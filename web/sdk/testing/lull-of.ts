@@ -10,7 +10,7 @@ import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import type { TestPeer } from '../../kernel/testing/test-group.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { createLull } from '../lull.ts';
-import type { Lull } from '../types.ts';
+import type { LocalLull } from '../jobs/job-feed.ts';
 
 /** Packs values in-process, in place of the page's Worker. */
 const codec = {
@@ -26,7 +26,7 @@ export function lullOf(
   peer: Pick<TestPeer, 'name' | 'kernel'>,
   bus: Bus = peer.kernel.bus,
   host: Partial<KernelHost> = {},
-): Lull {
+): LocalLull {
   return createLull({ ...hostOf(group, peer, bus), ...host });
 }
 
