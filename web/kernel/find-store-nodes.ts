@@ -1,8 +1,8 @@
 // Finds the network's store nodes: peers that are always on, keep the data of every group, and
 // compute nothing.
 import type { GroupId, PeerId } from './lib/ids.ts';
-import { membershipContract } from './protocol/contracts/membership.ts';
-import { trackerContract } from './protocol/contracts/tracker.ts';
+import { membershipClient } from './clients/membership.ts';
+import { trackerClient } from './clients/tracker.ts';
 import { isStoreNode } from './protocol/donors/offer.ts';
 import type { Bus, ScopedBus } from './service.ts';
 
@@ -22,8 +22,8 @@ export interface StoreNode {
  */
 export async function findStoreNodes(bus: Bus): Promise<StoreNode[]> {
   const [view, found] = await Promise.all([
-    bus.ask(membershipContract, 'members', 'query', {}),
-    bus.ask(trackerContract, 'groups', 'lookup', { key: storeNodeKey }),
+    membershipClient.getView(bus),
+    trackerClient.findGroups(bus, { key: storeNodeKey }),
   ]);
   const near = (view.ok ? view.value.body.members : [])
     .filter(

@@ -14,6 +14,7 @@ import { NetworkManager } from './network/network-manager.ts';
 import { networkService } from './network/network-service.ts';
 import type { Cancel, Platform } from './platform.ts';
 import { abuseContract } from './protocol/contracts/abuse.ts';
+import { networkClient } from './clients/network.ts';
 import { networkContract } from './protocol/contracts/network.ts';
 import { SecurityManager } from './security-manager.ts';
 import {
@@ -288,9 +289,9 @@ function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
     security.setDenied(
       entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])),
     );
-    void bus.ask(networkContract, 'links', 'query', {}).then((reply) => {
+    void networkClient.listLinks(bus).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])
-        if (!security.admits(identity)) void bus.ask(networkContract, 'links', 'delete', { peer });
+        if (!security.admits(identity)) void networkClient.disconnect(bus, { peer });
     });
   });
 }

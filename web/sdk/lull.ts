@@ -2,12 +2,13 @@
 // becomes the leader tab.
 import { isHex64, jobId } from '../kernel/lib/ids.ts';
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
-import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
-import { limitsSchema, resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { ledgerClient } from '../kernel/clients/ledger.ts';
+import { membershipClient } from '../kernel/clients/membership.ts';
+import { resourcesClient } from '../kernel/clients/resources.ts';
+import { limitsSchema } from '../kernel/protocol/contracts/resources.ts';
 import { makeUri } from '../kernel/protocol/transport/uri.ts';
 import { slowTransferMsMax } from '../kernel/limits.ts';
-import { durabilityContract } from '../kernel/protocol/contracts/durability.ts';
+import { durabilityClient } from '../kernel/clients/durability.ts';
 import { createApps } from './apps/apps-api.ts';
 import { loadHistory } from '../kernel/load-history.ts';
 import { badInput, valueOf } from './errors.ts';
@@ -73,7 +74,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
   /** Precedes each search, because members that this tab has not met yet may have the data. */
   const waitForMembers = async (): Promise<void> => {
     await host.started;
-    await bus().ask(membershipContract, 'members', 'lookup', {}, { timeoutMs: membersWaitMsMax });
+    await membershipClient.awaitContacts(bus(), {}, { timeoutMs: membersWaitMsMax });
   };
   const ready = waitForMembers();
   // Callers need not handle this rejection.
@@ -115,14 +116,12 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await host.started;
       if (limits !== undefined)
         valueOf(
-          await bus().ask(resourcesContract, 'limits', 'update', limits, settingOptions),
+          await resourcesClient.setLimits(bus(), limits, settingOptions),
           'The limits could not be set',
         );
       valueOf(
-        await bus().ask(
-          resourcesContract,
-          'consent',
-          'replace',
+        await resourcesClient.setConsent(
+          bus(),
           { donating: on, ...(options?.finish === true && { finish: true }) },
           settingOptions,
         ),
@@ -150,14 +149,11 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await wakeTabs(bus(), [`jobs ${request.submitter}`]);
       await Promise.all([
         loadHistory(bus(), request),
-        bus().ask(ledgerContract, 'finds', 'query', request, { timeoutMs: searchTimeoutMs }),
+        ledgerClient.findJobs(bus(), request, { timeoutMs: searchTimeoutMs }),
       ]);
       // The ledger publishes the jobs only after a delay.
       jobs.replaceSummaries(
-        valueOf(
-          await bus().ask(ledgerContract, 'jobs', 'query', {}),
-          'The jobs could not be listed',
-        ).body.jobs,
+        valueOf(await ledgerClient.listJobs(bus()), 'The jobs could not be listed').body.jobs,
       );
       return lull.jobs();
     },
@@ -171,10 +167,8 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       await host.started;
       return puts.run(async () => {
         const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
-        const status = await bus().ask(
-          durabilityContract,
-          'copies',
-          'create',
+        const status = await durabilityClient.ensureCopies(
+          bus(),
           { kind: 'file', id: stored.object, size: stored.size },
           { timeoutMs: slowTransferMsMax },
         );

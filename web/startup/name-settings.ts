@@ -2,7 +2,7 @@
 import { createNameStore, onNameChange } from '../adapters/profile/name-store.ts';
 import type { NameSource } from '../dashboard/shell/deps.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { namesContract } from '../kernel/protocol/contracts/names.ts';
+import { namesClient } from '../kernel/clients/names.ts';
 import type { Bus } from '../kernel/service.ts';
 
 export interface NameSettings extends NameSource {
@@ -15,7 +15,7 @@ export function nameSettings(): NameSettings {
   let bus: Bus | undefined;
   const announce = () => {
     const own = store.own();
-    if (own !== null) void bus?.ask(namesContract, 'own', 'replace', own);
+    if (own !== null && bus) void namesClient.setOwnName(bus, own);
   };
   onNameChange(announce);
   return {

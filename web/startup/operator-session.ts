@@ -7,7 +7,7 @@ import type { ProfileSource } from '../dashboard/settings/profile-source.ts';
 import { bytesOfHex } from '../kernel/lib/bytes/bytes.ts';
 import { isHex64 } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
-import { abuseContract } from '../kernel/protocol/contracts/abuse.ts';
+import { abuseClient } from '../kernel/clients/abuse.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { connect } from '../sdk/remote/connect.ts';
 import type { Net } from '../sdk/remote/net.ts';
@@ -39,7 +39,7 @@ export const operatorSession =
         },
       );
     };
-    const fetchLists = () => bus().ask(abuseContract, 'lists', 'update', {});
+    const fetchLists = () => abuseClient.refreshLists(bus());
     await fetchLists();
     return {
       reports: () => client.reports(),

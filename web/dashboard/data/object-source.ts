@@ -1,6 +1,7 @@
 // Queries the kernel about objects, and returns plain values to the components.
 import { isHex64, objectId, type ObjectId } from '../../kernel/lib/ids.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
+import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../sdk/types.ts';
@@ -55,18 +56,12 @@ export function objectSource(bus: () => Bus): ObjectSource {
   const pageOf = async (
     request: RequestOf<typeof blocksContract, 'objects', 'query'>,
   ): Promise<Page> => {
-    const reply = await bus().ask(blocksContract, 'objects', 'query', request);
+    const reply = await blocksClient.listObjects(bus(), request);
     if (!reply.ok) throw new Error(reply.fault.message);
     return reply.value.body;
   };
   const healthOf = (id: ObjectId) =>
-    bus().ask(
-      blocksContract,
-      'objects',
-      'lookup',
-      { id, remote: true },
-      { timeoutMs: lookupTimeoutMs },
-    );
+    blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: lookupTimeoutMs });
   /** Replaces the health of unreadable objects with what a neighbouring group reports. */
   const withRemoteHealth = async (
     objects: readonly ObjectInfo[],
@@ -85,13 +80,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
   const manifestOf = async (text: string) => {
     if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
     const id = objectId(text);
-    const found = await bus().ask(
-      blocksContract,
-      'objects',
-      'get',
-      { id },
-      { timeoutMs: lookupTimeoutMs },
-    );
+    const found = await blocksClient.getManifest(bus(), { id }, { timeoutMs: lookupTimeoutMs });
     if (!found.ok) throw new Error(found.fault.message);
     return { id, manifest: found.value.body.manifest };
   };
@@ -118,10 +107,8 @@ export function objectSource(bus: () => Bus): ObjectSource {
     },
     async head(text) {
       const { id, manifest } = await manifestOf(text);
-      const first = await bus().ask(
-        blocksContract,
-        'segments',
-        'get',
+      const first = await blocksClient.readSegment(
+        bus(),
         { object: id, segment: 0 },
         { timeoutMs: lookupTimeoutMs },
       );

@@ -1,8 +1,10 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
-import { abuseContract } from '../../kernel/protocol/contracts/abuse.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { resourcesContract, type Limits } from '../../kernel/protocol/contracts/resources.ts';
-import { schedulerContract, type Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
+import { abuseClient } from '../../kernel/clients/abuse.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { resourcesClient } from '../../kernel/clients/resources.ts';
+import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { schedulerClient } from '../../kernel/clients/scheduler.ts';
+import type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import type { ReportReason } from '../../kernel/protocol/operator/deny-list.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -47,34 +49,32 @@ export interface JobReportInput {
 export function donorSource(bus: () => Bus): DonorSource {
   return {
     async limit(change) {
-      const reply = await bus().ask(resourcesContract, 'limits', 'update', change);
+      const reply = await resourcesClient.setLimits(bus(), change);
       if (!reply.ok) throw new Error(reply.fault.message);
     },
     async pause(ms) {
-      const reply = await bus().ask(resourcesContract, 'pause', 'replace', { ms });
+      const reply = await resourcesClient.pause(bus(), { ms });
       if (!reply.ok) throw new Error(reply.fault.message);
     },
     async anyway(job) {
-      const reply = await bus().ask(resourcesContract, 'anyway', 'replace', { job });
+      const reply = await resourcesClient.computeAnyway(bus(), { job });
       if (!reply.ok) throw new Error(reply.fault.message);
     },
     async handOver() {
-      await bus().ask(schedulerContract, 'states', 'submit', {});
+      await schedulerClient.handOverStates(bus());
     },
     async receipts() {
-      const reply = await bus().ask(schedulerContract, 'receipts', 'query', {});
+      const reply = await schedulerClient.listReceipts(bus());
       if (!reply.ok) throw new Error(reply.fault.message);
       return reply.value.body.receipts;
     },
     async report(job, report) {
-      const jobsReply = await bus().ask(ledgerContract, 'jobs', 'query', { job });
+      const jobsReply = await ledgerClient.listJobs(bus(), { job });
       if (!jobsReply.ok) throw new Error(jobsReply.fault.message);
       const manifest = jobsReply.value.body.jobs.find(({ id }) => id === job)?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
-      const reply = await bus().ask(
-        abuseContract,
-        'reports',
-        'create',
+      const reply = await abuseClient.reportJob(
+        bus(),
         { job, manifest, ...report },
         { timeoutMs: reportTimeoutMs },
       );

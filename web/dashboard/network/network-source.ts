@@ -4,12 +4,14 @@ import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.t
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Census } from '../../kernel/protocol/signaling/census.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { dormancyContract } from '../../kernel/protocol/contracts/dormancy.ts';
+import { dormancyClient } from '../../kernel/clients/dormancy.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { ledgerContract, type ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
-import { networkContract } from '../../kernel/protocol/contracts/network.ts';
-import { trackerContract, type GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
+import { membershipClient } from '../../kernel/clients/membership.ts';
+import { networkClient } from '../../kernel/clients/network.ts';
+import { trackerClient } from '../../kernel/clients/tracker.ts';
+import type { GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -50,7 +52,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
   let lastContact: { readonly group: GroupId; readonly peer: PeerId } | undefined;
   const statusFrom = async (group: GroupId, peers: readonly PeerId[]) => {
     for (const peer of peers) {
-      const reply = await bus().ask(trackerContract, 'status', 'get', {}, { peer });
+      const reply = await trackerClient.getGroupStatus(bus(), {}, { peer });
       if (!reply.ok || reply.value.body.group !== group) continue;
       lastContact = { group, peer };
       return reply.value.body;
@@ -58,15 +60,15 @@ export function networkSource(bus: () => Bus): NetworkSource {
     return undefined;
   };
   return {
-    stayOnline: () => void bus().ask(dormancyContract, 'lease', 'update', { kind: 'attention' }),
+    stayOnline: () => void dormancyClient.renewLease(bus(), { kind: 'attention' }),
     async census() {
-      const { census } = unwrap(await bus().ask(trackerContract, 'census', 'get', {})).body;
+      const { census } = unwrap(await trackerClient.getCensus(bus())).body;
       if (census === null) throw new Error('The server cannot be reached.');
       return census;
     },
     async groupStatus(requested) {
       const { group, contacts, online } = unwrap(
-        await bus().ask(trackerContract, 'contacts', 'get', { group: requested }),
+        await trackerClient.getContacts(bus(), { group: requested }),
       ).body;
       if (online && contacts.length === 0) throw new Error('All members of this group have left.');
       const status = await statusFrom(
@@ -100,15 +102,15 @@ export function networkSource(bus: () => Bus): NetworkSource {
         peer: peerId(member),
       }),
     async clockOf(job) {
-      const reply = await bus().ask(ledgerContract, 'decisions', 'get', { job: jobId(job) });
+      const reply = await ledgerClient.getFold(bus(), { job: jobId(job) });
       if (!reply.ok) throw new Error(reply.fault.message);
       return reply.value.body.clock;
     },
     async ways() {
       const [links, ways, others] = await Promise.all([
-        bus().ask(networkContract, 'links', 'query', {}),
-        bus().ask(networkContract, 'routes', 'query', {}),
-        bus().ask(membershipContract, 'unreached', 'query', {}),
+        networkClient.listLinks(bus()),
+        networkClient.listRoutes(bus()),
+        membershipClient.countUnreached(bus()),
       ]);
       const { routes, obstacle } = unwrap(ways).body;
       const by = new Map(routes.map(({ peer, route }) => [peer, route]));

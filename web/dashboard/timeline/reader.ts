@@ -4,11 +4,8 @@ import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import {
-  ledgerContract,
-  type ComputedPart,
-  type JobSummary,
-} from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { ComputedPart, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { markStragglers, tasksSince } from './lane-layout.ts';
@@ -121,14 +118,12 @@ export class TimelineReader {
   async #catchUp(): Promise<void> {
     const { bus, job } = this;
     await readPages(this.#parts, async (from) => {
-      const { parts, next } = unwrap(
-        await bus.ask(ledgerContract, 'events', 'query', { job, from }),
-      ).body;
+      const { parts, next } = unwrap(await ledgerClient.listComputedParts(bus, { job, from })).body;
       return { values: parts, next };
     });
     await readPages(this.#changes, async (from) => {
       const { changes, next, now } = unwrap(
-        await bus.ask(ledgerContract, 'history', 'query', { job, from }),
+        await ledgerClient.listLeaseChanges(bus, { job, from }),
       ).body;
       this.#now = now;
       return { values: changes, next };
@@ -150,10 +145,8 @@ export class TimelineReader {
     const work = async () => {
       for (const { event, leasedAt, end, entry } of queue) {
         entry.attempts++;
-        const reply = await this.bus.ask(
-          ledgerContract,
-          'deliveries',
-          'get',
+        const reply = await ledgerClient.readDelivery(
+          this.bus,
           { job: this.job, event },
           { timeoutMs: fetchTimeoutMs },
         );

@@ -15,7 +15,7 @@ import {
   reachTimeoutMs,
 } from '../limits.ts';
 import type { Link, Transport } from '../platform.ts';
-import { networkContract } from '../protocol/contracts/network.ts';
+import { networkClient } from '../clients/network.ts';
 import type { Bus, Call } from '../service.ts';
 
 /** Implemented by the network manager. */
@@ -91,7 +91,7 @@ export class Introductions {
   }
 
   #forward(peer: PeerId, offer: ConnectionOffer) {
-    return this.bus.ask(networkContract, 'introductions', 'create', offer, {
+    return networkClient.introduce(this.bus, offer, {
       peer,
       timeoutMs: connectTimeoutMs,
     });
@@ -102,13 +102,7 @@ export class Introductions {
     return new Promise((resolve) => {
       const queries = this.reachability.neighbours().map(async (neighbour) => {
         const options = { peer: neighbour, timeoutMs: reachTimeoutMs };
-        const reply = await this.bus.ask(
-          networkContract,
-          'introductions',
-          'query',
-          { peer },
-          options,
-        );
+        const reply = await networkClient.canIntroduce(this.bus, { peer }, options);
         if (reply.ok && reply.value.body.reaches) resolve(neighbour);
       });
       void Promise.all(queries).then(() => resolve(undefined));

@@ -8,7 +8,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../kernel/limits.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts';
+import { resourcesClient } from '../../kernel/clients/resources.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
@@ -46,7 +46,7 @@ export class StoreNode {
     this.#peer = peer;
     await peer.lull.ready;
     const bus = peer.kernel.bus();
-    unwrap(await bus.ask(resourcesContract, 'limits', 'update', { storageMiB: quotaMiB }));
+    unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
     bus.watch(blocksContract, 'usage', ({ usedBytes, allowedBytes, objects, problem }) => {
       if (problem !== '') this.#warnThrottled(problem);
       if (usedBytes > warningThreshold * allowedBytes)

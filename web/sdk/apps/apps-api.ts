@@ -17,6 +17,7 @@ import {
   passStatement,
   type Pass,
 } from '../../kernel/protocol/app-schemas.ts';
+import { appsClient } from '../../kernel/clients/apps.ts';
 import {
   appsContract,
   type AppChange,
@@ -34,7 +35,7 @@ import type { App, AppInfo, Apps } from '../app-types.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
-import { usageContract } from '../../kernel/protocol/contracts/usage.ts';
+import { usageClient } from '../../kernel/clients/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { noticeUnknown } from '../argument-checks.ts';
 import { optionNames } from '../option-names.ts';
@@ -79,7 +80,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
         Promise.all([encoding, passFor?.(host.bus().self.identity)]),
       );
       const request = { app: id, call: 0, ...(pass && { pass }) };
-      const reply = await kernel.ask(appsContract, 'calls', 'create', request, {
+      const reply = await appsClient.callApp(kernel, request, {
         buffers: [data],
         ...longTimeout,
       });
@@ -95,9 +96,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       },
       async find() {
         await host.started;
-        const found = await host
-          .bus()
-          .ask(appsContract, 'apps', 'lookup', { app: id }, longTimeout);
+        const found = await appsClient.findManifest(host.bus(), { app: id }, longTimeout);
         const info = infoById.get(id);
         if (info === undefined)
           throw new LullError(
@@ -118,7 +117,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       const manifest = await createAppManifest(host, preflight, code, options);
       return appOf(
         valueOf(
-          await host.bus().ask(appsContract, 'apps', 'create', { manifest }, longTimeout),
+          await appsClient.createApp(host.bus(), { manifest }, longTimeout),
           'The app could not start',
         ).body.app,
       );
@@ -132,7 +131,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
     async findApps() {
       await host.started;
       valueOf(
-        await host.bus().ask(appsContract, 'owned', 'lookup', {}, longTimeout),
+        await appsClient.findOwnApps(host.bus(), {}, longTimeout),
         'The apps could not be listed',
       );
       return apps();
@@ -152,10 +151,8 @@ function ownerMethods(
 ): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
   const bus = () => host.started.then(() => host.bus());
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
-    valueOf(
-      await (await bus()).ask(appsContract, 'revisions', 'create', { app, change }, longTimeout),
-      failed,
-    ).body.manifest;
+    valueOf(await appsClient.reviseApp(await bus(), { app, change }, longTimeout), failed).body
+      .manifest;
   const allow: App['allow'] = async (name, identity) => {
     if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
@@ -165,7 +162,7 @@ function ownerMethods(
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
       const { manifest } = valueOf(
-        await (await bus()).ask(appsContract, 'apps', 'lookup', { app }, longTimeout),
+        await appsClient.findManifest(await bus(), { app }, longTimeout),
         failed,
       ).body;
       const { version = 1 } = await revise(
@@ -187,28 +184,28 @@ function ownerMethods(
         throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
       const request = { app, to: (to ?? null) as PeerId | null };
       return valueOf(
-        await (await bus()).ask(appsContract, 'moves', 'create', request, longTimeout),
+        await appsClient.moveApp(await bus(), request, longTimeout),
         'The app could not be moved',
       ).body;
     },
     async copies() {
       return valueOf(
-        await (await bus()).ask(appsContract, 'copies', 'query', { app }, longTimeout),
+        await appsClient.listReplicas(await bus(), { app }, longTimeout),
         'The replicas could not be compared',
       ).body.copies;
     },
     async end() {
       // The app's counters end with it. Reading them records the final statement.
-      await (await bus()).ask(usageContract, 'statements', 'query', { of: app });
+      await usageClient.listStatements(await bus(), { of: app });
       valueOf(
-        await (await bus()).ask(appsContract, 'apps', 'delete', { app }, longTimeout),
+        await appsClient.deleteApp(await bus(), { app }, longTimeout),
         'The app could not be ended',
       );
     },
     async restart(options) {
       const request = { app, ...checkedRestartOptions(options) };
       valueOf(
-        await (await bus()).ask(appsContract, 'apps', 'replace', request, longTimeout),
+        await appsClient.restartApp(await bus(), request, longTimeout),
         'The app could not be restarted',
       );
     },

@@ -2,7 +2,8 @@
 // and wakes the other tabs that it depends on.
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { Clock } from '../../kernel/platform.ts';
-import { dormancyContract, leaseMs, workKey } from '../../kernel/protocol/contracts/dormancy.ts';
+import { dormancyClient } from '../../kernel/clients/dormancy.ts';
+import { leaseMs, workKey } from '../../kernel/protocol/contracts/dormancy.ts';
 import { membershipContract, storesForOthers } from '../../kernel/protocol/contracts/membership.ts';
 import { Timer } from '../../kernel/runtime/timer.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -36,7 +37,7 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
   function renew(): void {
     renewedAt = clock.now();
     renewal.restart(renewEveryMs);
-    online = bus.ask(dormancyContract, 'lease', 'update', { kind: 'request' }, wakeOptions);
+    online = dormancyClient.renewLease(bus, { kind: 'request' }, wakeOptions);
   }
 
   const ask: Bus['ask'] = async (contract, resource, verb, request, options) => {
@@ -79,6 +80,6 @@ export function wakingBus(bus: Bus, clock: Clock): Bus {
 
 /** Wakes the dormant tabs that announce one of these tracker keys. Returns whether any are waking. */
 export async function wakeTabs(bus: Bus, keys: string[]): Promise<boolean> {
-  const reply = await bus.ask(dormancyContract, 'wakes', 'create', { keys }, wakeOptions);
+  const reply = await dormancyClient.wakeTabs(bus, { keys }, wakeOptions);
   return reply.ok && reply.value.body.isWaking;
 }

@@ -5,7 +5,7 @@ import { readPage } from '../../kernel/lib/jobs/input-pages.ts';
 import { decodeItem } from '../../values/table-row-codec.ts';
 import { segmentBytes } from '../../kernel/limits.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { JobInput, JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { unknownInput } from '../../text/csv/paired-rows.ts';
@@ -28,7 +28,7 @@ export async function readItemInput(
   decode: ValueDecoder = decodeItem,
 ): Promise<unknown> {
   if (manifest.open !== true) return valueIn(bus, manifest.input, index, pages, decode);
-  const reply = await bus.ask(ledgerContract, 'batches', 'query', {
+  const reply = await ledgerClient.listBatches(bus, {
     job,
     from: index,
     end: index + 1,

@@ -5,8 +5,8 @@
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import type { FaultCode } from '../../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../../kernel/limits.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { schedulerClient } from '../../kernel/clients/scheduler.ts';
 import type { EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -215,7 +215,7 @@ export class AppendQueue {
   }
 
   async #countingOf(batches: EventId[]): Promise<ReadonlySet<EventId>> {
-    const reply = await this.bus().ask(ledgerContract, 'batches', 'lookup', {
+    const reply = await ledgerClient.listEffectiveAppends(this.bus(), {
       job: this.job(),
       batches,
     });
@@ -253,25 +253,19 @@ export class AppendQueue {
 
   /** Queues the first parts immediately, so that donors need not wait for the steward to do it. */
   async #queueParts(): Promise<void> {
-    await this.bus().ask(
-      schedulerContract,
-      'jobs',
-      'submit',
-      { job: this.job() },
-      { timeoutMs: 30_000 },
-    );
+    await schedulerClient.queueFirstParts(this.bus(), { job: this.job() }, { timeoutMs: 30_000 });
   }
 
   async #detail() {
     return valueOf(
-      await this.bus().ask(ledgerContract, 'decisions', 'get', { job: this.job() }),
+      await ledgerClient.getFold(this.bus(), { job: this.job() }),
       'The ledger did not respond',
     ).body;
   }
 
   #writeSetting(change: Setting) {
     const body: EventBody = { kind: 'setting', version: 1, ...change };
-    return this.bus().ask(ledgerContract, 'events', 'create', { job: this.job(), body });
+    return ledgerClient.createEvent(this.bus(), { job: this.job(), body });
   }
 }
 

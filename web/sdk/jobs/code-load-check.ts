@@ -2,8 +2,9 @@
 // donor's report does not fail a job, and a lone donor would never get a second. A page that cannot
 // run code accepts the report after `itemAttemptsMax` attempts.
 import { itemAttemptsMax } from '../../kernel/limits.ts';
-import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { executorClient } from '../../kernel/clients/executor.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { semanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { fetchObjectBytes } from '../storage/put-get-objects.ts';
@@ -28,7 +29,7 @@ export class CodeLoadCheck {
       summary.manifest.submitter !== bus.self.identity
     )
       return;
-    const detail = await bus.ask(ledgerContract, 'decisions', 'get', { job: summary.id });
+    const detail = await ledgerClient.getFold(bus, { job: summary.id });
     if (!detail.ok || detail.value.body.unloadable === 0 || this.#confirming) return;
     if (!runsCode && detail.value.body.unloadable < itemAttemptsMax) return;
     this.#confirming = true;
@@ -42,7 +43,7 @@ export class CodeLoadCheck {
 
 async function report(bus: Bus, { id }: JobSummary, message: string): Promise<boolean> {
   return (
-    await bus.ask(ledgerContract, 'events', 'create', {
+    await ledgerClient.createEvent(bus, {
       job: id,
       body: { kind: 'unloadable', message },
     })
@@ -59,7 +60,7 @@ async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
     values: [],
     itemMs: confirmMs,
   };
-  const tried = await bus.ask(executorContract, 'evaluations', 'submit', request, {
+  const tried = await executorClient.evaluate(bus, request, {
     timeoutMs: 60_000,
   });
   if (!tried.ok) return false;

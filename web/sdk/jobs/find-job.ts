@@ -1,8 +1,9 @@
 // Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import type { Clock } from '../../kernel/platform.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { Release } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
@@ -26,13 +27,10 @@ export interface FindJobDeps {
 /** @throws LullError 'not-found' */
 export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
   const lookUp = async () =>
-    valueOf(
-      await host.bus().ask(ledgerContract, 'jobs', 'query', { job }),
-      'The ledger did not respond',
-    ).body.jobs[0];
+    valueOf(await ledgerClient.listJobs(host.bus(), { job }), 'The ledger did not respond').body
+      .jobs[0];
   const findInRemoteGroups = async () =>
-    (await host.bus().ask(ledgerContract, 'finds', 'lookup', { job }, { timeoutMs: findTimeoutMs }))
-      .ok;
+    (await ledgerClient.findJob(host.bus(), { job }, { timeoutMs: findTimeoutMs })).ok;
   const until = host.clock.now() + announceMs;
   let source: PeerId | undefined;
   let summary = await lookUp();
@@ -70,7 +68,7 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
 }
 
 async function releasesOf(bus: Bus, job: JobId): Promise<Release[]> {
-  const reply = await bus.ask(blocksContract, 'releases', 'lookup', { id: job });
+  const reply = await blocksClient.findReleases(bus, { id: job });
   return reply.ok ? reply.value.body.releases : [];
 }
 
@@ -83,13 +81,10 @@ function absenceReason(releases: readonly Release[], wallMs: number): string {
 /** Resolves with `peer` if it had the job's manifest. */
 async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
   const signed = valueOf(
-    await bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer }),
+    await ledgerClient.fetchJob(bus, { job }, { peer }),
     'The member does not have the job',
   ).body;
-  const inserted = valueOf(
-    await bus.ask(ledgerContract, 'jobs', 'insert', signed),
-    'The job was refused',
-  ).body;
+  const inserted = valueOf(await ledgerClient.storeJob(bus, signed), 'The job was refused').body;
   if (inserted.job !== job)
     throw new LullError('not-found', 'A peer answered the lookup with a different job. Try again.');
   return peer;

@@ -7,7 +7,8 @@ import type { TableCell } from '../../values/table-cell.ts';
 import { cellsOf } from '../../values/table-row-codec.ts';
 import { decodeItemForPython } from '../../values/python/decode-item.ts';
 import { decodeValue } from '../../values/decode-value.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { failedRangesMax, type EventBody } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { reduceSemanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
@@ -408,9 +409,11 @@ export class JobHandle extends JobResults implements Job {
     const { id } = await this.#requireSubmitter();
     // The ledger assigns the real version, and the number of a new round.
     const body: EventBody = { kind: 'setting', version: 1, ...change };
-    const reply = await this.host
-      .bus()
-      .ask(ledgerContract, 'events', 'create', { job: id, body }, { timeoutMs: settingTimeoutMs });
+    const reply = await ledgerClient.createEvent(
+      this.host.bus(),
+      { job: id, body },
+      { timeoutMs: settingTimeoutMs },
+    );
     valueOf(reply, 'The change could not be recorded');
     await this.lifecycle.waitUntil((summary) => hasEnded(this) || isPublished(summary));
   }

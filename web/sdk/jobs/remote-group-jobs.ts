@@ -3,7 +3,7 @@
 // keeps them in sync with their home groups.
 import type { Cancel, Clock } from '../../kernel/platform.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 
 /** The search repeats, because another browser may have submitted a job since. */
@@ -16,10 +16,8 @@ export function followRemoteGroupJobs(bus: Bus, clock: Clock): Cancel {
   let isSearching = false;
   const search = async (): Promise<void> => {
     isSearching = true;
-    await bus.ask(
-      ledgerContract,
-      'finds',
-      'query',
+    await ledgerClient.findJobs(
+      bus,
       { submitter: bus.self.identity, background: true },
       { timeoutMs: 20_000 },
     );

@@ -1,7 +1,8 @@
 // Reads and changes the release of a job (rule 12).
 import { slowTransferMsMax } from '../../kernel/limits.ts';
 import type { RequestOf } from '../../kernel/protocol/contract.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
+import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -13,7 +14,7 @@ export type ReleaseChange = Pick<Update, 'state' | 'received' | 'evictableAt'>;
 /** @throws LullError */
 export async function updateRelease(bus: Bus, update: Update): Promise<void> {
   valueOf(
-    await bus.ask(blocksContract, 'releases', 'update', update, { timeoutMs: slowTransferMsMax }),
+    await blocksClient.updateRelease(bus, update, { timeoutMs: slowTransferMsMax }),
     'The change could not be recorded',
   );
 }
@@ -36,6 +37,6 @@ export const isReleaseOf = ({ manifest }: JobSummary, { owner, subject }: Releas
 
 /** Also asks other stores, because this tab may have joined after the release. */
 export async function findRelease(bus: Bus, job: JobSummary): Promise<Release | undefined> {
-  const reply = await bus.ask(blocksContract, 'releases', 'lookup', { id: job.id });
+  const reply = await blocksClient.findReleases(bus, { id: job.id });
   return reply.ok ? reply.value.body.releases.find((one) => isReleaseOf(job, one)) : undefined;
 }

@@ -1,7 +1,8 @@
 // Tells a reader that a job or its results were removed, as opposed to being offline.
 import { intersect } from '../../kernel/lib/collections/range-list.ts';
 import type { Span } from '../../kernel/lib/collections/range-map.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { isEvictable, type Release } from '../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
@@ -13,7 +14,7 @@ const evictedReason = `The job was removed to make room, after its program had r
 
 /** Why the job is no longer in the ledger; '' if it still is, or may return. */
 export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): Promise<string> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'get', { job: job.id });
+  const reply = await ledgerClient.getFold(bus, { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
   return goneReason(await findRelease(bus, job), wallMs);
 }

@@ -3,11 +3,8 @@ import { union } from '../../kernel/lib/collections/range-list.ts';
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { auditExcludedMax } from '../../kernel/limits.ts';
-import {
-  ledgerContract,
-  type DecidedSpan,
-  type JobSummary,
-} from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { DecidedSpan, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { hasDonors, openRound } from './new-round.ts';
 
@@ -27,8 +24,7 @@ export async function recomputeInvalid(
   if (excluded.length > auditExcludedMax || !(await hasDonors(bus, excluded))) return false;
   if (excluded.length > before.length) {
     const body = { kind: 'setting' as const, version: 1, audit: { failedSamples: 0, excluded } };
-    if (!(await bus.ask(ledgerContract, 'events', 'create', { job: job.id, body })).ok)
-      return false;
+    if (!(await ledgerClient.createEvent(bus, { job: job.id, body })).ok) return false;
   }
   return openRound(bus, job, union(invalid.map(({ range }) => range)));
 }

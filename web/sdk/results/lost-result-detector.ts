@@ -6,7 +6,8 @@ import type { ObjectId } from '../../kernel/lib/ids.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { goneAfterMs } from '../../kernel/limits.ts';
-import { membershipContract, type Member } from '../../kernel/protocol/contracts/membership.ts';
+import { membershipClient } from '../../kernel/clients/membership.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { hasDonors, hasInputs, openRound } from './new-round.ts';
@@ -88,7 +89,7 @@ export class LostResults {
   }
 
   async #overdueAmong(spans: readonly DecidedSpan[], job: JobSummary): Promise<DecidedSpan[]> {
-    const group = await this.bus().ask(membershipContract, 'members', 'query', {});
+    const group = await membershipClient.getView(this.bus());
     if (!group.ok) return [];
     const { members } = group.value.body;
     return spans.filter((span) => this.#recordFailure(span) >= gracePeriodMs(span, job, members));

@@ -2,7 +2,8 @@
 import { pack } from '../../kernel/lib/bytes/packed-list.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../values/decode-value.ts';
-import { executorContract, type OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
+import { executorClient } from '../../kernel/clients/executor.ts';
+import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput, valueOf } from '../errors.ts';
 
@@ -18,10 +19,8 @@ export async function runReduceStep(
 ): Promise<unknown> {
   const buffers = packedRuns(values);
   const reply = valueOf(
-    await bus.ask(
-      executorContract,
-      'evaluations',
-      'submit',
+    await executorClient.evaluate(
+      bus,
       { ...program, args, values: buffers.map((_, i) => i), itemMs: reduceMsMax },
       { buffers, timeoutMs: reduceMsMax + 10_000 },
     ),

@@ -6,7 +6,7 @@ import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { ResultBlob } from '../../kernel/lib/jobs/result-blob.ts';
 import { slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -95,10 +95,8 @@ export class ResultBlobCache {
     // Pin results in the submitter's browser, quota permitting, because all donors may leave
     // afterwards.
     const pin = bus.self.identity === this.job.submitter;
-    const reply = await bus.ask(
-      blocksContract,
-      'segments',
-      'get',
+    const reply = await blocksClient.readSegment(
+      bus,
       { object, segment, pin, borrowed: true },
       { timeoutMs: slowTransferMsMax },
     );

@@ -9,7 +9,8 @@ import { roundValues } from '../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../values/decode-value.ts';
 import { slowTransferMsMax } from '../../kernel/limits.ts';
-import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { isAudited, type JobManifest } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
@@ -96,7 +97,7 @@ export class ResultReader {
     view?: 'root',
   ): Promise<{ spans: DecidedSpan[]; end: number }> {
     const request = { job: this.job, from, end, max, view };
-    const reply = await this.bus().ask(ledgerContract, 'decisions', 'query', request, {
+    const reply = await ledgerClient.listDecided(this.bus(), request, {
       timeoutMs: slowTransferMsMax,
     });
     const { spans } = valueOf(reply, 'The ledger did not respond').body;
@@ -379,7 +380,7 @@ export class ResultReader {
           ...(checked?.nondeterministic && !shard && { unsteady: true as const }),
         })),
       };
-      const outcome = await bus.ask(ledgerContract, 'events', 'create', { job: this.job, body });
+      const outcome = await ledgerClient.createEvent(bus, { job: this.job, body });
       if (!outcome.ok) for (const span of some) this.#accepting.delete(acceptanceKey(span));
     }
   }

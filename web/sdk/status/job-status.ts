@@ -5,8 +5,9 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { jobItemsMax } from '../../kernel/limits.ts';
 import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
-import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { queueClient } from '../../kernel/clients/queue.ts';
+import { schedulerClient } from '../../kernel/clients/scheduler.ts';
+import type { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import {
   constraintsOf,
   formatConstraints,
@@ -23,10 +24,10 @@ const silent: ExclusionCode = 'silent';
 
 export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
   const { members, waiting, claimed, lentItems } = valueOf(
-    await bus.ask(schedulerContract, 'standings', 'query', { job }),
+    await schedulerClient.collectJobStatus(bus, { job }),
     'The members could not be queried',
   ).body;
-  const saved = await bus.ask(queueContract, 'checkpoints', 'query', {
+  const saved = await queueClient.listCheckpoints(bus, {
     job,
     range: [0, jobItemsMax],
   });
@@ -62,10 +63,8 @@ async function withLiveProgress(
       : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
   await Promise.all(
     working.map(async ({ peer, identity }) => {
-      const reply = await bus.ask(
-        schedulerContract,
-        'items',
-        'query',
+      const reply = await schedulerClient.listRunningItems(
+        bus,
         { job },
         { peer, timeoutMs: 2_000 },
       );

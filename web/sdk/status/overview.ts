@@ -3,10 +3,11 @@ import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { union, type RangeList } from '../../kernel/lib/collections/range-list.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Findings } from '../../kernel/protocol/jobs/votes.ts';
-import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
-import { usageContract } from '../../kernel/protocol/contracts/usage.ts';
+import { queueClient } from '../../kernel/clients/queue.ts';
+import { usageClient } from '../../kernel/clients/usage.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { ResultReader } from '../results/result-reader.ts';
@@ -22,7 +23,7 @@ const bundleWaitMs = { running: 200, ended: 3_000 };
  */
 export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
   if (summary?.sharding === undefined || hasEnded(summary) || summary.state === 'paused') return [];
-  const reply = await bus.ask(ledgerContract, 'leases', 'query', { job: summary.id });
+  const reply = await ledgerClient.listLeases(bus, { job: summary.id });
   return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
 }
 
@@ -37,13 +38,7 @@ export async function overviewOf(
 ): Promise<Overview> {
   const { id: job, items } = summary;
   const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
-  const reply = await bus.ask(
-    usageContract,
-    'contributions',
-    'get',
-    { job, waitMs },
-    { timeoutMs: 60_000 },
-  );
+  const reply = await usageClient.getContributions(bus, { job, waitMs }, { timeoutMs: 60_000 });
   const { contributors, authors, convicted, checks, unread } = valueOf(
     reply,
     'The ledger did not respond',
@@ -57,10 +52,8 @@ export async function overviewOf(
       by: shard ? '' : by,
     })),
   );
-  const records = valueOf(
-    await bus.ask(queueContract, 'records', 'query', { job }),
-    'The queue did not respond',
-  ).body.records;
+  const records = valueOf(await queueClient.listRecords(bus, { job }), 'The queue did not respond')
+    .body.records;
   const claimed: Span[] = records
     .filter((record) => record.state === 'claimed')
     .toSorted((a, b) => a.range[0] - b.range[0])

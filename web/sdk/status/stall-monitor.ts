@@ -2,9 +2,10 @@
 // it depends on are probed.
 import { GroupCaller } from '../../kernel/group-caller.ts';
 import type { GroupId, JobId } from '../../kernel/lib/ids.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
-import { trackerContract } from '../../kernel/protocol/contracts/tracker.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { schedulerClient } from '../../kernel/clients/scheduler.ts';
+import { trackerClient } from '../../kernel/clients/tracker.ts';
 import type { ExclusionCode } from '../../kernel/protocol/donors/job-exclusions.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -95,13 +96,7 @@ export class StallMonitor {
 }
 
 async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<JobActivity> {
-  const reply = await bus.ask(
-    schedulerContract,
-    'standings',
-    'query',
-    { job },
-    { timeoutMs: probeTimeoutMs },
-  );
+  const reply = await schedulerClient.collectJobStatus(bus, { job }, { timeoutMs: probeTimeoutMs });
   const own = reply.ok
     ? reply.value.body.members.filter(({ identity }) => identity === manifest.submitter)
     : [];
@@ -126,13 +121,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   };
   for (const group of new Set([home, ...current, ...recent])) {
     const reply = await caller.call(group, (peer) =>
-      bus.ask(
-        schedulerContract,
-        'standings',
-        'query',
-        { job: job.id },
-        { peer, timeoutMs: probeTimeoutMs },
-      ),
+      schedulerClient.collectJobStatus(bus, { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
     );
     if (reply.ok)
       facts.exclusions.push(
@@ -142,7 +131,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
     else if (current.includes(group)) facts.silentLeaseholder ??= group;
     if (facts.exclusions.includes('')) return activityOf(stallCause(facts));
   }
-  const tracker = await bus.ask(trackerContract, 'census', 'get', {});
+  const tracker = await trackerClient.getCensus(bus);
   return activityOf(
     stallCause({ ...facts, census: tracker.ok ? tracker.value.body.census : null }),
   );
@@ -154,8 +143,8 @@ async function leaseholders(
   { id: job, sharding, events }: JobSummary,
 ): Promise<Record<'current' | 'recent', GroupId[]>> {
   if (sharding === undefined) return { current: [], recent: [] };
-  const open = await bus.ask(ledgerContract, 'leases', 'query', { job });
-  const history = await bus.ask(ledgerContract, 'history', 'query', {
+  const open = await ledgerClient.listLeases(bus, { job });
+  const history = await ledgerClient.listLeaseChanges(bus, {
     job,
     from: Math.max(0, events - recentEventsMax),
   });

@@ -11,7 +11,8 @@ import {
   type Resource,
   type ResourceUsage,
 } from '../../kernel/lib/usage/resource-usage.ts';
-import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
+import { usageClient } from '../../kernel/clients/usage.ts';
+import type { Statement } from '../../kernel/protocol/contracts/usage.ts';
 import type { Rates } from '../../kernel/protocol/operator/price-schema.ts';
 import { hashSchema, identityIdSchema, listOf } from '../../kernel/protocol/schemas.ts';
 import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
@@ -59,10 +60,8 @@ export async function usageOf(
       'Invalid usage options: giver and taker must not differ from donor and submitter.',
     );
   const teams = parsed.output.teams.map(teamIn);
-  const reply = await bus.ask(
-    usageContract,
-    'statements',
-    'query',
+  const reply = await usageClient.listStatements(
+    bus,
     { of, party: donor ?? submitter },
     { timeoutMs },
   );
@@ -102,7 +101,7 @@ export async function usageOf(
   const read =
     rows.length === 0
       ? undefined
-      : await bus.ask(usageContract, 'files', 'query', { job: jobId(of) }, { timeoutMs });
+      : await usageClient.listUsedFiles(bus, { job: jobId(of) }, { timeoutMs });
   const { files, pending } = read?.ok ? read.value.body : { files: [], pending: 0 };
   const mostFirst = files.toSorted(
     (a, b) => b.readBytes + b.writtenBytes - a.readBytes - a.writtenBytes,
@@ -115,13 +114,7 @@ export async function usageOf(
  * reach its donors: the caller may be about to exit.
  */
 export async function settleUsage(bus: Bus, of: string): Promise<void> {
-  await bus.ask(
-    usageContract,
-    'statements',
-    'submit',
-    { job: jobId(of) },
-    { timeoutMs: settleMsMax },
-  );
+  await usageClient.settleJob(bus, { job: jobId(of) }, { timeoutMs: settleMsMax });
 }
 
 function labelOf(by: Exclude<Usage['by'], 'team'>, statement: Statement, line: UsageLine): Label {

@@ -3,8 +3,9 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
 import type { AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { loadHistory } from '../../kernel/load-history.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf, type JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { isFile } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
@@ -25,7 +26,7 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
     if (manifest.code === id || manifest.shared?.some(({ object }) => object === id))
       throw inUseBy(`the app "${manifest.name}" (${app}). Stop the app first`);
   await loadHistory(bus, {});
-  const listed = await bus.ask(ledgerContract, 'jobs', 'query', {});
+  const listed = await ledgerClient.listJobs(bus);
   for (const job of valueOf(listed, 'The jobs could not be listed').body.jobs) {
     if (job.state === 'cancelled' || !(await usesObject(bus, job, id))) continue;
     // An embedding page must not learn of other identities' jobs.
@@ -42,7 +43,7 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
 export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
   if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
   const id = objectIdOf(ref);
-  const found = await bus.ask(blocksContract, 'releases', 'lookup', { id });
+  const found = await blocksClient.findReleases(bus, { id });
   const release = found.ok
     ? found.value.body.releases.find(({ subject }) => subject === id)
     : undefined;
@@ -59,7 +60,7 @@ async function usesObject(bus: Bus, job: JobSummary, id: ObjectId): Promise<bool
     return true;
   for (let from = manifest.input.items; from < items;) {
     const request = { job: job.id, from, end: items };
-    const reply = await bus.ask(ledgerContract, 'batches', 'query', request);
+    const reply = await ledgerClient.listBatches(bus, request);
     const { batches } = valueOf(reply, 'The ledger did not respond').body;
     if (batches.some(({ input }) => isInput(input))) return true;
     const last = batches.at(-1);

@@ -10,7 +10,7 @@ import {
   segmentBytes,
   smallBytesMax,
 } from '../../kernel/limits.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { ObjectManifest } from '../../kernel/protocol/objects/object-manifest.ts';
 import type { JobTag } from '../../kernel/protocol/objects/release.ts';
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
@@ -75,7 +75,7 @@ export async function putSegments(
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
     const request = { ...described, segments: [0], coded: true };
-    const placing = bus.ask(blocksContract, 'objects', 'insert', request, {
+    const placing = blocksClient.putObject(bus, request, {
       buffers: head,
       timeoutMs: slowTransferMsMax,
     });
@@ -88,7 +88,7 @@ export async function putSegments(
     return { object: id, size, name, type, copies };
   }
   const created = valueOf(
-    await bus.ask(blocksContract, 'puts', 'create', { ...described, staged }),
+    await blocksClient.beginPut(bus, { ...described, staged }),
     'The upload could not be started',
   );
   const { put } = created.body;
@@ -96,10 +96,8 @@ export async function putSegments(
     const insert = async (segment: Uint8Array): Promise<void> => {
       const size = segment.length;
       valueOf(
-        await bus.ask(
-          blocksContract,
-          'puts',
-          'insert',
+        await blocksClient.addSegment(
+          bus,
           { put, data: 0 },
           { buffers: [segment], timeoutMs: slowTransferMsMax },
         ),
@@ -115,7 +113,7 @@ export async function putSegments(
     }
     await window.end();
     const stored = valueOf(
-      await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs: slowTransferMsMax }),
+      await blocksClient.finishPut(bus, { put }, { timeoutMs: slowTransferMsMax }),
       'The upload could not be completed',
     );
     return {
@@ -126,7 +124,7 @@ export async function putSegments(
       copies: stored.body.copies,
     };
   } catch (error) {
-    await bus.ask(blocksContract, 'puts', 'delete', { put });
+    await blocksClient.abortPut(bus, { put });
     throw error;
   }
 }
@@ -189,7 +187,7 @@ export async function putObject(
 
 export async function fetchObjectManifest(bus: Bus, id: ObjectId): Promise<ObjectManifest> {
   const reply = valueOf(
-    await bus.ask(blocksContract, 'objects', 'get', { id }, { timeoutMs: slowTransferMsMax }),
+    await blocksClient.getManifest(bus, { id }, { timeoutMs: slowTransferMsMax }),
     'The object was not found',
   );
   return reply.body.manifest;
@@ -205,10 +203,8 @@ export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Pro
 
 async function requestSegment(bus: Bus, object: ObjectId, segment: number, borrowed: boolean) {
   return valueOf(
-    await bus.ask(
-      blocksContract,
-      'segments',
-      'get',
+    await blocksClient.readSegment(
+      bus,
       { object, segment, borrowed },
       { timeoutMs: slowTransferMsMax },
     ),

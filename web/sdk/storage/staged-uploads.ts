@@ -3,7 +3,7 @@
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { segmentBytes, slowTransferMsMax, smallBytesMax } from '../../kernel/limits.ts';
 import type { Random } from '../../kernel/platform.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, throwIfAborted, valueOf } from '../errors.ts';
 import {
@@ -89,7 +89,7 @@ export class StagedUploads {
 
   async abandon(): Promise<void> {
     for (const { stored } of this.#staged.splice(0))
-      await this.host.bus().ask(blocksContract, 'seeds', 'delete', { id: stored.object });
+      await blocksClient.abortSeeding(this.host.bus(), { id: stored.object });
   }
 
   /** What does not fit in this tab's store is sent as it is read. */
@@ -116,7 +116,7 @@ export class StagedUploads {
   async #nextStatus(staged: StagedObject) {
     const { object: id, size } = staged.stored;
     const ask = () =>
-      this.host.bus().ask(blocksContract, 'seeds', 'get', { id }, { timeoutMs: slowTransferMsMax });
+      blocksClient.pollSeeding(this.host.bus(), { id }, { timeoutMs: slowTransferMsMax });
     let reply = await ask();
     // A restarted kernel may have another store.
     while (staged.sender !== this.host.bus().self.peer) {

@@ -3,8 +3,8 @@
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../kernel/limits.ts';
-import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { schedulerClient } from '../../kernel/clients/scheduler.ts';
 import { isEvictable } from '../../kernel/protocol/objects/release.ts';
 import { throwIfAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
@@ -114,16 +114,16 @@ export class JobSubmitter {
     jobs.submitting.set(manifest.nonce, handle);
     try {
       const created = valueOf(
-        await host
-          .bus()
-          .ask(ledgerContract, 'jobs', 'create', { manifest }, { timeoutMs: announceTimeoutMs }),
+        await ledgerClient.createJob(host.bus(), { manifest }, { timeoutMs: announceTimeoutMs }),
         'The job could not be announced',
       );
       const { job } = created.body;
       jobs.register(job, handle);
-      const queued = await host
-        .bus()
-        .ask(schedulerContract, 'jobs', 'submit', { job }, { timeoutMs: announceTimeoutMs });
+      const queued = await schedulerClient.queueFirstParts(
+        host.bus(),
+        { job },
+        { timeoutMs: announceTimeoutMs },
+      );
       valueOf(queued, 'The job could not be queued');
       // Wait for the ledger to publish the job, because callers read its state as soon as `ready`
       // resolves.
@@ -178,7 +178,7 @@ export class JobSubmitter {
   }
 
   #cancel(job: JobId) {
-    return this.host.bus().ask(ledgerContract, 'events', 'create', {
+    return ledgerClient.createEvent(this.host.bus(), {
       job,
       body: { kind: 'setting', version: 1, cancelled: true },
     });

@@ -2,7 +2,7 @@
 // released even if it never gets an id.
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
-import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import { itemsType } from '../../kernel/protocol/objects/object-manifest.ts';
 import { jobTagOf } from '../../kernel/protocol/objects/release.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -38,7 +38,7 @@ export class JobUploads {
   async release(job: JobId | ''): Promise<void> {
     await this.staged.abandon();
     if (this.#expires === undefined) return;
-    await this.host.bus().ask(blocksContract, 'releases', 'update', {
+    await blocksClient.updateRelease(this.host.bus(), {
       subject: this.nonce,
       expires: this.#expires,
       ...(job === '' ? { state: 'deleted' } : { job, state: 'discarded' }),

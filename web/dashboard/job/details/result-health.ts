@@ -1,8 +1,8 @@
 // Measures how safely a job's results are stored, from the health of the objects that hold them.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import { jobId, type ObjectId } from '../../../kernel/lib/ids.ts';
-import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { SliceHealth } from '../../data/object-health-status.ts';
 import { count, plural } from '../../../text/format.ts';
@@ -63,7 +63,7 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
     const job = jobId(text);
     const results = new Set<ObjectId>();
     for (let from = 0; ;) {
-      const reply = await bus().ask(ledgerContract, 'decisions', 'query', {
+      const reply = await ledgerClient.listDecided(bus(), {
         job,
         from,
         max: spansPerRequest,
@@ -83,13 +83,7 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
   const missing = new Set<ObjectId>();
   const lookUp = async (id: ObjectId, retries: ReadonlySet<ObjectId>): Promise<ObjectHealth> => {
     if (missing.has(id) && !retries.has(id)) return gone;
-    const held = await bus().ask(
-      blocksContract,
-      'objects',
-      'lookup',
-      { id, remote: true },
-      { timeoutMs: 8_000 },
-    );
+    const held = await blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: 8_000 });
     missing.delete(id);
     if (held.ok) return held.value.body;
     missing.add(id);

@@ -9,8 +9,9 @@ import { encodeListing } from '../../../values/pack-listing.ts';
 import { buffersPerMessageMax } from '../../../kernel/limits.ts';
 import { objectId } from '../../../kernel/lib/ids.ts';
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import { executorContract, type OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
-import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
+import { executorClient } from '../../../kernel/clients/executor.ts';
+import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { JobSpec } from '../../../sdk/types.ts';
@@ -108,10 +109,8 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
         shared.push({ role, path, bytes, from: buffers.push(await readFileBytes(from)) - 1 });
       else if (from !== null) shared.push({ role, path, bytes, from: objectId(from) });
     }
-    const reply = await bus().ask(
-      executorContract,
-      'trials',
-      'submit',
+    const reply = await executorClient.runTrial(
+      bus(),
       {
         code,
         semantics: trialSemantics(program),
@@ -140,14 +139,12 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
     };
   },
   async trusted() {
-    const reply = await bus().ask(ledgerContract, 'reputations', 'lookup', {});
+    const reply = await ledgerClient.listReliableDonors(bus());
     return [bus().self.identity, ...(reply.ok ? reply.value.body.known : [])];
   },
   async generate(body, args) {
-    const reply = await bus().ask(
-      executorContract,
-      'evaluations',
-      'submit',
+    const reply = await executorClient.evaluate(
+      bus(),
       { code: generatorModule(body), args: encodeValue(args), values: [], itemMs: generateMsMax },
       { timeoutMs: generateMsMax + 10_000 },
     );

@@ -11,7 +11,8 @@ import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { denyListFetchEveryMs } from '../../limits.ts';
 import { abuseContract, listsTopic, type DeniedState } from '../../protocol/contracts/abuse.ts';
-import { neverMax, resourcesContract } from '../../protocol/contracts/resources.ts';
+import { resourcesClient } from '../../clients/resources.ts';
+import { neverMax } from '../../protocol/contracts/resources.ts';
 import {
   reportStatement,
   type Report,
@@ -154,7 +155,7 @@ async function blockLocally(
   context: ServiceContext<AbuseApi>,
   ids: readonly string[],
 ): Promise<void> {
-  const { limits } = unwrap(await context.ask(resourcesContract, 'state', 'get', {})).body;
+  const { limits } = unwrap(await resourcesClient.getState(context)).body;
   const list = [...limits.never.filter((id) => !ids.includes(id)), ...ids].slice(-neverMax);
-  unwrap(await context.ask(resourcesContract, 'limits', 'update', { never: list }));
+  unwrap(await resourcesClient.setLimits(context, { never: list }));
 }

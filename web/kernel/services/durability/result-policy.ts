@@ -4,7 +4,7 @@ import { assert } from '../../lib/assert.ts';
 import { rankByRendezvous } from '../../lib/distributed/rendezvous-hashing.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { goneAfterMs } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../clients/blocks.ts';
 import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
 import { storesForOthers, type Member } from '../../protocol/contracts/membership.ts';
 import { isStoreNode } from '../../protocol/donors/offer.ts';
@@ -38,7 +38,7 @@ export class ResultPolicy {
     const accepts = (member: Member) =>
       storesForOthers(member) || (member.store !== null && member.identity === result.submitter);
     for (;;) {
-      const found = await this.bus.ask(blocksContract, 'objects', 'lookup', { id: result.id });
+      const found = await blocksClient.getHealth(this.bus, { id: result.id });
       const { copies, held, k, heldHereBytes } = found.ok
         ? found.value.body
         : { copies: 0, held: 0, k: 1, heldHereBytes: 0 };

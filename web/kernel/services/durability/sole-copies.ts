@@ -2,11 +2,12 @@
 import type { ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { slowTransferMsMax } from '../../limits.ts';
-import { blocksContract, objectsListedMax } from '../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../clients/blocks.ts';
+import { objectsListedMax } from '../../protocol/contracts/blocks.ts';
 import { checkpointType } from '../../protocol/checkpoints/checkpoint.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
 import { storesForOthers } from '../../protocol/contracts/membership.ts';
-import { resourcesContract } from '../../protocol/contracts/resources.ts';
+import { resourcesClient } from '../../clients/resources.ts';
 import type { ScopedBus } from '../../service.ts';
 import { heldLedgers } from './held-ledgers.ts';
 import type { Targets } from './targets.ts';
@@ -35,7 +36,7 @@ export async function handOverSoleCopies(bus: ScopedBus, targets: Targets): Prom
     // Results can only be found through their ledgers.
     const options = { timeoutMs: slowTransferMsMax };
     for (const { id: job } of await heldLedgers(bus))
-      await bus.ask(ledgerContract, 'replicas', 'create', { job, group }, options);
+      await ledgerClient.syncWithGroup(bus, { job, group }, options);
   }
   return left.length;
 }
@@ -45,11 +46,11 @@ async function listSoleCopies(bus: ScopedBus): Promise<ObjectId[]> {
   let after: ObjectId | undefined;
   do {
     const request = { of: 'all' as const, max: objectsListedMax, ...(after && { after }) };
-    const page = unwrap(await bus.ask(blocksContract, 'objects', 'query', request)).body;
+    const page = unwrap(await blocksClient.listObjects(bus, request)).body;
     for (const { id, type, heldHereBytes, online, k } of page.objects) {
       // With fewer than k holders there is nothing to read, or only a cache of another group's data.
       if (heldHereBytes === 0 || online !== k || type.startsWith(checkpointType)) continue;
-      const health = await bus.ask(blocksContract, 'objects', 'lookup', { id });
+      const health = await blocksClient.getHealth(bus, { id });
       if (health.ok && health.value.body.copies === 0) sole.push(id);
     }
     after = page.next ?? undefined;
@@ -58,8 +59,6 @@ async function listSoleCopies(bus: ScopedBus): Promise<ObjectId[]> {
 }
 
 async function mayUpload(bus: ScopedBus): Promise<boolean> {
-  const { limits, today, signals } = unwrap(
-    await bus.ask(resourcesContract, 'state', 'get', {}),
-  ).body;
+  const { limits, today, signals } = unwrap(await resourcesClient.getState(bus)).body;
   return today.uploadMiB < limits.uploadMiBPerDay && (limits.onMetered || signals.metered !== true);
 }

@@ -8,7 +8,8 @@ import type { JobId, ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { jobsMax } from '../../limits.ts';
 import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { Targets } from './targets.ts';
@@ -64,7 +65,7 @@ export class UploadPolicy {
     const { bus, targets } = this;
     const archiving = (await findStoreNodes(bus)).map(
       async (node) =>
-        (await bus.ask(ledgerContract, 'replicas', 'create', { job, ...node })).ok &&
+        (await ledgerClient.syncWithGroup(bus, { job, ...node })).ok &&
         (await targets.copyToPeer(node.peer, inputs)).ok,
     );
     if (await anySucceeds(archiving)) return { level: 'archived' };
@@ -77,7 +78,7 @@ export class UploadPolicy {
     const hasNeighbours = (await targets.storingNeighbours()).length > 0;
     const isPending = archiving.length > 0 || stores.length > 0 || hasNeighbours;
     if (away || (isShardable(manifest) && hasFewStores && hasNeighbours)) {
-      const homes = await bus.ask(ledgerContract, 'replicas', 'update', { job });
+      const homes = await ledgerClient.syncReplicas(bus, { job });
       const group = await targets.copyToAnyOf(homes.ok ? homes.value.body.groups : [], inputs);
       if (group !== undefined) return { level: 'remote', group };
       if (waitsForStandby) return { level: 'local', isPending };
@@ -91,7 +92,7 @@ export class UploadPolicy {
     const others = (await this.#otherStores()).filter(({ status }) => status === 'alive');
     if (others.length === 0 || !(await this.#areReplicated(inputs))) return false;
     const hasLedger = async ({ peer }: Member) =>
-      (await this.bus.ask(ledgerContract, 'jobs', 'get', { job }, { peer })).ok;
+      (await ledgerClient.fetchJob(this.bus, { job }, { peer })).ok;
     while (others.length > 0)
       if (await anySucceeds(others.splice(0, membersAskedAtOnce).map(hasLedger))) return true;
     return false;
@@ -106,7 +107,7 @@ export class UploadPolicy {
   }
 
   async #inputsOf(job: JobId): Promise<ObjectId[]> {
-    return unwrap(await this.bus.ask(ledgerContract, 'objects', 'get', { job })).body.inputs;
+    return unwrap(await ledgerClient.listObjects(this.bus, { job })).body.inputs;
   }
 
   async #otherStores(): Promise<Member[]> {

@@ -7,8 +7,8 @@ import { parse } from '../../lib/encoding/fast-validate.ts';
 import { hash53 } from '../../lib/distributed/rendezvous-hashing.ts';
 import { forEachConcurrently } from '../../lib/async/for-each-concurrently.ts';
 import { decodeWire } from '../../lib/encoding/wire-codec.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
+import { blocksClient } from '../../clients/blocks.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
 import {
   jobManifestSchema,
   type InputBatch,
@@ -48,7 +48,7 @@ export class JobDataSource {
   /** @throws FaultError */
   job(job: JobId): Promise<JobManifest> {
     return this.#jobs.get(job, async () => {
-      const { body } = unwrap(await this.context.ask(ledgerContract, 'jobs', 'get', { job }));
+      const { body } = unwrap(await ledgerClient.fetchJob(this.context, { job }));
       const parsed = parse(jobManifestSchema, decodeWire(body.bytes));
       if (!parsed.success) throw new FaultError('malformed', "The job's manifest cannot be read.");
       return parsed.output;
@@ -67,7 +67,7 @@ export class JobDataSource {
   ): Promise<readonly InputBatch[]> {
     if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
     const { batches, items } = unwrap(
-      await this.context.ask(ledgerContract, 'batches', 'query', { job, from, end }),
+      await ledgerClient.listBatches(this.context, { job, from, end }),
     ).body;
     if (end > items)
       throw new FaultError('not-found', "Some of the job's input has not reached this tab yet.");
@@ -125,10 +125,8 @@ export class JobDataSource {
       sizes: async () => (await this.#object(object, true)).segments.map((segment) => segment.size),
       parts: async (segment) =>
         unwrap(
-          await this.context.ask(
-            blocksContract,
-            'segments',
-            'get',
+          await blocksClient.readSegment(
+            this.context,
             { ...body, segment },
             { timeoutMs: slowTransferMsMax },
           ),
@@ -159,10 +157,8 @@ export class JobDataSource {
   #object(object: ObjectId, shared = false): Promise<ObjectManifest> {
     return this.#objects.get(object, async () => {
       const reply = unwrap(
-        await this.context.ask(
-          blocksContract,
-          'objects',
-          'get',
+        await blocksClient.getManifest(
+          this.context,
           { id: object, shared },
           { timeoutMs: slowTransferMsMax },
         ),
@@ -173,10 +169,8 @@ export class JobDataSource {
 
   async #fetchSegment(object: ObjectId, segment: number, shared = false): Promise<Uint8Array> {
     const reply = unwrap(
-      await this.context.ask(
-        blocksContract,
-        'segments',
-        'get',
+      await blocksClient.readSegment(
+        this.context,
         { object, segment, shared },
         { timeoutMs: slowTransferMsMax },
       ),

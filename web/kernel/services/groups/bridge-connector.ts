@@ -4,8 +4,13 @@ import { backoffMs } from '../../lib/async/backoff.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { bridgeHeartbeatMs, bridgesPerNeighbour, connectTimeoutMs } from '../../limits.ts';
-import { contactsMax, groupsContract, neighboursMax } from '../../protocol/contracts/groups.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
+import { groupsClient } from '../../clients/groups.ts';
+import {
+  contactsMax,
+  type groupsContract,
+  neighboursMax,
+} from '../../protocol/contracts/groups.ts';
+import { networkClient } from '../../clients/network.ts';
 import type { ServiceContext } from '../../service.ts';
 import { chooseRemotePeer } from './bridge-election.ts';
 import type { NeighbourEntry } from './neighbour-table.ts';
@@ -125,7 +130,7 @@ export class BridgeConnector {
       entry,
       this.local.neighbours.sessions.get(peer)?.has ?? null,
     );
-    const reply = await this.context.ask(groupsContract, 'bridges', 'query', request, {
+    const reply = await groupsClient.contactBridge(this.context, request, {
       peer,
       timeoutMs: bridgeHeartbeatMs,
     });
@@ -154,10 +159,8 @@ export class BridgeConnector {
 
   async #dial(entry: NeighbourEntry, attempt: DialState, peer: PeerId): Promise<void> {
     attempt.inProgress = true;
-    const reply = await this.context.ask(
-      networkContract,
-      'links',
-      'insert',
+    const reply = await networkClient.connect(
+      this.context,
       { peer },
       { timeoutMs: 2 * connectTimeoutMs },
     );

@@ -1,6 +1,7 @@
 // Reports the state of the neighbours that this tab bridges to, to every member of its own group.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { neighbourUpdateEveryMs } from '../../limits.ts';
+import { groupsClient } from '../../clients/groups.ts';
 import {
   detailsFromOtherBridge,
   groupsContract,
@@ -159,7 +160,7 @@ export class NeighbourReporter {
     const isFresh = cached !== undefined && this.#now - cached.at < neighbourUpdateEveryMs;
     if (isFresh && this.local.links.has(peer) && !neighbours.some(hasDetails))
       return this.context.tell(groupsContract, 'neighbours', 'insert', body, peer);
-    const reply = await this.context.ask(groupsContract, 'neighbours', 'insert', body, {
+    const reply = await groupsClient.reportNeighbours(this.context, body, {
       peer,
       timeoutMs: 2_000,
     });

@@ -11,6 +11,7 @@ import {
   type GroupsView,
 } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type GroupView } from '../../protocol/contracts/membership.ts';
+import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { PublicationOf } from '../../protocol/contract.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -92,7 +93,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
       ),
     };
     const text = JSON.stringify(pinned);
-    if (text !== lastPinned) void context.ask(networkContract, 'links', 'update', pinned);
+    if (text !== lastPinned) void networkClient.pinLinks(context, pinned);
     lastPinned = text;
   };
 
@@ -198,7 +199,7 @@ export const groupsService: ServiceFactory<typeof groupsContract> = (context) =>
         local.neighbours.setLinks(new Set(local.links.keys()));
         changed();
       });
-      scope.every(idleCheckEveryMs, () => void context.ask(networkContract, 'links', 'drop', {}));
+      scope.every(idleCheckEveryMs, () => void networkClient.pruneLinks(context));
       // Neighbouring groups rely on heartbeats even while this one is idle.
       const isSolitary = () => local.neighbours.entries.size === 0;
       const jitteredMs = () => groupsTickMs * (0.9 + 0.2 * platform.random.fraction());

@@ -4,6 +4,7 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { jobsMax, slowTransferMsMax } from '../../limits.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
+import { blocksClient } from '../../clients/blocks.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
 import { isReleased, jobTagOf, type Release } from '../../protocol/objects/release.ts';
 import type { ScopedBus } from '../../service.ts';
@@ -27,13 +28,7 @@ export class ReleaseFollower {
 
   async start(): Promise<void> {
     this.bus.watch(blocksContract, 'releases', ({ releases }) => void this.#apply(releases));
-    const known = await this.bus.ask(
-      blocksContract,
-      'releases',
-      'query',
-      {},
-      { timeoutMs: slowTransferMsMax },
-    );
+    const known = await blocksClient.listReleases(this.bus, {}, { timeoutMs: slowTransferMsMax });
     if (known.ok) await this.#apply(known.value.body.releases);
   }
 
@@ -63,7 +58,7 @@ export class ReleaseFollower {
   async lookUp(job: JobId): Promise<void> {
     if (this.store.index.held(job) === undefined) return;
     await this.#lookups.attempt(job, async () => {
-      const found = await this.bus.ask(blocksContract, 'releases', 'lookup', { id: job });
+      const found = await blocksClient.findReleases(this.bus, { id: job });
       const releases = found.ok ? found.value.body.releases : [];
       await this.#apply(releases);
       return releases.length > 0;
@@ -80,6 +75,6 @@ export class ReleaseFollower {
       ...log.inputs().map((id) => ({ id, by: log.manifest.submitter })),
       ...Array.from(log.computed(), ({ event }) => ({ id: event.body.result, by: event.identity })),
     ];
-    void this.bus.ask(blocksContract, 'jobs', 'delete', { job: jobTagOf(log.manifest), untagged });
+    void blocksClient.evictJob(this.bus, { job: jobTagOf(log.manifest), untagged });
   }
 }

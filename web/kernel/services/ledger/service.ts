@@ -7,8 +7,10 @@ import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { FaultError, success, type Outcome } from '../../lib/outcome.ts';
 import { ackWaitMs, eventBytesMax, storeReadMsMax } from '../../limits.ts';
 import { abuseContract } from '../../protocol/contracts/abuse.ts';
-import { blocksContract, objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../clients/blocks.ts';
+import { objectsDroppedMax } from '../../protocol/contracts/blocks.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
@@ -72,8 +74,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       antiEntropy.dropJob(job.id);
       finder.historyChanged();
       shards.sweep();
-      if (cause === 'evicted')
-        void context.ask(blocksContract, 'jobs', 'delete', { job: jobTagOf(job.manifest) });
+      if (cause === 'evicted') void blocksClient.evictJob(context, { job: jobTagOf(job.manifest) });
     },
   });
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
@@ -144,7 +145,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   }
 
   function sendJob(peer: PeerId, signed: SignedJob) {
-    return context.ask(ledgerContract, 'jobs', 'insert', signed, { peer, timeoutMs: ackWaitMs });
+    return ledgerClient.storeJob(context, signed, { peer, timeoutMs: ackWaitMs });
   }
 
   /** A donor that joins after the submission may still refuse the job. */
@@ -157,13 +158,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
 
   async function send(peer: PeerId, log: JobLog, events: EventChunk): Promise<Outcome<void>> {
     const insert = () =>
-      context.ask(
-        ledgerContract,
-        'events',
-        'insert',
-        { job: log.id, ...events },
-        { peer, timeoutMs: ackWaitMs },
-      );
+      ledgerClient.storeEvents(context, { job: log.id, ...events }, { peer, timeoutMs: ackWaitMs });
     let reply = await insert();
     if (!reply.ok && reply.fault.code === 'not-found' && log.scope === undefined) {
       const sent = await sendJob(peer, log.signed);
@@ -183,7 +178,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     await whenLoaded();
     const objects = (await store.deny(denied, self.identity)).flatMap((log) => log.objects());
     for (let at = 0; at < objects.length; at += objectsDroppedMax)
-      await context.ask(blocksContract, 'objects', 'drop', {
+      await blocksClient.banObjects(context, {
         ids: objects.slice(at, at + objectsDroppedMax),
       });
   }

@@ -3,8 +3,9 @@
 import type { GroupId, PeerId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
 import { probeEveryMs } from '../../limits.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
+import { membershipClient } from '../../clients/membership.ts';
+import type { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkClient } from '../../clients/network.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
 import type { Swim } from './swim.ts';
 import type { SwimEvent, GossipPayload } from './swim-events.ts';
@@ -39,7 +40,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   const ping = async (target: PeerId, gossip: GossipPayload, all: boolean): Promise<void> => {
     const sentAt = clock.now();
     const reportTimeout = async () => {
-      const transfers = await context.ask(networkContract, 'transfers', 'query', {
+      const transfers = await networkClient.getLinkActivity(context, {
         peers: [target],
       });
       if (scope.isClosed) return;
@@ -59,7 +60,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       void reportTimeout();
     });
     const request = { group: host.group(), ...bodyOf(gossip), ...(all ? { all } : {}) };
-    const ack = await context.ask(membershipContract, 'probes', 'query', request, {
+    const ack = await membershipClient.probe(context, request, {
       peer: target,
       timeoutMs: lateAckMsMax,
     });
@@ -73,10 +74,8 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
   /** Asks each of the `helpers` to ping the target. */
   const pingReq = async (target: PeerId, helpers: readonly PeerId[]): Promise<void> => {
     const pingThrough = async (peer: PeerId) => {
-      const reply = await context.ask(
-        membershipContract,
-        'probes',
-        'lookup',
+      const reply = await membershipClient.probeIndirectly(
+        context,
         { target },
         { peer, timeoutMs: 2 * ackTimeoutMs },
       );
@@ -105,7 +104,7 @@ export function createProber(context: ServiceContext<typeof membershipContract>,
       servedPingReqs++;
       try {
         const request = { group: host.group(), ...bodyOf(host.swim.gossipFor(target, false)) };
-        const ack = await context.ask(membershipContract, 'probes', 'query', request, {
+        const ack = await membershipClient.probe(context, request, {
           peer: target,
           timeoutMs: indirectPingTimeoutMs,
         });

@@ -9,6 +9,7 @@ import {
   membershipContract,
   type GroupView,
 } from '../../protocol/contracts/membership.ts';
+import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import { dormantNetworkOf } from '../../protocol/signaling/tracker.ts';
 import type { Service, ServiceFactory } from '../../service.ts';
@@ -122,9 +123,9 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     placed = true;
     publishNeighbourhood(neighbourhood);
     if (first) {
-      const replaced = await context.ask(networkContract, 'group', 'replace', { group: next });
+      const replaced = await networkClient.setGroup(context, { group: next });
       if (!replaced.ok) platform.report('warning', 'The group could not be set', replaced.fault);
-      const links = await context.ask(networkContract, 'links', 'query', {});
+      const links = await networkClient.listLinks(context);
       if (scope.isClosed || group !== next) return;
       if (links.ok) driver.onLinks(links.value.body.links);
       void saveGroup(platform, next);
@@ -184,7 +185,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
   const goDormant = async () => {
     setSignaling('dormant', '');
     await leave();
-    await context.ask(networkContract, 'transport', 'replace', { isOn: false });
+    await networkClient.switchTransport(context, { isOn: false });
     if (scope.isClosed) return;
     [lastGroup, placed] = [group, false];
     driver.feed({ type: 'moved', stay: new Set() });
@@ -200,7 +201,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     [signaling, signalingReason] = ['down', lookingForOthers];
     onViewChanged(true);
     joinGroup();
-    await context.ask(networkContract, 'transport', 'replace', { isOn: true });
+    await networkClient.switchTransport(context, { isOn: true });
   };
 
   return {
@@ -209,7 +210,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
 
     async start() {
       scope.defer(leave);
-      const links = await context.ask(networkContract, 'links', 'query', {});
+      const links = await networkClient.listLinks(context);
       if (scope.isClosed) return;
       if (!links.ok) {
         signaling = 'none';

@@ -1,8 +1,9 @@
 // Drives the SWIM state machine (swim.ts): feeds it events, carries out its effects, and keeps
 // links to the members that it knows.
 import type { GroupId, PeerId } from '../../lib/ids.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
-import { networkContract } from '../../protocol/contracts/network.ts';
+import { membershipClient } from '../../clients/membership.ts';
+import type { membershipContract } from '../../protocol/contracts/membership.ts';
+import { networkClient } from '../../clients/network.ts';
 import type { ServiceContext } from '../../service.ts';
 import { MemberDialler } from './dialler.ts';
 import { IdleDetector } from './idle-detector.ts';
@@ -79,7 +80,7 @@ export class SwimDriver {
   async sendGoodbye(others: readonly PeerId[], moved: boolean): Promise<void> {
     const request = moved ? { moved } : {};
     const send = (peer: PeerId) =>
-      this.context.ask(membershipContract, 'members', 'delete', request, { peer, timeoutMs: 500 });
+      membershipClient.leave(this.context, request, { peer, timeoutMs: 500 });
     await Promise.all(others.map(send));
   }
 
@@ -115,7 +116,7 @@ export class SwimDriver {
       case 'wake':
         return this.idleness.wake();
       case 'unlink':
-        return this.context.ask(networkContract, 'links', 'delete', { peer: effect.peer });
+        return networkClient.disconnect(this.context, { peer: effect.peer });
     }
   }
 

@@ -1,7 +1,8 @@
 // Caches the ledger's job summaries for the queue, and waits for input that the ledger has not
 // published yet.
 import type { JobId } from '../../lib/ids.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { queueContract } from '../../protocol/contracts/queue.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -54,7 +55,7 @@ export class JobSummaryCache {
     for (;;) {
       const summary = this.#jobs.get(job);
       if (summary === undefined || !summary.open || end <= summary.items) return;
-      const reply = await this.context.ask(ledgerContract, 'batches', 'query', {
+      const reply = await ledgerClient.listBatches(this.context, {
         job,
         from: end - 1,
         end,

@@ -13,6 +13,7 @@ import {
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { partsPerSubmitterMax } from '../../limits.ts';
 import { groupsContract } from '../../protocol/contracts/groups.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
@@ -143,7 +144,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
             ownerOf(entry) === peer,
         ),
     roundOf: async (job, item) => {
-      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', {
+      const reply = await ledgerClient.listUndecided(context, {
         job,
         from: item,
         end: item + 1,

@@ -5,7 +5,7 @@ import * as v from 'valibot';
 import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import { isHex64, jobId, type JobId } from '../../lib/ids.ts';
 import { FaultError } from '../../lib/outcome.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { membershipClient } from '../../clients/membership.ts';
 import {
   pauseMsMax,
   resourcesContract,
@@ -408,7 +408,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
     if (!urgent && wait > 0) return this.#offerTimer.start(wait);
     this.#offered = offer;
     this.#offeredAt = clock.now();
-    void this.context.ask(membershipContract, 'offer', 'replace', offer).then((outcome) => {
+    void membershipClient.setOffer(this.context, offer).then((outcome) => {
       // A tab without a group has no membership service.
       if (!outcome.ok && outcome.fault.code !== 'unknown-uri')
         this.context.platform.report(

@@ -1,6 +1,7 @@
 // Meters this profile's upload and download for today. The totals are stored, so that a reload does
 // not reset them.
 import * as v from 'valibot';
+import { networkClient } from '../../clients/network.ts';
 import { networkContract } from '../../protocol/contracts/network.ts';
 import type { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { amount, natural } from '../../protocol/schemas.ts';
@@ -53,7 +54,7 @@ export class TrafficMeter {
   }
 
   async #poll(): Promise<void> {
-    const reply = await this.context.ask(networkContract, 'links', 'query', {});
+    const reply = await networkClient.listLinks(this.context);
     if (this.context.scope.isClosed || !reply.ok) return;
     this.#count(reply.value.body.links);
     const { day, upBytes, downBytes } = this.#traffic;

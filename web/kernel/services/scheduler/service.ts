@@ -16,6 +16,7 @@ import { groupsContract } from '../../protocol/contracts/groups.ts';
 import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
+import { resourcesClient } from '../../clients/resources.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { schedulerContract } from '../../protocol/contracts/scheduler.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -152,7 +153,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
         donor.setJobs(jobs);
         const forced = forcedJob && jobs.get(forcedJob);
         if (forcedJob && (!forced || hasEnded(forced)))
-          void context.ask(resourcesContract, 'anyway', 'replace', { job: null });
+          void resourcesClient.computeAnyway(context, { job: null });
         changed();
       });
       context.watch(ledgerContract, 'decided', ({ job, ranges, ended }) => {

@@ -20,8 +20,9 @@ import {
 import { uncovered } from '../../lib/collections/uncovered-ranges.ts';
 import { groupPeersMax, itemAttemptsMax } from '../../limits.ts';
 import type { RootStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { queueClient } from '../../clients/queue.ts';
 import {
   reportsMax,
   type Adoption,
@@ -254,9 +255,7 @@ export class ShardCoordinator {
       (await this.#undecided(range, round)).length === 0
     )
       return;
-    const { batches } = unwrap(
-      await context.ask(ledgerContract, 'batches', 'query', { job, from, end }),
-    ).body;
+    const { batches } = unwrap(await ledgerClient.listBatches(context, { job, from, end })).body;
     if (batches.length !== 1) return;
     await this.#grant(
       { batch: batches[0]!.batch ?? undefined, round, ranges: [range] },
@@ -296,9 +295,7 @@ export class ShardCoordinator {
 
   async #undecided([from, end]: Range, round: number): Promise<Range[]> {
     const lookup = { job: this.job, from, end, max: 10_000, scope: 'root' as const };
-    const { undecided } = unwrap(
-      await this.host.context.ask(ledgerContract, 'decisions', 'lookup', lookup),
-    ).body;
+    const { undecided } = unwrap(await ledgerClient.listUndecided(this.host.context, lookup)).body;
     return undecided.filter((span) => span.round === round).map(({ range }) => range);
   }
 
@@ -353,10 +350,10 @@ export class ShardCoordinator {
     if (!hasCheckpoints(this.manifest)) return [];
     const { job, host } = this;
     const { groups } = unwrap(
-      await host.context.ask(ledgerContract, 'leases', 'lookup', { job, ranges }),
+      await ledgerClient.listPreviousGroups(host.context, { job, ranges }),
     ).body;
     const { checkpoints } = unwrap(
-      await host.context.ask(queueContract, 'checkpoints', 'query', { job, range: hull(ranges) }),
+      await queueClient.listCheckpoints(host.context, { job, range: hull(ranges) }),
     ).body;
     return [
       ...new Set([...(checkpoints.length > 0 ? [host.context.self.group()] : []), ...groups]),
@@ -377,7 +374,7 @@ export class ShardCoordinator {
     if (this.#summary.state !== 'queued' || runsElsewhere || (await this.#homeCensus()).claims > 0)
       return;
     const { unloadable } = unwrap(
-      await this.host.context.ask(ledgerContract, 'decisions', 'get', { job: this.job }),
+      await ledgerClient.getFold(this.host.context, { job: this.job }),
     ).body;
     for (let reports = unloadable; reports < itemAttemptsMax; reports++)
       await this.#write({ kind: 'unloadable', message });
@@ -392,9 +389,7 @@ export class ShardCoordinator {
   }
 
   async #status(groups?: GroupId[]): Promise<RootStatus> {
-    return unwrap(
-      await this.host.context.ask(ledgerContract, 'leases', 'query', { job: this.job, groups }),
-    ).body;
+    return unwrap(await ledgerClient.listLeases(this.host.context, { job: this.job, groups })).body;
   }
 
   async #revoke(lease: EventId, ranges: RangeList): Promise<void> {
@@ -406,7 +401,7 @@ export class ShardCoordinator {
   async #write(body: EventBody): Promise<void> {
     assert(this.#isLocked, 'the coordinator writes only under its lock');
     unwrap(
-      await this.host.context.ask(ledgerContract, 'events', 'create', {
+      await ledgerClient.createEvent(this.host.context, {
         job: this.job,
         body,
         acknowledged: false,

@@ -5,10 +5,12 @@ import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
-import { durabilityContract } from '../../protocol/contracts/durability.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { offersMax, shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
-import { trackerContract } from '../../protocol/contracts/tracker.ts';
+import { durabilityClient } from '../../clients/durability.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
+import { shardsClient } from '../../clients/shards.ts';
+import { offersMax, type shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerClient } from '../../clients/tracker.ts';
 import type { Delivery } from '../../protocol/jobs/shard.ts';
 import type { Call, Handlers } from '../../service.ts';
 import { ShardCoordinator } from './coordinator.ts';
@@ -40,17 +42,15 @@ export class HomeGroup {
         const job = summary.id;
         this.#recordCaller(heartbeat.groups[0]!, call);
         const options = { peer: await leaderOf(this.host, job), timeoutMs: remoteTimeoutMs / 2 };
-        let reply = await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat, options);
+        let reply = await shardsClient.forwardHeartbeat(context, heartbeat, options);
         if (!reply.ok && this.demand.isNeglected(summary))
-          reply = await context.ask(shardsContract, 'heartbeats', 'insert', heartbeat);
+          reply = await shardsClient.forwardHeartbeat(context, heartbeat);
         return {
           grant: unwrap(reply).body,
           manifest:
-            clock === null
-              ? unwrap(await context.ask(ledgerContract, 'jobs', 'get', { job })).body
-              : null,
+            clock === null ? unwrap(await ledgerClient.fetchJob(context, { job })).body : null,
           settings: unwrap(
-            await context.ask(ledgerContract, 'settings', 'query', { job, clock: clock ?? {} }),
+            await ledgerClient.listMissingSettings(context, { job, clock: clock ?? {} }),
           ).body.events,
         };
       },
@@ -67,9 +67,8 @@ export class HomeGroup {
       create: async (adoption) => {
         const peer = await leaderOf(this.host, this.#requireHomeJob(adoption.job).id);
         const options = { peer, timeoutMs: remoteTimeoutMs / 2 };
-        return unwrap(
-          await this.host.context.ask(shardsContract, 'leases', 'insert', adoption, options),
-        ).body;
+        return unwrap(await shardsClient.forwardAdoption(this.host.context, adoption, options))
+          .body;
       },
       insert: (adoption, call) =>
         this.#coordinatorOf(this.#requireHomeJob(adoption.job, call)).adopt(adoption),
@@ -128,7 +127,7 @@ export class HomeGroup {
       if (!coordinated.has(job)) this.#coordinators.delete(job);
     if (needingWorkers.join() === this.#announced) return;
     unwrap(
-      await context.ask(trackerContract, 'demand', 'replace', {
+      await trackerClient.setDemand(context, {
         jobs: needingWorkers.slice(0, offersMax),
       }),
     );
@@ -151,13 +150,7 @@ export class HomeGroup {
   async #receive(job: JobId, delivery: Delivery): Promise<void> {
     const { context } = this.host;
     const verified = unwrap(
-      await context.ask(
-        ledgerContract,
-        'bundles',
-        'lookup',
-        { job, delivery },
-        { timeoutMs: slowTransferMsMax },
-      ),
+      await ledgerClient.verifyBundle(context, { job, delivery }, { timeoutMs: slowTransferMsMax }),
     ).body;
     const request = {
       job,
@@ -165,7 +158,7 @@ export class HomeGroup {
       ...verified,
     };
     unwrap(
-      await context.ask(shardsContract, 'deliveries', 'insert', request, {
+      await shardsClient.forwardDelivery(context, request, {
         peer: await leaderOf(this.host, job),
         timeoutMs: remoteTimeoutMs,
       }),
@@ -185,7 +178,7 @@ export class HomeGroup {
     );
     const subject = { kind: 'bundle', id: bundle, source, linked } as const;
     const { group } = unwrap(
-      await context.ask(durabilityContract, 'copies', 'create', subject, {
+      await durabilityClient.ensureCopies(context, subject, {
         timeoutMs: slowTransferMsMax,
       }),
     ).body;

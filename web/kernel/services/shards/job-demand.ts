@@ -4,7 +4,7 @@ import type { JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { countItems } from '../../lib/collections/range-list.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../protocol/contracts/queue.ts';
+import { queueClient } from '../../clients/queue.ts';
 import { assumeWilling, workersOf } from './worker-census.ts';
 import { isRunning, type ShardsContext } from './shards-context.ts';
 
@@ -57,9 +57,7 @@ export class JobDemand {
         (1_000 * undecidedItemCount(job)) / job.ratePerSecond < worthShardingMs)
     )
       return false;
-    const { records } = unwrap(
-      await context.ask(queueContract, 'records', 'query', { job: job.id }),
-    ).body;
+    const { records } = unwrap(await queueClient.listRecords(context, { job: job.id })).body;
     const claimsOf = (peer: PeerId) =>
       records.filter(({ owner }) => owner === peer).map(({ range }) => range);
     return (

@@ -7,8 +7,10 @@ import { countItems, intersect, subtract, union } from '../../lib/collections/ra
 import { heartbeatTimeoutMs } from '../../limits.ts';
 import type { ReplyOf } from '../../protocol/contract.ts';
 import type { ShardStatus } from '../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
-import { reportsMax, shardsContract, type Grant } from '../../protocol/contracts/shards.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { ledgerContract, JobSummary } from '../../protocol/contracts/ledger.ts';
+import { shardsClient } from '../../clients/shards.ts';
+import { reportsMax, type Grant } from '../../protocol/contracts/shards.ts';
 import type { Shard } from '../../protocol/jobs/shard.ts';
 import { assumeWilling, takeCensus, type WorkerCensus } from './worker-census.ts';
 import { ShardDeliverer, type CallHome } from './shard-delivery.ts';
@@ -216,7 +218,7 @@ export class ShardSession {
     };
     const request = { heartbeat, clock: before?.clock ?? null };
     const reply = await this.#callHome((peer) =>
-      context.ask(shardsContract, 'heartbeats', 'update', request, {
+      shardsClient.sendHeartbeat(context, request, {
         peer,
         timeoutMs: remoteTimeoutMs,
       }),
@@ -231,11 +233,11 @@ export class ShardSession {
     if (before === undefined && grant.shards.length === 0) return false;
     if (manifest !== null) {
       this.#censusAt = this.#now + censusEveryMs / 2;
-      const stored = await context.ask(ledgerContract, 'jobs', 'insert', manifest);
+      const stored = await ledgerClient.storeJob(context, manifest);
       if (!stored.ok || stored.value.body.job !== job) this.#backOff();
     }
     if (settings.length > 0)
-      unwrap(await context.ask(ledgerContract, 'events', 'insert', { job, events: settings }));
+      unwrap(await ledgerClient.storeEvents(context, { job, events: settings }));
     const fresh = grant.shards.filter(
       ({ lease }) => !shards.some((report) => report.lease === lease),
     );
@@ -326,7 +328,7 @@ export class ShardSession {
   readonly #callHome: CallHome = (request) => callHome(this.host, this.job, this.#homes, request);
 
   async #status(): Promise<LocalStatus | undefined> {
-    const reply = await this.host.context.ask(ledgerContract, 'shards', 'query', { job: this.job });
+    const reply = await ledgerClient.listShards(this.host.context, { job: this.job });
     return !reply.ok && reply.fault.code === 'not-found' ? undefined : unwrap(reply).body;
   }
 
@@ -334,7 +336,7 @@ export class ShardSession {
     if (shards.length === 0) return;
     const homes = this.#grant?.homes ?? (await this.#status())?.homes ?? this.#homes;
     unwrap(
-      await this.host.context.ask(ledgerContract, 'shards', 'update', {
+      await ledgerClient.updateShards(this.host.context, {
         job: this.job,
         homes,
         shards,

@@ -3,9 +3,9 @@ import type { JobId, PeerId } from '../../lib/ids.ts';
 import { unwrap, type Outcome } from '../../lib/outcome.ts';
 import { hull, union, type RangeList } from '../../lib/collections/range-list.ts';
 import { expiryGraceMs, slowTransferMsMax } from '../../limits.ts';
-import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { shardsContract } from '../../protocol/contracts/shards.ts';
+import { blocksClient } from '../../clients/blocks.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import { shardsClient } from '../../clients/shards.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import { shardRangesMax, type Delivery, type Shard } from '../../protocol/jobs/shard.ts';
 import { jobTagOf } from '../../protocol/objects/release.ts';
@@ -39,10 +39,8 @@ export class ShardDeliverer {
   async deliver(shard: Shard): Promise<RangeList> {
     const { delivery, settled } = (this.#prepared ??= await this.#pack(shard));
     const send = (peer: PeerId) =>
-      this.bus.ask(
-        shardsContract,
-        'deliveries',
-        'create',
+      shardsClient.deliver(
+        this.bus,
         { job: this.job, delivery: delivery! },
         { peer, timeoutMs: slowTransferMsMax },
       );
@@ -57,9 +55,7 @@ export class ShardDeliverer {
 
   async #pack({ lease, batch, round }: Shard): Promise<PreparedDelivery> {
     const { bus, job, manifest } = this;
-    const { body, buffers } = unwrap(
-      await bus.ask(ledgerContract, 'bundles', 'get', { job, lease }),
-    );
+    const { body, buffers } = unwrap(await ledgerClient.exportBundle(bus, { job, lease }));
     const objects = [...new Set(body.spans.flatMap(({ results }) => results))];
     const settled = union(body.spans.map(({ range }) => range));
     const request = {
@@ -70,7 +66,7 @@ export class ShardDeliverer {
       job: jobTagOf(manifest, settled.length > 0 ? hull(settled) : undefined),
     };
     const { id, missing } = unwrap(
-      await bus.ask(blocksContract, 'bundles', 'create', request, {
+      await blocksClient.createBundle(bus, request, {
         buffers,
         timeoutMs: slowTransferMsMax,
       }),

@@ -3,7 +3,8 @@ import type { GroupCaller } from '../../group-caller.ts';
 import type { JobId, PeerId } from '../../lib/ids.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import type { GroupsView } from '../../protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Member } from '../../protocol/contracts/membership.ts';
 import type { shardsContract } from '../../protocol/contracts/shards.ts';
 import type { ServiceContext } from '../../service.ts';
@@ -25,7 +26,7 @@ export const isRunning = ({ state }: JobSummary): boolean =>
 
 /** The coordinator of a job. @throws FaultError */
 export async function leaderOf({ context }: ShardsContext, job: JobId): Promise<PeerId> {
-  return unwrap(await context.ask(ledgerContract, 'leaders', 'get', { job })).body.peer;
+  return unwrap(await ledgerClient.getCoordinator(context, { job })).body.peer;
 }
 
 /** For periodic work: after a fault the next tick tries again. */

@@ -2,9 +2,11 @@
 // groups need workers, and chooses among their jobs.
 import type { GroupId, JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
-import { ledgerContract } from '../../protocol/contracts/ledger.ts';
-import { shardsContract, type JobOffer } from '../../protocol/contracts/shards.ts';
-import { trackerContract, type GroupDemand } from '../../protocol/contracts/tracker.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import { shardsClient } from '../../clients/shards.ts';
+import type { JobOffer } from '../../protocol/contracts/shards.ts';
+import { trackerClient } from '../../clients/tracker.ts';
+import type { GroupDemand } from '../../protocol/contracts/tracker.ts';
 import { assumeWilling } from './worker-census.ts';
 import { undecidedItemCount } from './job-demand.ts';
 import { isRunning, remoteTimeoutMs, type ShardsContext } from './shards-context.ts';
@@ -91,7 +93,7 @@ export class ShardAgent {
 
   async #isElected(): Promise<boolean> {
     const { context } = this.host;
-    const { peer } = unwrap(await context.ask(ledgerContract, 'leaders', 'lookup', {})).body;
+    const { peer } = unwrap(await ledgerClient.getAgent(context)).body;
     return peer === context.self.peer;
   }
 
@@ -147,7 +149,7 @@ export class ShardAgent {
     if (clock.now() < source.dueAt) return;
     source.dueAt = Infinity;
     const reply = await caller.call(group, (peer) =>
-      context.ask(shardsContract, 'offers', 'query', {}, { peer, timeoutMs: remoteTimeoutMs }),
+      shardsClient.listOffers(context, {}, { peer, timeoutMs: remoteTimeoutMs }),
     );
     source.offers = reply.ok ? reply.value.body.offers : [];
     // The member that replied may lag a moment behind its coordinator, or hide its group's jobs.
@@ -158,7 +160,7 @@ export class ShardAgent {
 
   async #subscribe(subscribed: boolean): Promise<void> {
     if (subscribed === this.#isSubscribed) return;
-    if ((await this.host.context.ask(trackerContract, 'demand', 'update', { subscribed })).ok)
+    if ((await trackerClient.subscribeToDemand(this.host.context, { subscribed })).ok)
       this.#isSubscribed = subscribed;
   }
 
@@ -170,14 +172,12 @@ export class ShardAgent {
     this.#remindAt = clock.now() + unconfirmedMs * random.fraction();
     for (const [job, summary] of jobs) {
       if ((summary.sharding?.here ?? 0) === 0) continue;
-      const { shards, homes } = unwrap(
-        await context.ask(ledgerContract, 'shards', 'query', { job }),
-      ).body;
+      const { shards, homes } = unwrap(await ledgerClient.listShards(context, { job })).body;
       const unconfirmed = shards
         .filter(({ silentMs }) => silentMs > unconfirmedMs)
         .map(({ shard }) => shard);
       if (unconfirmed.length > 0)
-        await context.ask(ledgerContract, 'shards', 'update', { job, homes, shards: unconfirmed });
+        await ledgerClient.updateShards(context, { job, homes, shards: unconfirmed });
     }
   }
 

@@ -1,7 +1,8 @@
 // Polls the usage counters of apps, archives them as statements, and samples them for anomalies.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { roundUsed } from '../../lib/usage/resource-usage.ts';
-import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
+import { appsClient } from '../../clients/apps.ts';
+import type { AppView } from '../../protocol/contracts/apps.ts';
 import { measures } from '../../protocol/contracts/usage.ts';
 import type { ScopedBus } from '../../service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
@@ -42,7 +43,7 @@ export class AppStatements {
     const reply =
       ended || problem !== ''
         ? undefined
-        : await this.bus.ask(appsContract, 'usage', 'get', { app: id }, { timeoutMs: pollMsMax });
+        : await appsClient.getUsage(this.bus, { app: id }, { timeoutMs: pollMsMax });
     const before = archived.entries.get(id)?.statement;
     const fresh = reply?.ok
       ? {

@@ -12,7 +12,7 @@ import { jobId, type JobId, type PeerId } from '../../lib/ids.ts';
 import { FaultError, type Outcome } from '../../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { membershipContract } from '../../protocol/contracts/membership.ts';
+import { membershipClient } from '../../clients/membership.ts';
 import {
   finalStatementsTopic,
   statementSchema,
@@ -166,7 +166,7 @@ export class FinalStatements {
     request: (peer: PeerId) => Promise<Outcome<unknown>>,
   ): Promise<void> {
     const { self, platform } = this.context;
-    const view = await this.context.ask(membershipContract, 'members', 'query', {});
+    const view = await membershipClient.getView(this.context);
     const requests = (view.ok ? view.value.body.members : [])
       .filter(({ peer, status }) => peer !== self.peer && status === 'alive')
       .map(({ peer, identity }) => ({

@@ -6,7 +6,8 @@ import type { IdentityId, JobId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, ignoreFault, unwrap } from '../../lib/outcome.ts';
 import { recentJobsMax } from '../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { JobSummary } from '../../protocol/contracts/ledger.ts';
 import type { Statement, usageContract } from '../../protocol/contracts/usage.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -142,7 +143,7 @@ export class JobStatements {
   async completeJobs(filter: (job: JobSummary) => boolean): Promise<JobSummary[]> {
     const partial = (await this.#allJobs()).filter((job) => job.partial && filter(job));
     await this.#lookUpAll(partial, ({ id }) =>
-      this.context.ask(ledgerContract, 'finds', 'lookup', { job: id }, { timeoutMs: fetchMsMax }),
+      ledgerClient.findJob(this.context, { job: id }, { timeoutMs: fetchMsMax }),
     );
     return (await this.#allJobs()).filter(filter);
   }
@@ -267,10 +268,10 @@ export class JobStatements {
   }
 
   async #summaryOf(job: JobId): Promise<JobSummary | undefined> {
-    return unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', { job })).body.jobs[0];
+    return unwrap(await ledgerClient.listJobs(this.context, { job })).body.jobs[0];
   }
 
   async #allJobs(): Promise<JobSummary[]> {
-    return unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs;
+    return unwrap(await ledgerClient.listJobs(this.context)).body.jobs;
   }
 }

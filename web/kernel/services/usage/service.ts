@@ -3,7 +3,9 @@
 import { jobId, type JobId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { loadHistory } from '../../load-history.ts';
+import { appsClient } from '../../clients/apps.ts';
 import { appsContract, type AppView } from '../../protocol/contracts/apps.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
 import { ledgerContract } from '../../protocol/contracts/ledger.ts';
 import { usageContract } from '../../protocol/contracts/usage.ts';
 import { Timer } from '../../runtime/timer.ts';
@@ -51,7 +53,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
           await jobStatements.refresh(isRequested, party);
           // It may be an app that this tab does not know yet. Requesting its usage registers it.
           if (of !== undefined && !(await archive()).entries.has(of) && !apps.some(isRequested))
-            await context.ask(appsContract, 'usage', 'get', { app: of });
+            await appsClient.getUsage(context, { app: of });
           await Promise.all(apps.filter(isRequested).map(refreshApp));
           return {
             statements: [...(await archive()).entries.values()]
@@ -75,7 +77,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
           );
           const until = jobStatements.deadline();
           const contributions = [
-            unwrap(await context.ask(ledgerContract, 'teams', 'query', {})).body.contributions,
+            unwrap(await ledgerClient.listTeamContributions(context)).body.contributions,
           ];
           // With more jobs than stay in memory, each call would read their bundles again.
           for (const { id: job } of jobs.slice(0, jobsInMemoryMax))
@@ -96,7 +98,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
         }),
         get: async ({ app }) => {
           if (!apps.some(({ id }) => id === app))
-            unwrap(await context.ask(appsContract, 'usage', 'get', { app }));
+            unwrap(await appsClient.getUsage(context, { app }));
           await Promise.all(apps.filter(({ id }) => id === app).map(refreshApp));
           return { findings: (await appStatements.samplesOf(app)).detector.findings() };
         },

@@ -6,11 +6,8 @@ import { unwrap } from '../../lib/outcome.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
 import { slowTransferMsMax } from '../../limits.ts';
 import type { Platform } from '../../platform.ts';
-import {
-  ledgerContract,
-  type ComputedPart,
-  type CountedDelivery,
-} from '../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { ComputedPart, CountedDelivery } from '../../protocol/contracts/ledger.ts';
 import type { JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { DeliveryFold, type DeliveryTerm } from './delivery-fold.ts';
@@ -126,15 +123,12 @@ export class ShardUsage {
   }
 
   async #deliveries(): Promise<CountedDelivery[]> {
-    return unwrap(await this.bus.ask(ledgerContract, 'deliveries', 'query', { job: this.job })).body
-      .deliveries;
+    return unwrap(await ledgerClient.listDeliveries(this.bus, { job: this.job })).body.deliveries;
   }
 
   async #open({ event, ranges }: CountedDelivery): Promise<BundleContents | undefined> {
-    const reply = await this.bus.ask(
-      ledgerContract,
-      'deliveries',
-      'get',
+    const reply = await ledgerClient.readDelivery(
+      this.bus,
       { job: this.job, event, ranges },
       { timeoutMs: slowTransferMsMax },
     );

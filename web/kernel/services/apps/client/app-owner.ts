@@ -15,9 +15,11 @@ import {
   type Revision,
 } from '../../../protocol/app-schemas.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
-import { appsContract, type AppChange } from '../../../protocol/contracts/apps.ts';
-import { membershipContract, type Member } from '../../../protocol/contracts/membership.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { appsClient } from '../../../clients/apps.ts';
+import type { appsContract, AppChange } from '../../../protocol/contracts/apps.ts';
+import { membershipClient } from '../../../clients/membership.ts';
+import type { Member } from '../../../protocol/contracts/membership.ts';
+import { trackerClient } from '../../../clients/tracker.ts';
 import { keepRequestTimeoutMs } from '../keeper/keeper.ts';
 import {
   hasAppEnded,
@@ -74,7 +76,7 @@ export class AppOwner {
   ): Promise<void> {
     const { context, registry } = this;
     const { clock } = context.platform;
-    await context.ask(membershipContract, 'members', 'lookup', {});
+    await membershipClient.awaitContacts(context);
     const current = await this.#requireOwned(id);
     if (history !== undefined && history > current.signed.history.number)
       throw new FaultError(
@@ -152,10 +154,8 @@ export class AppOwner {
       const denied = change.code === undefined ? undefined : this.denialReason(updated);
       if (denied !== undefined) throw new FaultError('refused', denied);
       const send = (peer: PeerId) =>
-        context.ask(
-          appsContract,
-          'revisions',
-          'submit',
+        appsClient.proposeRevision(
+          context,
           { app: id, revision },
           { peer, timeoutMs: slowRequestMs },
         );
@@ -187,7 +187,7 @@ export class AppOwner {
     if (to === undefined)
       throw new FaultError('unreachable', 'No other donor is available to keep the app.');
     const send = (peer: PeerId) =>
-      this.context.ask(appsContract, 'moves', 'submit', { app: id, to }, { peer });
+      appsClient.transferLeadership(this.context, { app: id, to }, { peer });
     await this.primaries.request(id, send, (reply) => reply.done, slowRequestMs);
     return to;
   }
@@ -195,10 +195,8 @@ export class AppOwner {
   /** Queries the primary first. The followers respond once they have reached the same index. */
   async replicaHashes(id: AppId): Promise<{ peer: PeerId; index: number; hash: string }[]> {
     const ask = async (peer: PeerId, from: number) => {
-      const reply = await this.context.ask(
-        appsContract,
-        'copies',
-        'get',
+      const reply = await appsClient.awaitReplica(
+        this.context,
         { app: id, from },
         { peer, timeoutMs: slowRequestMs / 4 },
       );
@@ -219,7 +217,7 @@ export class AppOwner {
     const { groupMembers } = this.registry;
     if (peer === undefined || groupMembers.some((member) => member.peer === peer))
       return groupMembers;
-    const status = await this.context.ask(trackerContract, 'status', 'get', {}, { peer });
+    const status = await trackerClient.getGroupStatus(this.context, {}, { peer });
     return status.ok ? status.value.body.members : groupMembers;
   }
 
@@ -253,7 +251,7 @@ export class AppOwner {
         // The owner may close the tab as soon as this resolves.
         await Promise.all(
           members.map((peer) =>
-            this.context.ask(appsContract, 'apps', 'update', toWireApp(app), {
+            appsClient.announceApp(this.context, toWireApp(app), {
               peer,
               timeoutMs: keepRequestTimeoutMs,
             }),
@@ -285,10 +283,8 @@ export class AppOwner {
   }
 
   #requestKeep({ signed: app, revision }: RegisteredApp, peer: PeerId) {
-    return this.context.ask(
-      appsContract,
-      'apps',
-      'query',
+    return appsClient.recruitKeeper(
+      this.context,
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: keepRequestTimeoutMs },
     );

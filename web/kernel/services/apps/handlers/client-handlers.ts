@@ -1,8 +1,9 @@
 // Handles requests from an app's owner and callers, and lookups in the registry.
 import { FaultError } from '../../../lib/outcome.ts';
 import { passStatement, type AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
-import { membershipContract } from '../../../protocol/contracts/membership.ts';
+import { appsClient } from '../../../clients/apps.ts';
+import type { appsContract } from '../../../protocol/contracts/apps.ts';
+import { membershipClient } from '../../../clients/membership.ts';
 import { WithBuffers, type Handlers } from '../../../service.ts';
 import { AppCaller } from '../client/caller.ts';
 import type { KeeperDeps } from '../keeper/keeper.ts';
@@ -90,7 +91,7 @@ export function createAppClientHandlers(
     },
     owned: {
       lookup: async () => {
-        await context.ask(membershipContract, 'members', 'lookup', {});
+        await membershipClient.awaitContacts(context);
         await registry.findOwn(
           registry.groupMembers.filter(({ status }) => status === 'alive').map(({ peer }) => peer),
         );
@@ -167,7 +168,7 @@ export function createAppClientHandlers(
         registry.requireLive(app);
         const { body } = await primaries.request(
           app,
-          (peer) => context.ask(appsContract, 'usage', 'query', { app }, { peer }),
+          (peer) => appsClient.getUsageAtPrimary(context, { app }, { peer }),
           ({ lines }) => lines !== null,
         );
         return { lines: body.lines! };

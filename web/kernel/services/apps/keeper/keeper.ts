@@ -8,6 +8,7 @@ import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { FaultError } from '../../../lib/outcome.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
+import { appsClient } from '../../../clients/apps.ts';
 import {
   appsContract,
   reasonCharsMax,
@@ -511,10 +512,8 @@ export class Keeper {
     this.#isRecruiting = true;
     const { signed: app, revision } = this.app;
     registry.gossip(this.app, [peer]);
-    const reply = await context.ask(
-      appsContract,
-      'apps',
-      'query',
+    const reply = await appsClient.recruitKeeper(
+      context,
       { app, ...(revision && { revision }) },
       { peer, timeoutMs: keepRequestTimeoutMs },
     );

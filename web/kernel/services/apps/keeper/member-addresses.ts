@@ -5,7 +5,8 @@
 // return only as a new member.
 import type { PeerId } from '../../../lib/ids.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
-import { appsContract, type LogStatus } from '../../../protocol/contracts/apps.ts';
+import { appsClient } from '../../../clients/apps.ts';
+import type { LogStatus } from '../../../protocol/contracts/apps.ts';
 import { Reconciler } from '../../../runtime/reconciler.ts';
 import { isSameIdentity, type RegisteredApp } from '../registry/registered-app.ts';
 import { comparePositions, type MemberId } from '../raft/raft-types.ts';
@@ -93,6 +94,6 @@ export class MemberAddresses {
   }
 
   #query(app: string, peer: PeerId) {
-    return this.context.ask(appsContract, 'log', 'query', { app, member: this.self }, { peer });
+    return appsClient.getLogStatus(this.context, { app, member: this.self }, { peer });
   }
 }

@@ -1,12 +1,9 @@
 // Announces apps to the tracker, and finds the peers of other groups that know them.
 import type { PeerId } from '../../../lib/ids.ts';
 import type { AppId } from '../../../protocol/app-schemas.ts';
-import { appsContract } from '../../../protocol/contracts/apps.ts';
-import {
-  sampledGroupsMax,
-  trackerContract,
-  type GroupContacts,
-} from '../../../protocol/contracts/tracker.ts';
+import { appsClient } from '../../../clients/apps.ts';
+import { trackerClient } from '../../../clients/tracker.ts';
+import { sampledGroupsMax, type GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import { hasAppEnded, type RegisteredApp } from './registered-app.ts';
 
@@ -23,7 +20,7 @@ export class AppLocator {
       .filter((app) => !hasAppEnded(app))
       .flatMap(({ id, manifest }) => [`app ${id}`, `apps ${manifest.owner}`]);
     const keys = [...live, ...apps.filter(hasAppEnded).map(({ id }) => `app ${id}`)];
-    void this.bus.ask(trackerContract, 'keys', 'replace', { owner: 'apps', keys, shared: false });
+    void trackerClient.announceKeys(this.bus, { owner: 'apps', keys, shared: false });
   }
 
   async peersKnowing(id: AppId, perGroup = contactsPerGroup): Promise<PeerId[]> {
@@ -52,14 +49,14 @@ export class AppLocator {
 
   async #ownAppsAt(contacts: readonly PeerId[]): Promise<{ id: AppId; peer: PeerId }[]> {
     for (const peer of contacts) {
-      const reply = await this.bus.ask(appsContract, 'owned', 'query', {}, { peer });
+      const reply = await appsClient.listCallerApps(this.bus, {}, { peer });
       if (reply.ok) return reply.value.body.apps.map((id) => ({ id, peer }));
     }
     return [];
   }
 
   async #lookup(key: string): Promise<{ groups: GroupContacts[]; online: boolean }> {
-    const reply = await this.bus.ask(trackerContract, 'groups', 'lookup', { key });
+    const reply = await trackerClient.findGroups(this.bus, { key });
     return reply.ok ? reply.value.body : { groups: [], online: false };
   }
 }

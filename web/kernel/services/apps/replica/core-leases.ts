@@ -1,6 +1,7 @@
 // Schedules a tab's apps, first come first served, on cores leased from the executor, so that apps
 // and jobs together stay within the donor's limits.
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { AppsContext } from '../registry/app-registry.ts';
 
@@ -105,10 +106,8 @@ export class CoreLeases {
     const lease: CoreLease = { id: this.#nextId++, state: 'requested', grantedAt: 0, usedAt: 0 };
     this.#leases.add(lease);
     // This fails only where no executor runs, and then there are no jobs to share with.
-    await this.context.ask(
-      executorContract,
-      'cores',
-      'create',
+    await executorClient.leaseCore(
+      this.context,
       { lease: lease.id },
       { timeoutMs: acquireTimeoutMs },
     );
@@ -118,6 +117,6 @@ export class CoreLeases {
 
   #release(lease: CoreLease): void {
     this.#leases.delete(lease);
-    void this.context.ask(executorContract, 'cores', 'delete', { lease: lease.id });
+    void executorClient.releaseCore(this.context, { lease: lease.id });
   }
 }

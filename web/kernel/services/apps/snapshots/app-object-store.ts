@@ -19,7 +19,7 @@ import {
   type AppId,
   type AppManifest,
 } from '../../../protocol/app-schemas.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { FileRange } from '../../../protocol/sandbox/sandbox-types.ts';
 import {
   bytes,
@@ -121,10 +121,8 @@ export class AppObjects {
     const copy = async (id: ObjectId | null | undefined) =>
       id &&
       unwrap(
-        await this.bus.ask(
-          blocksContract,
-          'copies',
-          'create',
+        await blocksClient.copyObject(
+          this.bus,
           { id, retain: true },
           { timeoutMs: slowTransferMsMax },
         ),
@@ -183,7 +181,7 @@ export class AppObjects {
       segments: buffers.map((_, i) => i),
     };
     const { id, copies } = unwrap(
-      await this.bus.ask(blocksContract, 'objects', 'insert', body, {
+      await blocksClient.putObject(this.bus, body, {
         buffers,
         timeoutMs: slowTransferMsMax,
       }),
@@ -195,7 +193,7 @@ export class AppObjects {
   }
 
   drop(app: AppId, state: ObjectId): void {
-    void this.bus.ask(blocksContract, 'objects', 'drop', {
+    void blocksClient.banObjects(this.bus, {
       ids: [state],
       type: snapshotMediaType(app),
     });
@@ -235,22 +233,14 @@ export class AppObjects {
 
   async #manifest(id: ObjectId) {
     return unwrap(
-      await this.bus.ask(
-        blocksContract,
-        'objects',
-        'get',
-        { id },
-        { timeoutMs: slowTransferMsMax },
-      ),
+      await blocksClient.getManifest(this.bus, { id }, { timeoutMs: slowTransferMsMax }),
     ).body;
   }
 
   async #segment(object: ObjectId, segment: number): Promise<Uint8Array> {
     const { body, buffers } = unwrap(
-      await this.bus.ask(
-        blocksContract,
-        'segments',
-        'get',
+      await blocksClient.readSegment(
+        this.bus,
         { object, segment },
         { timeoutMs: slowTransferMsMax },
       ),

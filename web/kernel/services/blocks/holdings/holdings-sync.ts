@@ -12,6 +12,7 @@ import {
   holdingsPerIdentityShare,
 } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import { blocksContract, holdingsPerMessageMax } from '../../../protocol/contracts/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
@@ -332,7 +333,7 @@ export class HoldingsSync implements HoldingsView {
     // A link loses nothing unless it closes, and then the member queries.
     if (this.#exchanges.get(peer)?.linked === true)
       return this.bus.tell(blocksContract, 'holdings', 'update', request, peer);
-    const reply = await this.bus.ask(blocksContract, 'holdings', 'update', request, {
+    const reply = await blocksClient.announceHoldings(this.bus, request, {
       peer,
       timeoutMs: requestTimeoutMs,
     });
@@ -375,10 +376,8 @@ export class HoldingsSync implements HoldingsView {
     // The first response may only report a difference. After that, each page advances by at least
     // one bucket.
     for (let page = 0; page <= bucketCount + 1; page++) {
-      const reply = await this.bus.ask(
-        blocksContract,
-        'holdings',
-        'query',
+      const reply = await blocksClient.pullHoldings(
+        this.bus,
         { digests, from },
         { peer, timeoutMs: requestTimeoutMs },
       );

@@ -7,7 +7,7 @@ import { isResultType } from '../../../formats/result-metadata.ts';
 import type { Clock } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { checkpointType } from '../../../protocol/checkpoints/checkpoint.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { trackerClient } from '../../../clients/tracker.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
@@ -88,7 +88,7 @@ export class TrackerAnnouncer {
           Number(a.isBundle) - Number(b.isBundle),
       )
       .map(({ key }) => key);
-    void this.bus.ask(trackerContract, 'keys', 'replace', { owner: 'blocks', keys, shared: false });
+    void trackerClient.announceKeys(this.bus, { owner: 'blocks', keys, shared: false });
   }
 
   /** @returns whether it should be announced soon */

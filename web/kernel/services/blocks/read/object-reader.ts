@@ -16,7 +16,7 @@ import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts
 import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { expiryGraceMs, slowTransferMsMax } from '../../../limits.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Platform } from '../../../platform.ts';
@@ -319,7 +319,7 @@ export class ObjectReader {
   ): Promise<SliceSource[]> {
     const options = { peer, timeoutMs: slowTransferMsMax };
     const reply = await this.memberView.whileAlive(peer, () =>
-      this.bus.ask(blocksContract, 'seeds', 'lookup', { object, segment }, options),
+      blocksClient.requestSeededSegment(this.bus, { object, segment }, options),
     );
     return this.memberView
       .members()
@@ -523,10 +523,8 @@ export class ObjectReader {
     );
     return hedgedFirst(this.platform.clock, order, manifestHedgeMs, async ({ peer, identity }) => {
       const reply = await this.memberView.whileAlive(peer, () =>
-        this.bus.ask(
-          blocksContract,
-          'manifests',
-          'get',
+        blocksClient.fetchManifest(
+          this.bus,
           { id },
           { peer, timeoutMs: transferMs(manifestBytesMax) },
         ),
@@ -560,10 +558,8 @@ export class ObjectReader {
         readHedgeMs,
         async ({ peer, identity }) => {
           const reply = await this.memberView.whileAlive(peer, () =>
-            this.bus.ask(
-              blocksContract,
-              'recodings',
-              'get',
+            blocksClient.fetchRecoding(
+              this.bus,
               { object: id, k },
               { peer, timeoutMs: transferMs(manifestBytesMax) },
             ),
@@ -594,13 +590,7 @@ export class ObjectReader {
     size: number,
   ): Promise<BufferList | undefined> {
     const reply = await this.memberView.whileAlive(peer, () =>
-      this.bus.ask(
-        blocksContract,
-        'slices',
-        'get',
-        { hash },
-        { peer, timeoutMs: transferMs(size) },
-      ),
+      blocksClient.fetchSlice(this.bus, { hash }, { peer, timeoutMs: transferMs(size) }),
     );
     if (!reply.ok) {
       if (reply.fault.code === 'not-found') this.holdings.reportMissing(peer, id);
@@ -635,7 +625,7 @@ export class ObjectReader {
       this.memberView.members().map(async (member) => {
         const { peer } = member;
         const reply = await this.memberView.whileAlive(peer, () =>
-          this.bus.ask(blocksContract, 'slices', 'query', { hashes }, { peer, timeoutMs: 2_500 }),
+          blocksClient.listHeldSlices(this.bus, { hashes }, { peer, timeoutMs: 2_500 }),
         );
         for (const at of reply.ok ? reply.value.body.held : []) {
           const held = queried[at];

@@ -5,7 +5,7 @@ import type { ObjectId, PeerId } from '../../../lib/ids.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import { foreignLinkIdleMs, relayFirstBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { GroupContacts } from '../../../protocol/contracts/tracker.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
@@ -40,10 +40,8 @@ export class RemoteGroupReader {
   /** The verified, encoded manifest of `id`; undefined if no peer has it. */
   manifest(id: ObjectId): Promise<Uint8Array | undefined> {
     return this.search(id, async (peer) => {
-      const reply = await this.bus.ask(
-        blocksContract,
-        'proxy',
-        'lookup',
+      const reply = await blocksClient.proxyManifest(
+        this.bus,
         { id },
         { peer, timeoutMs: transferMs(manifestBytesMax) },
       );
@@ -64,10 +62,8 @@ export class RemoteGroupReader {
       size > relayFirstBytesMax ? foreignLinkIdleMs : 0,
     );
     const attempt = async (peer: PeerId) => {
-      const reply = await this.bus.ask(
-        blocksContract,
-        'proxy',
-        'get',
+      const reply = await blocksClient.proxySegment(
+        this.bus,
         { object, segment },
         { peer, timeoutMs },
       );
@@ -88,13 +84,7 @@ export class RemoteGroupReader {
   health(id: ObjectId) {
     return this.search(id, async (peer) => {
       if (this.memberView.members().some((member) => member.peer === peer)) return undefined;
-      const reply = await this.bus.ask(
-        blocksContract,
-        'proxy',
-        'query',
-        { id },
-        { peer, timeoutMs: 5_000 },
-      );
+      const reply = await blocksClient.proxyHealth(this.bus, { id }, { peer, timeoutMs: 5_000 });
       return reply.ok && reply.value.body.online >= reply.value.body.k
         ? reply.value.body
         : undefined;

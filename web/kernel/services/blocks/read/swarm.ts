@@ -10,7 +10,8 @@ import { singleFlight } from '../../../lib/async/single-flight.ts';
 import { smallBytesMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
-import { blocksContract, type Referral } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import type { blocksContract, Referral } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
@@ -80,7 +81,7 @@ export class Swarm {
     if (peer === undefined || peer === this.bus.self.peer) return this.objectReader.manifest(id);
     const request = { id, groups: this.locations.hintsOf(id) };
     const reply = await this.#call(peer, () =>
-      this.bus.ask(blocksContract, 'swarm', 'lookup', request, { peer, timeoutMs: smallTimeoutMs }),
+      blocksClient.fetchSwarmManifest(this.bus, request, { peer, timeoutMs: smallTimeoutMs }),
     );
     const bytes = reply?.buffers[reply.body.manifest];
     const manifest =
@@ -213,7 +214,7 @@ export class Swarm {
       const { peer, role } = path.at(-1)!;
       const request = { object, segment: index, groups, role, ...(failed && { failed }) };
       const send = () =>
-        this.bus.ask(blocksContract, 'swarm', 'get', request, {
+        blocksClient.fetchSwarmSegment(this.bus, request, {
           peer,
           timeoutMs: timeoutOf(segment),
         });

@@ -5,7 +5,7 @@ import type { GroupId, IdentityId, ObjectId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { manifestsMax } from '../../../limits.ts';
 import { inventoryFilesMax, type Inventory } from '../../../protocol/contracts/blocks-releases.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import { isFile } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { MemberView } from '../member-view.ts';
@@ -78,10 +78,8 @@ export class InventoryTaker {
       .alive()
       .filter(hasStore)
       .map(({ peer }) =>
-        this.bus.ask(
-          blocksContract,
-          'inventory',
-          'get',
+        blocksClient.getInventory(
+          this.bus,
           { owner, of: 'store' },
           { peer, timeoutMs: memberTimeoutMs },
         ),
@@ -105,7 +103,7 @@ export class InventoryTaker {
       .slice(0, groupsAskedMax)
       .map((group) =>
         this.#groups.call(group, (peer) =>
-          bus.ask(blocksContract, 'inventory', 'get', request, { peer, timeoutMs: groupTimeoutMs }),
+          blocksClient.getInventory(bus, request, { peer, timeoutMs: groupTimeoutMs }),
         ),
       );
     // A group that has been merged into another is answered for by that one.

@@ -17,7 +17,7 @@ import {
   releaseDigestBytes,
   releasesPerMessageMax,
 } from '../../../protocol/contracts/blocks-releases.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import { groupsContract } from '../../../protocol/contracts/groups.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import type { KeyVersion } from '../../../protocol/gossip.ts';
@@ -66,13 +66,7 @@ export class ReleaseSync {
       bus,
       () => (this.#announcements === 0 ? [] : [{ key: '', version: [this.#announcements] }]),
       (peer) =>
-        bus.ask(
-          blocksContract,
-          'tombstones',
-          'update',
-          { digest: releases.table.digest.slice() },
-          { peer },
-        ),
+        blocksClient.announceReleases(bus, { digest: releases.table.digest.slice() }, { peer }),
     );
     this.#announceTimer = new Timer(bus.scope, () => {
       this.#announcements++;
@@ -113,10 +107,9 @@ export class ReleaseSync {
     const { bus } = this;
     const request = { releases: [signed] };
     for (const member of this.members.alive())
-      if (!holdsData(member))
-        void bus.ask(blocksContract, 'tombstones', 'insert', request, { peer: member.peer });
+      if (!holdsData(member)) void blocksClient.pushReleases(bus, request, { peer: member.peer });
     const replies = await this.#askStores(Infinity, (peer) =>
-      bus.ask(blocksContract, 'tombstones', 'insert', request, { peer }),
+      blocksClient.pushReleases(bus, request, { peer }),
     );
     if (replies.length === 0) this.replicate();
     return replies.length;
@@ -131,7 +124,7 @@ export class ReleaseSync {
   /** Fetches the releases of one job or file. */
   async fetch(id: string): Promise<void> {
     const replies = await this.#askStores(storesAskedMax, (peer) =>
-      this.bus.ask(blocksContract, 'tombstones', 'get', { id }, { peer }),
+      blocksClient.fetchReleases(this.bus, { id }, { peer }),
     );
     for (const { body } of replies) await this.releases.accept(body.releases);
   }
@@ -146,9 +139,7 @@ export class ReleaseSync {
       for (let from = 0; from < releaseBuckets && !isKnown();) {
         const request = { digests: table.digests.slice(), from };
         const options = { peer, timeoutMs: pageTimeoutMs };
-        const { body } = unwrap(
-          await this.bus.ask(blocksContract, 'tombstones', 'query', request, options),
-        );
+        const { body } = unwrap(await blocksClient.pullReleases(this.bus, request, options));
         await this.releases.accept(body.releases);
         from = Math.max(from + 1, body.next);
       }

@@ -7,7 +7,7 @@ import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts
 import { slowTransferMsMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { Bus, Call } from '../../../service.ts';
 import type { Admission } from '../store/admission.ts';
 import { BundleReader } from '../read/bundle-reader.ts';
@@ -70,7 +70,7 @@ export class ObjectCopier {
       : placementOrder(request.ids[0] ?? '', members, new Set());
     for (const { peer } of candidates.slice(0, delegatesMax)) {
       const reply = await this.memberView.whileAlive(peer, () =>
-        this.bus.ask(blocksContract, 'backups', 'create', request, {
+        blocksClient.backUpObjects(this.bus, request, {
           peer,
           timeoutMs: slowTransferMsMax,
         }),

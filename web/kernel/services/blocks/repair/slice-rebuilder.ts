@@ -5,8 +5,8 @@ import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import { FaultError, success, type Outcome } from '../../../lib/outcome.ts';
 import { buffersPerMessageMax } from '../../../limits.ts';
 import type { Platform } from '../../../platform.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import {
-  blocksContract,
   manifestInlineBytesMax,
   sliceQueryHashesMax,
   type Urgency,
@@ -240,13 +240,7 @@ export class SliceRebuilder {
     const buffers = batch.map(({ bytes }) => bytes);
     const timeoutMs = transferMs(buffers.reduce((sum, { length }) => sum + length, 0));
     const reply = await this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(
-        blocksContract,
-        'slices',
-        'create',
-        { slices },
-        { peer: to.peer, buffers, timeoutMs },
-      ),
+      blocksClient.storeSlices(this.bus, { slices }, { peer: to.peer, buffers, timeoutMs }),
     );
     return new Set(reply.ok ? reply.value.body.kept : []);
   }
@@ -264,10 +258,8 @@ export class SliceRebuilder {
     for (let at = 0; at < wanted.length; at += sliceQueryHashesMax) {
       const batch = wanted.slice(at, at + sliceQueryHashesMax);
       const reply = await this.memberView.whileAlive(peer, () =>
-        this.bus.ask(
-          blocksContract,
-          'slices',
-          'query',
+        blocksClient.listHeldSlices(
+          this.bus,
           { hashes: batch, kept: true },
           { peer, timeoutMs: queryMs(batch.length) },
         ),

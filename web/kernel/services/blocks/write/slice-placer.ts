@@ -3,7 +3,8 @@
 import { bytesOfHex, concatBytes } from '../../../lib/bytes/bytes.ts';
 import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { blocksContract, type Urgency } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { Coder, Platform } from '../../../platform.ts';
@@ -141,7 +142,7 @@ export class SlicePlacer {
     };
     const timeoutMs = transferMs(slice.bytes.length);
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(blocksContract, 'slices', 'insert', body, {
+      blocksClient.storeSlice(this.bus, body, {
         peer: to.peer,
         buffers: [slice.bytes],
         timeoutMs,
@@ -156,13 +157,7 @@ export class SlicePlacer {
   ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [manifest], timeoutMs: transferMs(manifest.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(
-        blocksContract,
-        'manifests',
-        'insert',
-        { manifest: 0, ...(slot && { slot }) },
-        options,
-      ),
+      blocksClient.storeManifest(this.bus, { manifest: 0, ...(slot && { slot }) }, options),
     );
   }
 
@@ -173,13 +168,7 @@ export class SlicePlacer {
   ): Promise<Outcome<unknown>> {
     const options = { peer: to.peer, buffers: [bytes], timeoutMs: transferMs(bytes.length) };
     return this.memberView.whileAlive(to.peer, () =>
-      this.bus.ask(
-        blocksContract,
-        'recodings',
-        'insert',
-        { recoding: 0, signature, slot },
-        options,
-      ),
+      blocksClient.storeRecoding(this.bus, { recoding: 0, signature, slot }, options),
     );
   }
 

@@ -4,7 +4,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { jobsMax } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { isQuotaMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { isReleased } from '../../../protocol/objects/release.ts';
@@ -136,7 +136,7 @@ export function jobHandlers(
             state: 'deleted',
           } as const;
           if (error instanceof FaultError && isQuotaMessage(error.message))
-            await deps.context.ask(blocksContract, 'releases', 'update', deletion);
+            await blocksClient.updateRelease(deps.context, deletion);
           throw error;
         }
       },

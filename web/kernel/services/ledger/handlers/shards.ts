@@ -10,7 +10,8 @@ import {
   type shardResources,
   type ShardStatus,
 } from '../../../protocol/contracts/ledger-shards.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import type { ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../../protocol/jobs/ledger-event.ts';
 import { previousGroupsMax, shardFragmentsMax } from '../../../protocol/jobs/shard.ts';
 import { WithBuffers, type Call, type Handlers, type ServiceContext } from '../../../service.ts';
@@ -92,7 +93,7 @@ export function shardHandlers(
     root: JobLog,
     update: RequestOf<Ledger, 'shards', 'update'>,
   ): Promise<void> {
-    const send = () => context.ask(ledgerContract, 'shards', 'update', update, { peer });
+    const send = () => ledgerClient.updateShards(context, update, { peer });
     const reply = await send();
     if (reply.ok && peer === election.agent()) {
       const closed = update.shards.filter(({ lease }) => reply.value.body.closed.includes(lease));
@@ -103,8 +104,7 @@ export function shardHandlers(
       );
     }
     if (reply.ok || reply.fault.code !== 'not-found') return;
-    if ((await context.ask(ledgerContract, 'jobs', 'insert', root.signed, { peer })).ok)
-      await send();
+    if ((await ledgerClient.storeJob(context, root.signed, { peer })).ok) await send();
   }
 
   return {

@@ -3,8 +3,8 @@ import { GroupCaller } from '../../../group-caller.ts';
 import type { GroupId, JobId, PeerId } from '../../../lib/ids.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
-import { trackerContract } from '../../../protocol/contracts/tracker.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import { trackerClient } from '../../../clients/tracker.ts';
 import type { Bus } from '../../../service.ts';
 import type { AntiEntropy } from '../sync/anti-entropy.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
@@ -45,7 +45,7 @@ export class GroupSync {
 
   /** Other groups that have announced `key`. */
   async announcers(key: string): Promise<GroupId[]> {
-    const found = await this.bus.ask(trackerContract, 'groups', 'lookup', { key });
+    const found = await trackerClient.findGroups(this.bus, { key });
     const groups = found.ok ? found.value.body.groups : [];
     for (const { group, contacts } of groups) this.caller.suggest(group, contacts[0]);
     return groups.map(({ group }) => group);
@@ -53,13 +53,7 @@ export class GroupSync {
 
   async #exchange(log: JobLog, group: GroupId, peer: PeerId): Promise<Outcome<void>> {
     // A cached contact may have changed groups.
-    const checking = this.bus.ask(
-      ledgerContract,
-      'representedGroups',
-      'query',
-      {},
-      { peer, timeoutMs },
-    );
+    const checking = ledgerClient.listRepresentedGroups(this.bus, {}, { peer, timeoutMs });
     const pulled = await this.#pull(log, group, peer);
     if (!pulled.ok) return pulled;
     const aliases = await checking;
@@ -92,7 +86,7 @@ export class GroupSync {
         clocks: [ours],
         over: [],
       };
-      const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', query, {
+      const reply = await ledgerClient.exchangeClocks(this.bus, query, {
         peer,
         timeoutMs,
       });

@@ -8,7 +8,7 @@ import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { countItems, intersect, subtract } from '../../../lib/collections/range-list.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { ReplyOf } from '../../../protocol/contract.ts';
 import type { DecidedSpan, ledgerContract } from '../../../protocol/contracts/ledger.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -78,7 +78,7 @@ export class BundleReader {
     const bundle = await entry.bundle;
     // The blocks service may have evicted the bundle's index meanwhile.
     if (bundle.ok && entry === cached)
-      await this.bus.ask(blocksContract, 'bundles', 'get', {
+      await blocksClient.openBundle(this.bus, {
         id: delivery.bundle,
         groups: delivery.groups,
       });
@@ -154,10 +154,8 @@ export class BundleReader {
 
   async #load(root: JobLog, delivery: Delivery): Promise<Outcome<VerifiedBundle>> {
     const { bundle: id, groups, ranges } = delivery;
-    const reply = await this.bus.ask(
-      blocksContract,
-      'bundles',
-      'get',
+    const reply = await blocksClient.openBundle(
+      this.bus,
       { id, groups },
       { timeoutMs: fetchTimeoutMs },
     );

@@ -10,7 +10,8 @@ import type { GroupId, IdentityId, JobId } from '../../../lib/ids.ts';
 import { countItems, intersect } from '../../../lib/collections/range-list.ts';
 import { encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import type { Platform } from '../../../platform.ts';
-import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
 import { reportsMax } from '../../../protocol/contracts/shards.ts';
 import { type Shard } from '../../../protocol/jobs/shard.ts';
 import type { Bus } from '../../../service.ts';
@@ -167,7 +168,7 @@ export class LocalShards {
       by: event.identity,
     }));
     for (let at = 0; at < results.length; at += objectsDroppedMax)
-      void this.bus.ask(blocksContract, 'bundles', 'delete', {
+      void blocksClient.dropBundled(this.bus, {
         results: results.slice(at, at + objectsDroppedMax),
       });
     void this.store

@@ -7,11 +7,8 @@ import type { Outcome } from '../../../lib/outcome.ts';
 import { clockExchangeEveryMs, groupPeersMax, recentJobsMax } from '../../../limits.ts';
 import { pacedEvery } from '../../../pace.ts';
 import type { Platform } from '../../../platform.ts';
-import {
-  forkNumbersMax,
-  ledgerContract,
-  type JobSelection,
-} from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import { forkNumbersMax, type JobSelection } from '../../../protocol/contracts/ledger.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isUnfinished } from '../storage/job-index.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
@@ -167,7 +164,7 @@ export class AntiEntropy {
 
   async #probe(peer: PeerId): Promise<ClocksReply | undefined> {
     const request = { jobsKnown: this.store.index.digest, window: null, clocks: [], over: [] };
-    const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
+    const reply = await ledgerClient.exchangeClocks(this.bus, request, { peer });
     return reply.ok ? reply.value.body : undefined;
   }
 
@@ -242,10 +239,8 @@ export class AntiEntropy {
     if (few && !forceTree) return this.#exchangeRange(round, rangeOfPrefix(prefix));
     if (!this.#takeRequest(round)) return false;
     const children = await this.tree.children(prefix);
-    const reply = await this.bus.ask(
-      ledgerContract,
-      'clocks',
-      'lookup',
+    const reply = await ledgerClient.compareTreeNode(
+      this.bus,
       { prefix, children },
       { peer: round.peer },
     );
@@ -277,7 +272,7 @@ export class AntiEntropy {
         over,
         ...(only && { only }),
       };
-      const reply = await this.bus.ask(ledgerContract, 'clocks', 'query', request, { peer });
+      const reply = await ledgerClient.exchangeClocks(this.bus, request, { peer });
       if (!reply.ok) return false;
       const response = reply.value.body;
       this.listener.over(response.over);
@@ -350,13 +345,7 @@ export class AntiEntropy {
    */
   async findForks(peer: PeerId, log: JobLog): Promise<void> {
     const actors = Object.fromEntries(log.actorDigests()) as Record<PeerId, string>;
-    const asked = await this.bus.ask(
-      ledgerContract,
-      'forks',
-      'query',
-      { job: log.id, actors },
-      { peer },
-    );
+    const asked = await ledgerClient.compareAuthors(this.bus, { job: log.id, actors }, { peer });
     if (!asked.ok) return;
     for (const actor of asked.value.body.actors.slice(0, forkedActorsMax)) {
       this.platform.report(
@@ -368,10 +357,8 @@ export class AntiEntropy {
       for (let from = 1; from <= highest; from += forkNumbersMax) {
         const count = Math.min(forkNumbersMax, highest - from + 1);
         const digests = log.digestsOf(actor, from, count);
-        const found = await this.bus.ask(
-          ledgerContract,
-          'forks',
-          'lookup',
+        const found = await ledgerClient.fetchForkedEvents(
+          this.bus,
           { job: log.id, actor, from, digests },
           { peer },
         );

@@ -16,8 +16,10 @@ import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { ackStoresMin, callTimeoutMs } from '../../../limits.ts';
 import type { WriteOp } from '../../../platform.ts';
-import { blocksContract, objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
-import { checkpointsPerReplyMax, queueContract } from '../../../protocol/contracts/queue.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import { checkpointsPerReplyMax, type queueContract } from '../../../protocol/contracts/queue.ts';
 import {
   checkpointSchema,
   checkpointStatement,
@@ -109,7 +111,7 @@ export class CheckpointStore {
     const acknowledgers = new Set<string>();
     return new Promise((resolve) => {
       const requests = peers.map(async ({ peer, identity }) => {
-        const reply = await this.context.ask(queueContract, 'checkpoints', 'insert', checkpoint, {
+        const reply = await queueClient.storeCheckpoint(this.context, checkpoint, {
           peer,
           timeoutMs: callTimeoutMs,
         });
@@ -202,10 +204,8 @@ export class CheckpointStore {
   ): Promise<Record<'checkpoints' | 'ends', Checkpoint[]>> {
     const replies = await Promise.all(
       this.#others().map(async ({ peer }) => {
-        const reply = await this.context.ask(
-          queueContract,
-          'checkpoints',
-          'query',
+        const reply = await queueClient.listCheckpoints(
+          this.context,
           { job, range: [...range] },
           { peer, timeoutMs: queryTimeoutMs },
         );
@@ -237,7 +237,7 @@ export class CheckpointStore {
   async queryGroupTrail(head: Checkpoint): Promise<Checkpoint[]> {
     const replies = await Promise.all(
       this.#others().map(({ peer }) =>
-        this.context.ask(queueContract, 'trails', 'query', head, {
+        queueClient.getTrail(this.context, head, {
           peer,
           timeoutMs: queryTimeoutMs,
         }),
@@ -297,7 +297,7 @@ export class CheckpointStore {
     for (const id of ids) this.#dropped.add(id);
     evictOldest(this.#dropped, learnedMax);
     for (let at = 0; at < ids.length; at += objectsDroppedMax)
-      void this.context.ask(blocksContract, 'objects', 'drop', {
+      void blocksClient.banObjects(this.context, {
         ids: ids.slice(at, at + objectsDroppedMax),
         type: checkpointType,
       });

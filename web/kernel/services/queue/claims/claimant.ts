@@ -4,7 +4,8 @@ import type { JobId, PeerId, RecordId, StoreId } from '../../../lib/ids.ts';
 import type { Outcome } from '../../../lib/outcome.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { claimRetryMsMax, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../../limits.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import type { queueContract, Claim } from '../../../protocol/contracts/queue.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RecordBody } from '../../../protocol/jobs/queue-record.ts';
@@ -331,8 +332,8 @@ export class Claimant {
   #lock(store: StoreId, record: RecordId): Promise<Outcome<LockReply>> | undefined {
     const peer = this.group.peerOf(store);
     if (peer === undefined) return undefined;
-    return this.context
-      .ask(queueContract, 'locks', 'create', { record }, { peer, timeoutMs: 1_500 })
+    return queueClient
+      .acquireLock(this.context, { record }, { peer, timeoutMs: 1_500 })
       .then((reply) => (reply.ok ? { ok: true, value: reply.value.body } : reply));
   }
 
@@ -566,7 +567,7 @@ export class Claimant {
     const peer = this.group.peerOf(store);
     // Even if this is lost, the holder drops the record once its items are decided.
     if (peer !== undefined)
-      void this.context.ask(queueContract, 'records', 'delete', { record, fence }, { peer });
+      void queueClient.deleteRecord(this.context, { record, fence }, { peer });
   }
 
   /** Renewals move `stopAt` without restarting the timer. */
@@ -617,10 +618,8 @@ export class Claimant {
   ): Promise<void> {
     const requests = claims.map((claim) => ({ claim, fence: claim.fences.get(store)! }));
     const locks = requests.map(({ claim, fence }) => ({ record: claim.entry.id, fence }));
-    const reply = await this.context.ask(
-      queueContract,
-      'locks',
-      'update',
+    const reply = await queueClient.renewLocks(
+      this.context,
       { locks },
       { peer, timeoutMs: leaseRenewEveryMs },
     );

@@ -3,7 +3,8 @@
 import type { JobId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { FaultError, failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { callTimeoutMs } from '../../../limits.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import type { queueContract } from '../../../protocol/contracts/queue.ts';
 import {
   recordsPerMessageMax,
   recordSaltBytes,
@@ -166,7 +167,7 @@ export class RecordAppender {
     if (peer === undefined) return failure('unreachable', 'A chosen holder has left the group.');
     let outcome: Outcome<void> = success(undefined);
     for (const labels of messages) {
-      const reply = await this.context.ask(queueContract, 'records', 'insert', labels, {
+      const reply = await queueClient.announceParts(this.context, labels, {
         peer,
         timeoutMs: callTimeoutMs,
       });

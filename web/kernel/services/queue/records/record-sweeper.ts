@@ -2,7 +2,8 @@
 // job has ended or is unknown, or whose holders are lost.
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
-import { isDormant, ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import { isDormant } from '../../../protocol/contracts/ledger.ts';
 import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { QueuedRecord } from './record-index.ts';
@@ -80,7 +81,7 @@ export class RecordSweeper {
     // checkpoints.
     for (const job of jobs.values())
       if (job.partial && isDormant(job) && checkpoints.has(job.id))
-        void context.ask(ledgerContract, 'finds', 'lookup', { job: job.id });
+        void ledgerClient.findJob(context, { job: job.id });
     // Soon after the start, a job may be unknown only because it is still in flight.
     if (now - this.#startedAt >= unknownJobMs) await checkpoints.sweep();
     for (const job of records.jobs()) {
@@ -135,7 +136,7 @@ export class RecordSweeper {
     let from = entries[0]!.record.range[0];
     const undecided: Range[] = [];
     while (from < end) {
-      const reply = await context.ask(ledgerContract, 'decisions', 'lookup', {
+      const reply = await ledgerClient.listUndecided(context, {
         job,
         from,
         end,

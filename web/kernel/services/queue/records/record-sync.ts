@@ -3,7 +3,8 @@
 import type { PeerId, RecordId } from '../../../lib/ids.ts';
 import { callTimeoutMs } from '../../../limits.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import type { queueContract } from '../../../protocol/contracts/queue.ts';
 import type { ServiceContext } from '../../../service.ts';
 import type { RecordAppender } from './appender.ts';
 import type { QueuedRecord } from './record-index.ts';
@@ -78,10 +79,8 @@ export class RecordSync {
 
   async #pullFrom({ peer, identity }: Member): Promise<boolean> {
     const fetchPage = (after: RecordId | null) =>
-      this.context.ask(
-        queueContract,
-        'records',
-        'lookup',
+      queueClient.pullLabels(
+        this.context,
         { after, max: recordsPerPageMax },
         { peer, timeoutMs: callTimeoutMs },
       );

@@ -11,11 +11,13 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId, PeerId, RecordId } from '../../../lib/ids.ts';
 import { objectsOf } from '../../../protocol/checkpoints/checkpoint.ts';
-import { executorContract, type Running } from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
+import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import { schedulerClient } from '../../../clients/scheduler.ts';
 import {
-  schedulerContract,
+  type schedulerContract,
   statusRunsMax,
   type RunningItem,
 } from '../../../protocol/contracts/scheduler.ts';
@@ -163,10 +165,8 @@ export class ItemMigrator {
    */
   async prefetch(job: JobId, item: number, from: IdentityId): Promise<boolean> {
     if (!this.host.isFreeFor(job)) return false;
-    const found = await this.context.ask(
-      queueContract,
-      'checkpoints',
-      'lookup',
+    const found = await queueClient.findCheckpoints(
+      this.context,
       { job, range: [item, item + 1] },
       { timeoutMs: 60_000 },
     );
@@ -175,10 +175,8 @@ export class ItemMigrator {
       : undefined;
     if (latest === undefined) return false;
     return (
-      await this.context.ask(
-        executorContract,
-        'states',
-        'create',
+      await executorClient.prefetchState(
+        this.context,
         { job, objects: objectsOf(latest) },
         { timeoutMs: fetchMsMax },
       )
@@ -213,10 +211,8 @@ export class ItemMigrator {
       .members()
       .map(async ({ peer, status }): Promise<MigrationTarget[]> => {
         if (peer === this.context.self.peer || status !== 'alive') return [];
-        const reply = await this.context.ask(
-          schedulerContract,
-          'moves',
-          'lookup',
+        const reply = await schedulerClient.proposeMove(
+          this.context,
           { job },
           { peer, timeoutMs: lookupTimeoutMs },
         );
@@ -232,10 +228,8 @@ export class ItemMigrator {
     for (let round = 1, before = Infinity; ; round++) {
       const bytes = await saver.saveNow();
       if (bytes === undefined) return false;
-      const reply = await this.context.ask(
-        schedulerContract,
-        'moves',
-        'update',
+      const reply = await schedulerClient.prepareMove(
+        this.context,
         { job, item },
         { peer, timeoutMs: fetchMsMax },
       );

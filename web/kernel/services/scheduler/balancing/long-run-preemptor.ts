@@ -1,7 +1,7 @@
 // Makes long runs yield to a submitter who has waited for a minute (core-shares.ts decides which).
 import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -101,7 +101,7 @@ export class LongRunPreemptor {
   }
 
   async #recordsOf(job: JobId) {
-    const reply = await this.context.ask(queueContract, 'records', 'query', { job });
+    const reply = await queueClient.listRecords(this.context, { job });
     return reply.ok ? reply.value.body.records : [];
   }
 

@@ -7,8 +7,8 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../lib/ids.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { longRunMsMin } from '../../../limits.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { executorClient } from '../../../clients/executor.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { medianRttMs } from '../../../protocol/median-rtt.ts';
@@ -184,7 +184,7 @@ export class WorkShedder {
   /** Returns the first item that has got a new part, if any has. */
   async #split(part: ClaimedPart, keep: number, partCount: number): Promise<number | undefined> {
     const ranges = part.items.map(({ range }) => range);
-    const reply = await this.context.ask(executorContract, 'runs', 'update', {
+    const reply = await executorClient.truncateRun(this.context, {
       record: part.record,
       end: endAfter(ranges, keep),
     });
@@ -198,10 +198,8 @@ export class WorkShedder {
   /** Appends parts for these items. Returns false unless all were appended. */
   async append(job: JobId, items: readonly RoundRange[], count: number): Promise<boolean> {
     for (const [round, ranges] of splitIntoParts(items, count)) {
-      const reply = await this.context.ask(
-        queueContract,
-        'records',
-        'create',
+      const reply = await queueClient.appendParts(
+        this.context,
         { job, round, ranges },
         { timeoutMs: 15_000 },
       );

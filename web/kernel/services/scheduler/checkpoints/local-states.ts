@@ -9,8 +9,8 @@ import {
   type Checkpoint,
   type CheckpointPosition,
 } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -65,16 +65,15 @@ export class LocalStates {
     }
     if (ids.length === chunks.length) {
       const checkpoint = { ...position, ...chainOf(ids) };
-      if ((await context.ask(queueContract, 'localCheckpoints', 'replace', checkpoint)).ok)
-        return true;
+      if ((await queueClient.setLocalCheckpoint(context, checkpoint)).ok) return true;
     }
-    await context.ask(blocksContract, 'objects', 'drop', { ids });
+    await blocksClient.banObjects(context, { ids });
     return false;
   }
 
   /** The local checkpoints of these items, without those whose states have been evicted. */
   async find(job: JobId, range: Range): Promise<{ checkpoint: Checkpoint; bytes: number }[]> {
-    const reply = await this.context.ask(queueContract, 'localCheckpoints', 'query', {
+    const reply = await queueClient.listLocalCheckpoints(this.context, {
       job,
       range: [...range],
     });
@@ -90,8 +89,8 @@ export class LocalStates {
     let bytes = 0;
     for (const id of objectsOf(checkpoint)) {
       // Unlike a read, this does not search the network for what is missing here.
-      if (!(await this.context.ask(blocksContract, 'seeds', 'get', { id })).ok) return undefined;
-      const found = await this.context.ask(blocksContract, 'objects', 'get', { id });
+      if (!(await blocksClient.pollSeeding(this.context, { id })).ok) return undefined;
+      const found = await blocksClient.getManifest(this.context, { id });
       if (!found.ok) return undefined;
       bytes += found.value.body.manifest.size;
     }

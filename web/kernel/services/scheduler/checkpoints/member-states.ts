@@ -4,7 +4,8 @@ import type { PeerId } from '../../../lib/ids.ts';
 import { checkpointStatement, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { schedulerClient } from '../../../clients/scheduler.ts';
+import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
 
 const timeoutMs = 2_000;
@@ -41,7 +42,7 @@ export class MemberStates {
     if (attemptsLeft === 0) return [];
     this.#attemptsLeft.set(peer, 0);
     const options = { peer, timeoutMs };
-    const reply = await context.ask(schedulerContract, 'states', 'query', { job, range }, options);
+    const reply = await schedulerClient.listLocalStates(context, { job, range }, options);
     if (!reply.ok) this.#attemptsLeft.set(peer, attemptsLeft - 1);
     const found = [];
     for (const checkpoint of reply.ok ? reply.value.body.checkpoints : []) {

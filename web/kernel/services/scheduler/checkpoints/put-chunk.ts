@@ -1,7 +1,7 @@
 // Stores one chunk of an item's state as an object.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { putSegmentsInFlightMax, segmentBytes } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { JobTag } from '../../../protocol/objects/release.ts';
 import type { Bus } from '../../../service.ts';
@@ -26,10 +26,10 @@ export async function putChunk(
   if (chunk.length <= segmentBytes && !settings.staged) {
     const request = { ...settings, segments: [0] };
     const options = { buffers: [chunk], timeoutMs };
-    const stored = await bus.ask(blocksContract, 'objects', 'insert', request, options);
+    const stored = await blocksClient.putObject(bus, request, options);
     return stored.ok ? stored.value.body : undefined;
   }
-  const begun = await bus.ask(blocksContract, 'puts', 'create', settings);
+  const begun = await blocksClient.beginPut(bus, settings);
   if (!begun.ok) return undefined;
   const { put } = begun.value.body;
   let next = 0;
@@ -37,7 +37,7 @@ export async function putChunk(
     while (next < chunk.length) {
       const segment = chunk.subarray(next, (next += segmentBytes));
       const options = { buffers: [segment], timeoutMs };
-      const added = await bus.ask(blocksContract, 'puts', 'insert', { put, data: 0 }, options);
+      const added = await blocksClient.addSegment(bus, { put, data: 0 }, options);
       if (!added.ok) return false;
       onSent?.(segment.length);
     }
@@ -45,9 +45,9 @@ export async function putChunk(
   };
   const sent = await Promise.all(Array.from({ length: putSegmentsInFlightMax }, send));
   const stored = sent.every(Boolean)
-    ? await bus.ask(blocksContract, 'puts', 'submit', { put }, { timeoutMs })
+    ? await blocksClient.finishPut(bus, { put }, { timeoutMs })
     : undefined;
   if (stored?.ok === true) return stored.value.body;
-  await bus.ask(blocksContract, 'puts', 'delete', { put });
+  await blocksClient.abortPut(bus, { put });
   return undefined;
 }

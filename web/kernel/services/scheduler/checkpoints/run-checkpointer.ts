@@ -7,11 +7,8 @@
 // The page holds the final state, so the sandbox is destroyed before the transfer.
 import type { PeerId } from '../../../lib/ids.ts';
 import type { Checkpoint, CheckpointPosition } from '../../../protocol/checkpoints/checkpoint.ts';
-import {
-  executorContract,
-  type Running,
-  type SavedState,
-} from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
+import type { Running, SavedState } from '../../../protocol/contracts/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
@@ -211,7 +208,7 @@ export class RunCheckpointer {
   async #takeState(how?: { standalone: true }): Promise<ItemState | undefined> {
     const request = { record: this.deps.claim.record, ...how };
     const options = { timeoutMs: snapshotMsMax };
-    const reply = await this.bus.ask(executorContract, 'states', 'get', request, options);
+    const reply = await executorClient.getItemState(this.bus, request, options);
     if (!reply.ok && reply.fault.code === 'not-found') this.stop();
     return reply.ok ? this.#stateOf(reply.value.body.saved, reply.value.buffers) : undefined;
   }

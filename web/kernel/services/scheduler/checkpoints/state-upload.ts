@@ -9,9 +9,9 @@ import {
   type Checkpoint,
   type CheckpointPosition,
 } from '../../../protocol/checkpoints/checkpoint.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
 import type { SavedState } from '../../../protocol/contracts/executor.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { jobTagOf } from '../../../protocol/objects/release.ts';
 import type { Bus } from '../../../service.ts';
@@ -68,7 +68,7 @@ export class StateUpload {
     const objects = await this.#objectsOf(state);
     if (objects === undefined) return false;
     const checkpoint = { ...position, ...chainOf(objects) };
-    const reply = await this.bus.ask(queueContract, 'checkpoints', 'create', checkpoint);
+    const reply = await queueClient.recordCheckpoint(this.bus, checkpoint);
     if (!reply.ok && reply.fault.code === 'conflict') {
       this.#stored.clear();
       this.#inherits = false;
@@ -122,7 +122,7 @@ export class StateUpload {
 
   /** Whether others could still read the object without this tab. */
   async #isHeld(id: ObjectId): Promise<boolean> {
-    const health = await this.bus.ask(blocksContract, 'objects', 'lookup', { id });
+    const health = await blocksClient.getHealth(this.bus, { id });
     return health.ok && health.value.body.copies > 0;
   }
 }

@@ -14,9 +14,9 @@ import {
   segmentBytes,
   slowTransferMsMax,
 } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import { durabilityContract } from '../../../protocol/contracts/durability.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { durabilityClient } from '../../../clients/durability.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
@@ -154,13 +154,7 @@ export class Committer {
   /** Creates an event, and returns its id once enough members hold it. Undefined on failure. */
   async announce(job: JobId, body: EventBody, at?: number): Promise<EventId | undefined> {
     const done = await this.#withRetries(() =>
-      this.context.ask(
-        ledgerContract,
-        'events',
-        'create',
-        { job, body, at },
-        { timeoutMs: 15_000 },
-      ),
+      ledgerClient.createEvent(this.context, { job, body, at }, { timeoutMs: 15_000 }),
     );
     return done?.body.event;
   }
@@ -213,7 +207,7 @@ export class Committer {
     };
     const timeoutMs = storeTimeoutMs + run.bytes.length / storeBytesPerMs;
     const stored = await this.#withRetries(async () => {
-      const reply = await this.context.ask(blocksContract, 'objects', 'insert', request, {
+      const reply = await blocksClient.putObject(this.context, request, {
         buffers,
         timeoutMs,
       });
@@ -223,10 +217,8 @@ export class Committer {
     if (!stored.ok) return 'full';
     const { id, copies } = stored.value.body;
     if (copies > 1) return id;
-    const status = await this.context.ask(
-      durabilityContract,
-      'copies',
-      'create',
+    const status = await durabilityClient.ensureCopies(
+      this.context,
       {
         kind: 'result',
         id,

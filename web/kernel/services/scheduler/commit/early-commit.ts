@@ -3,7 +3,7 @@
 // This happens once per tab.
 import type { RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
 import type { ResultBlobs } from './part-commit.ts';
@@ -42,7 +42,7 @@ export class EarlyCommit {
     const poll = async (): Promise<void> => {
       if (this.#isDisabled || this.#isPolling) return;
       this.#isPolling = true;
-      const reply = await this.bus.ask(executorContract, 'finished', 'delete', { record });
+      const reply = await executorClient.takeFinishedResults(this.bus, { record });
       this.#isPolling = false;
       if (!reply.ok) return;
       const { blobs } = reply.value.body;

@@ -3,7 +3,7 @@ import { assert } from '../../../lib/assert.ts';
 import { intersect } from '../../../lib/collections/range-list.ts';
 import type { JobId, RecordId } from '../../../lib/ids.ts';
 import type { Clock } from '../../../platform.ts';
-import { executorContract } from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { Bus } from '../../../service.ts';
 import type { ClaimedPart, StopCause } from './claimed-part.ts';
@@ -67,7 +67,7 @@ export class ClaimedParts {
       .filter((part) => part.stop(cause, this.clock.now()))
       .map(({ record }) => record);
     for (let at = 0; at < records.length; at += recordsPerRequestMax)
-      void this.bus.ask(executorContract, 'runs', 'delete', {
+      void executorClient.stopRuns(this.bus, {
         records: records.slice(at, at + recordsPerRequestMax),
       });
   }

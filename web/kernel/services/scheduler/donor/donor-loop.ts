@@ -5,7 +5,8 @@ import { pacedEvery } from '../../../pace.ts';
 import type { Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract, type Claim } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { ResourceState } from '../../../protocol/contracts/resources.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
@@ -355,13 +356,7 @@ export class DonorLoop {
     const jobs = preference.map(({ id }) => id);
     const delayMsMin = isBusy && this.#shedder.isBlocked ? blockedClaimDelayMs : 0;
     const delaysMs = jobs.map((id) => Math.max(delayMsMin, this.advice.claimDelayMs(id, isBusy)));
-    const reply = await this.context.ask(
-      queueContract,
-      'claims',
-      'create',
-      { jobs, delaysMs },
-      { timeoutMs: 30_000 },
-    );
+    const reply = await queueClient.claim(this.context, { jobs, delaysMs }, { timeoutMs: 30_000 });
     const claim = reply.ok ? reply.value.body.claim : null;
     this.#waiting = reply.ok ? reply.value.body.waiting : 0;
     if (claim === null) {
@@ -413,7 +408,7 @@ export class DonorLoop {
     const { how, avoidMs } = claimEndingOf(outcome);
     if (how === 'done') this.#deferral.delete(claim.record);
     const successor = this.migrator.takeTarget(claim.record);
-    void this.context.ask(queueContract, 'claims', 'delete', {
+    void queueClient.endClaim(this.context, {
       record: claim.record,
       how,
       avoidMs,

@@ -1,10 +1,6 @@
 // Looks up which items of a claimed part are still undecided in the local ledger.
-import {
-  ledgerContract,
-  type DonorTally,
-  type LongItem,
-  type LookupScope,
-} from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import type { DonorTally, LongItem, LookupScope } from '../../../protocol/contracts/ledger.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { Bus } from '../../../service.ts';
@@ -28,7 +24,7 @@ export async function lookUpUndecided(
   { job, range }: Claim,
   scope: LookupScope = 'runnable',
 ): Promise<UndecidedItems | undefined> {
-  const reply = await bus.ask(ledgerContract, 'decisions', 'lookup', {
+  const reply = await ledgerClient.listUndecided(bus, {
     job,
     from: range[0],
     end: range[1],

@@ -5,7 +5,8 @@
 import { isShardable } from '../../../formats/job-rules.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import type { JobId } from '../../../lib/ids.ts';
-import { executorContract, type RunOutcome } from '../../../protocol/contracts/executor.ts';
+import { executorClient } from '../../../clients/executor.ts';
+import type { RunOutcome } from '../../../protocol/contracts/executor.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -109,10 +110,8 @@ export class PartRunner {
       : this.#earlyCommit.follow(claim.record, (blobs, buffers) =>
           partCommit.commitBlobs(blobs, buffers),
         );
-    const reply = await this.context.ask(
-      executorContract,
-      'runs',
-      'submit',
+    const reply = await executorClient.run(
+      this.context,
       { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
       { timeoutMs: runTimeoutMs },
     );
@@ -194,7 +193,7 @@ export class PartRunner {
     const { record } = part;
     active.flushedAtMs = part.ranMs(this.context.scope.now());
     active.flushed = active.flushed.then(async () => {
-      const reply = await this.context.ask(executorContract, 'finished', 'delete', { record });
+      const reply = await executorClient.takeFinishedResults(this.context, { record });
       if (!reply.ok || reply.value.body.blobs.length === 0) return;
       await this.deps.supervisor.waitForAdoption(part);
       await active.commit.commitBlobs(reply.value.body.blobs, reply.value.buffers);

@@ -4,11 +4,8 @@
 import { hull, intersect } from '../../../lib/collections/range-list.ts';
 import type { RecordId } from '../../../lib/ids.ts';
 import { longRunMsMin } from '../../../limits.ts';
-import {
-  announcedRunsMax,
-  queueContract,
-  type AnnouncedRun,
-} from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
+import { announcedRunsMax, type AnnouncedRun } from '../../../protocol/contracts/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints, isVoted } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -127,7 +124,7 @@ export class RunSupervisor {
     const item = 'run' in state ? state.run.item : undefined;
     const mayMove = hasCheckpoints(job.manifest) && !isVoted(job.manifest);
     if (item === undefined || !mayMove || !this.#runs.get(part)?.isContested) return false;
-    const reply = await this.context.ask(queueContract, 'checkpoints', 'query', {
+    const reply = await queueClient.listCheckpoints(this.context, {
       job: job.id,
       range: [item, item + 1],
     });
@@ -155,8 +152,7 @@ export class RunSupervisor {
       if (status === 'orphaned' && needsLease) orphans.push(run);
     }
     const [announced, published] = [JSON.stringify(runs), JSON.stringify(orphans)];
-    if (announced !== this.#announced)
-      void this.context.ask(queueContract, 'runs', 'replace', { runs });
+    if (announced !== this.#announced) void queueClient.announceRuns(this.context, { runs });
     if (published !== this.#published) this.context.publish('orphans', { runs: orphans });
     [this.#announced, this.#published] = [announced, published];
   }

@@ -4,7 +4,7 @@
 import type { JobId } from '../../../lib/ids.ts';
 import { itemAttemptsMax } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
-import { ledgerContract } from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
 import type { Bus } from '../../../service.ts';
 import type { Committer } from '../commit/committer.ts';
 import type { JobBackoff } from './job-backoff.ts';
@@ -50,7 +50,7 @@ export class UnloadableReporter {
   }
 
   async #someDecided(job: JobId): Promise<boolean> {
-    const reply = await this.bus.ask(ledgerContract, 'decisions', 'query', {
+    const reply = await ledgerClient.listDecided(this.bus, {
       job,
       from: 0,
       max: 1,

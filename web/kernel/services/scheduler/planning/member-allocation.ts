@@ -3,7 +3,8 @@
 // and the locks decide in any case.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId, PeerId } from '../../../lib/ids.ts';
-import { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
+import { schedulerClient } from '../../../clients/scheduler.ts';
+import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { ServiceContext } from '../../../service.ts';
 
@@ -125,16 +126,14 @@ export class Allocator {
       for (const [job] of batch) allocations.delete(job);
       if (allocations.size === 0) this.#unsent.delete(peer);
       const jobs = batch.map(([job, allocated]) => ({ job, allocated }));
-      void this.context
-        .ask(schedulerContract, 'allocations', 'update', { jobs }, { peer })
-        .then((reply) => {
-          // Failed updates are resent with the next change in the group, unless newer ones are
-          // queued by then.
-          if (reply.ok) this.#onDeclined(peer, reply.value.body.declined);
-          else
-            for (const [job, allocated] of batch)
-              if (this.#unsent.get(peer)?.has(job) !== true) this.#enqueue(peer, job, allocated);
-        });
+      void schedulerClient.allocate(this.context, { jobs }, { peer }).then((reply) => {
+        // Failed updates are resent with the next change in the group, unless newer ones are
+        // queued by then.
+        if (reply.ok) this.#onDeclined(peer, reply.value.body.declined);
+        else
+          for (const [job, allocated] of batch)
+            if (this.#unsent.get(peer)?.has(job) !== true) this.#enqueue(peer, job, allocated);
+      });
     }
   }
 }

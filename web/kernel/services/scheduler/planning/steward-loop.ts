@@ -6,9 +6,10 @@ import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { shardPartTargetMs, stewardDelayMs } from '../../../limits.ts';
 import type { GroupsView } from '../../../protocol/contracts/groups.ts';
-import { isDormant, ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import { isDormant, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
-import { queueContract } from '../../../protocol/contracts/queue.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -149,9 +150,9 @@ export class Stewardship {
    */
   async submit(job: JobId): Promise<number> {
     if (!this.#jobs.has(job)) {
-      const summary = unwrap(
-        await this.context.ask(ledgerContract, 'jobs', 'query', { job }),
-      ).body.jobs.find(({ id }) => id === job);
+      const summary = unwrap(await ledgerClient.listJobs(this.context, { job })).body.jobs.find(
+        ({ id }) => id === job,
+      );
       if (summary === undefined)
         throw new FaultError('not-found', 'The job was not found in this tab.');
       this.#jobs.set(job, summary);
@@ -295,14 +296,14 @@ export class Stewardship {
 
   async #plan(job: JobId, stewarded: StewardedJob) {
     const summary = this.#jobs.get(job)!;
-    const decisions = await this.context.ask(ledgerContract, 'decisions', 'lookup', {
+    const decisions = await ledgerClient.listUndecided(this.context, {
       job,
       from: 0,
       max: lookupMax,
       scope: 'queueable',
     });
     if (!decisions.ok) return decisions;
-    const records = await this.context.ask(queueContract, 'records', 'query', { job });
+    const records = await queueClient.listRecords(this.context, { job });
     if (!records.ok) return records;
     const { undecided, partItemsMin = 1 } = decisions.value.body;
     if (stewarded.recent.length === 0 && summary.committed > 0 && undecided.length > 0) {
@@ -354,13 +355,7 @@ export class Stewardship {
     if (!this.#isStranded(this.#jobs.get(job)!)) return;
     const body = { kind: 'setting' as const, version: 1, home: this.context.self.group() };
     unwrap(
-      await this.context.ask(
-        ledgerContract,
-        'events',
-        'create',
-        { job, body },
-        { timeoutMs: appendTimeoutMs },
-      ),
+      await ledgerClient.createEvent(this.context, { job, body }, { timeoutMs: appendTimeoutMs }),
     );
   }
 
@@ -372,7 +367,7 @@ export class Stewardship {
     if (manifest.open !== true || undecided.length === 0)
       return success([{ batch: null, first: 0, input: manifest.input }]);
     const [from, end] = [undecided[0]!.range[0], undecided.at(-1)!.range[1]];
-    const reply = await this.context.ask(ledgerContract, 'batches', 'query', {
+    const reply = await ledgerClient.listBatches(this.context, {
       job: id,
       from,
       end,
@@ -383,10 +378,8 @@ export class Stewardship {
   async #append(job: JobId, plan: readonly PlannedAppend[]): Promise<void> {
     for (const { round, ranges } of plan) {
       unwrap(
-        await this.context.ask(
-          queueContract,
-          'records',
-          'create',
+        await queueClient.appendParts(
+          this.context,
           { job, round, ranges: ranges.map(([first, end]): [number, number] => [first, end]) },
           { timeoutMs: appendTimeoutMs },
         ),
@@ -408,7 +401,7 @@ export class Stewardship {
    * Adds how long the decided items from `from` on took. All spans of one event count as one part.
    */
   async #measure(job: JobId, from: number, max: number): Promise<void> {
-    const reply = await this.context.ask(ledgerContract, 'decisions', 'query', {
+    const reply = await ledgerClient.listDecided(this.context, {
       job,
       from,
       max,

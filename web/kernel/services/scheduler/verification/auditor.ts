@@ -11,12 +11,9 @@ import { decodeResultBlob } from '../../../formats/result-blob-codec.ts';
 import type { ResultBlob } from '../../../lib/jobs/result-blob.ts';
 import { roundValues } from '../../../lib/verification/rounded-values.ts';
 import { slowTransferMsMax } from '../../../limits.ts';
-import { blocksContract } from '../../../protocol/contracts/blocks.ts';
-import {
-  ledgerContract,
-  type DecidedSpan,
-  type JobSummary,
-} from '../../../protocol/contracts/ledger.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import type { DecidedSpan, JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -104,16 +101,14 @@ export class Auditor {
 
   async #draw(id: JobId): Promise<AuditProgress | undefined> {
     // The published summary may predate this tab's last verdict.
-    const job = unwrap(await this.context.ask(ledgerContract, 'jobs', 'query', {})).body.jobs.find(
+    const job = unwrap(await ledgerClient.listJobs(this.context)).body.jobs.find(
       (one) => one.id === id,
     );
     if (job === undefined || !isDue(job)) return undefined;
     const pending: DecidedSpan[] = [];
     for (let from = 0; from < job.items;) {
       const request = { job: id, from, max: spansPerQuery, view: 'root' as const };
-      const { spans } = unwrap(
-        await this.context.ask(ledgerContract, 'decisions', 'query', request),
-      ).body;
+      const { spans } = unwrap(await ledgerClient.listDecided(this.context, request)).body;
       pending.push(...spans.filter(({ accepted }) => !accepted));
       from = spans.length < spansPerQuery ? Infinity : spans.at(-1)!.range[1];
     }
@@ -269,7 +264,7 @@ export class Auditor {
   ): Promise<DecidedSpan[] | undefined> {
     if (span.shard === undefined) return [span];
     const request = { job, event: span.event, ranges: [[first, end] as [number, number]] };
-    const reply = await this.context.ask(ledgerContract, 'deliveries', 'get', request, {
+    const reply = await ledgerClient.readDelivery(this.context, request, {
       timeoutMs: slowTransferMsMax,
     });
     return reply.ok ? reply.value.body.spans : undefined;
@@ -277,15 +272,13 @@ export class Auditor {
 
   async #fetch({ manifest }: JobSummary, object: ObjectId): Promise<Uint8Array | undefined> {
     const options = { timeoutMs: slowTransferMsMax };
-    const found = await this.context.ask(blocksContract, 'objects', 'get', { id: object }, options);
+    const found = await blocksClient.getManifest(this.context, { id: object }, options);
     if (!found.ok || found.value.body.manifest.size > resultBlobBytesMaxOf(manifest))
       return undefined;
     const parts: Uint8Array[] = [];
     for (const segment of found.value.body.manifest.segments.keys()) {
-      const reply = await this.context.ask(
-        blocksContract,
-        'segments',
-        'get',
+      const reply = await blocksClient.readSegment(
+        this.context,
         { object, segment, pin: true },
         options,
       );

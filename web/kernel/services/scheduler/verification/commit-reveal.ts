@@ -5,7 +5,8 @@ import type { EventId, JobId, RecordId } from '../../../lib/ids.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { wasStopped } from '../../../lib/jobs/terminal-states.ts';
 import { sealedAheadBytesMax, sealedAheadMax } from '../../../limits.ts';
-import { ledgerContract, type JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { ledgerClient } from '../../../clients/ledger.ts';
+import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import { sealSaltBytes, sealsNamedMax } from '../../../protocol/jobs/ledger-event.ts';
 import { quorumOf, sealedHashOf, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
@@ -80,7 +81,7 @@ export class CommitReveal {
     }
     for (const answer of results) {
       const at = { range: [...answer.range] as [number, number], round: answer.round };
-      const reputation = await this.context.ask(ledgerContract, 'reputations', 'get', {
+      const reputation = await ledgerClient.getReputation(this.context, {
         job,
         identity: self.identity,
         at,
@@ -170,7 +171,7 @@ export class CommitReveal {
     { batch }: FinishedRun,
     { range, round }: PlannedResult,
   ): Promise<{ votes: PartVotes | null; decided: boolean }> {
-    const reply = await this.context.ask(ledgerContract, 'votes', 'get', {
+    const reply = await ledgerClient.getVotes(this.context, {
       job,
       ...(batch !== null && { batch }),
       range: [...range],

@@ -1,0 +1,17 @@
+// The requests of the executor service, by name. Its contract describes each.
+import { executorContract } from '../protocol/contracts/executor.ts';
+import { createClient } from './create-client.ts';
+
+export const executorClient = createClient(executorContract, {
+  run: ['runs', 'submit'],
+  listRuns: ['runs', 'query'],
+  truncateRun: ['runs', 'update'],
+  stopRuns: ['runs', 'delete'],
+  leaseCore: ['cores', 'create'],
+  releaseCore: ['cores', 'delete'],
+  takeFinishedResults: ['finished', 'delete'],
+  getItemState: ['states', 'get'],
+  prefetchState: ['states', 'create'],
+  evaluate: ['evaluations', 'submit'],
+  runTrial: ['trials', 'submit'],
+});

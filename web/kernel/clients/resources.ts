@@ -1,0 +1,11 @@
+// The requests of the resources service, by name. Its contract describes each.
+import { resourcesContract } from '../protocol/contracts/resources.ts';
+import { createClient } from './create-client.ts';
+
+export const resourcesClient = createClient(resourcesContract, {
+  getState: ['state', 'get'],
+  setLimits: ['limits', 'update'],
+  pause: ['pause', 'replace'],
+  computeAnyway: ['anyway', 'replace'],
+  setConsent: ['consent', 'replace'],
+});
