@@ -87,7 +87,7 @@ function MissingJob({ id, message }: { id: string; message: string }) {
         >
           <p className="mute sm">
             {isId && denied === undefined
-              ? `If the job’s holders are offline, it returns when they do. ${otherNetworkHint(network)} `
+              ? `Unless it was removed, a job returns when its holders do. ${otherNetworkHint(network)} `
               : ''}
             <Link to="/jobs">See your jobs.</Link>
           </p>

@@ -3,6 +3,7 @@ import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { countItems } from '../../kernel/lib/collections/range-list.ts';
 import { decodeForPython } from '../../values/decode-value.ts';
 import type { DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
+import { isEvictable } from '../../kernel/protocol/objects/release.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import { throwIfFailedEmpty } from '../results/collect.ts';
 import { recomputeInvalid } from '../results/invalid-results.ts';
@@ -116,7 +117,9 @@ export class JobOutput {
     await throwIfRemoved(this.host.bus(), this.job.summary!, missing, wallMs, () =>
       this.#lost.areGone(unreadable),
     );
-    this.job.report('areResultsOffline', unreadable.length > 0);
+    // The holders of an evictable job may be online, and have dropped it.
+    const mayBeEvicted = isEvictable(this.job.summary!.release, wallMs);
+    this.job.report('areResultsOffline', unreadable.length > 0 && !mayBeEvicted);
     return this.#lost.recompute(this.job.summary!, unreadable);
   }
 }
