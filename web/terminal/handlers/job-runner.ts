@@ -217,6 +217,10 @@ class JobRunner {
           ? exitCode
           : exitCodes.failed;
       } catch (error) {
+        if (isWaitingFor(job, 'no-storage') && !job.open && !this.net.embedded)
+          this.#report(
+            `The job continues once there is room. Collect it with ${this.#resultsCommand(job)}.`,
+          );
         if (!(error instanceof OutputError) || this.context.signal.aborted || this.net.embedded)
           throw error;
         return this.#handleOutputError(job, error, feeding);
