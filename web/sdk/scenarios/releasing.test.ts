@@ -187,7 +187,10 @@ test('a received job outlasts a reload of its holders, and once evicted says so'
         bus.ask(blocksContract, 'jobs', 'delete', { job: { owner: by, nonce: subject } }),
       );
   const removed = error('not-found', 'when room is needed');
-  await expect(net.settle(stale.values(), 30_000)).rejects.toMatchObject(removed);
+  const failure = stale.values().catch((cause: unknown) => cause);
+  await net.clock.advance(8_000);
+  expect(stale.reason).not.toContain('back online');
+  expect(await net.settle(failure, 30_000)).toMatchObject(removed);
   await expect(net.settle(stale.retry([0]))).rejects.toMatchObject(removed);
 });
 
@@ -240,4 +243,25 @@ test('a program reads what had finished when it cancelled, and then only the cod
   const { lull: reader } = await net.join('reader', false);
   const source = await net.settle(reader.find(job.id).then((found) => found.source()));
   expect(source.code).toBe('export default (n) => n');
+});
+
+test('a script that cancels and exits while its donors reload still ends its job', async () => {
+  const net = await TestNetwork.open('exit', { groups: 0, script: tripleIn(10) });
+  const script = await net.join('script', false, {
+    storage: () => memoryStorage(seededRandom('script')),
+  });
+  const donor = await net.join('donor', true);
+  await net.clock.advance(5_000);
+  const job = await net.map(2, { open: true });
+  await net.eventually(() => job.progress.committed === 2);
+  await net.kill([donor]);
+  let hasExited = false;
+  const cancelling = job.cancel().then(() => (hasExited = true));
+  await net.clock.advance(10_000);
+  expect(hasExited).toBe(false);
+  const { lull } = await net.join('donor', true);
+  await net.settle(cancelling);
+  await net.kill([script]);
+  await net.clock.advance(1_000);
+  expect((await net.settle(lull.find(job.id))).state).toBe('cancelled');
 });

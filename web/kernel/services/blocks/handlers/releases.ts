@@ -6,7 +6,7 @@ import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 export function createReleaseHandlers(
   components: BlocksComponents,
 ): Pick<BlocksHandlers, 'releases' | 'tombstones' | 'jobs' | 'inventory'> {
-  const { self, state, locations, releases, releaseSync, reclaimer, inventory } = components;
+  const { self, state, locations, releases, releaseSync, own, reclaimer, inventory } = components;
   const { table } = releases;
   return {
     releases: {
@@ -16,7 +16,10 @@ export function createReleaseHandlers(
         if (change.evictableAt === null && change.job !== undefined)
           await releaseSync.fetch(change.job);
         const { signed, applied } = await releases.issue(change);
-        const [acknowledged] = await Promise.all([releaseSync.push(signed), applied]);
+        // A tab without a store may exit next, and its last release would be lost with it.
+        const mayBeLost = (change.state ?? 'kept') !== 'kept' && own.store() === null;
+        const sending = mayBeLost ? releaseSync.deliver(signed) : releaseSync.push(signed);
+        const [acknowledged] = await Promise.all([sending, applied]);
         return { acknowledged };
       },
       query: async () => {

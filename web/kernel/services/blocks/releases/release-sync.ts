@@ -19,9 +19,14 @@ import {
 } from '../../../protocol/contracts/blocks-releases.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { groupsContract } from '../../../protocol/contracts/groups.ts';
-import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
+import {
+  membershipContract,
+  storesForOthers,
+  type Member,
+} from '../../../protocol/contracts/membership.ts';
 import type { KeyVersion } from '../../../protocol/gossip.ts';
 import type { SignedRelease } from '../../../protocol/objects/release.ts';
+import { retry } from '../../../runtime/retry.ts';
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
@@ -36,6 +41,9 @@ const storesAskedMax = 2;
 /** Two at a time, so that one slow peer holds nobody up. */
 const pullsAtOnce = 2;
 const pageTimeoutMs = 15_000;
+/** How long a store that has just left may take to return from a reload. */
+const reloadMsMax = 15_000;
+const pushBackoff = { retryMs: 500, retryMsMax: 2_000, attemptsMax: 10 };
 
 /** A full store accepts nothing, but needs releases most of all. */
 const holdsData = (member: Member): boolean =>
@@ -54,6 +62,8 @@ export class ReleaseSync {
   #isReplica = false;
   #announcements = 0;
   #announcedAt = -Infinity;
+  /** When the group's last store left; Infinity while it has one. */
+  #storesLeftAt = -Infinity;
 
   constructor(
     private readonly bus: ScopedBus,
@@ -77,6 +87,10 @@ export class ReleaseSync {
 
   start(): void {
     this.#disseminator.start();
+    this.bus.watch(membershipContract, 'view', ({ members }) => {
+      const hasStore = members.some((member) => member.status === 'alive' && holdsData(member));
+      this.#storesLeftAt = hasStore ? Infinity : Math.min(this.#storesLeftAt, this.bus.scope.now());
+    });
     this.bus.watch(groupsContract, 'view', ({ neighbours }) => {
       this.#neighbours = neighbours.filter(({ up }) => up).map(({ group }) => group);
       if (neighbours.some(({ bridges }) => activeBridgeOf(bridges)?.here === this.bus.self.peer))
@@ -113,6 +127,17 @@ export class ReleaseSync {
     );
     if (replies.length === 0) this.replicate();
     return replies.length;
+  }
+
+  /** Like `push`, but waits for stores that may be reloading, if none acknowledges. */
+  async deliver(signed: SignedRelease): Promise<number> {
+    const { scope } = this.bus;
+    let acknowledged = 0;
+    await retry(scope, pushBackoff, async () => {
+      acknowledged = await this.push(signed);
+      return acknowledged > 0 || scope.now() - this.#storesLeftAt >= reloadMsMax;
+    });
+    return acknowledged;
   }
 
   async onPushed(from: PeerId, signed: readonly SignedRelease[]): Promise<void> {
