@@ -178,12 +178,12 @@ def test_a_hostile_donor_can_write_nothing_else(manual, main):
     os.symlink("../absent", "out/dangling")
     os.link("data/a", "out/hard")
     os.mkfifo("out/pipe")
-    for name, content in {"tool": b"#!/bin/sh", "binary": b"\x7fELF", "run.sh": b"ls"}.items():
+    for name, content in {"tool": b"", "a.pl": b"#!", "a.out": b"\x7fELF", "run.sh": b"ls"}.items():
         pathlib.Path("out", name).touch(0o755)
         pathlib.Path("out", name).write_bytes(content)
     names = ["../run.ini", "zips/../../x", os.path.abspath("x"), "..\\x", "a\0", "a\x1b[2J", "a//b"]
     names += ["folder/a", "link", "dangling", "hard", "pipe", "tool", ".git/config", "random.PY"]
-    names += ["binary", "run.sh", "a/" * 600 + "b", b"x", None]
+    names += ["a.pl", "a.out", "run.sh", "a/" * 600 + "b", b"x", None]
     attacks = [[(0, name, b"x", appends)] for name in names for appends in (False, True)]
     attacks += [[(2, "x", b"", False)], [(0, "x", 2**40, False)], [(0, "x", b"", False)] * 100_000]
     attacks += [[(1, "", b"x", True)], [[0, "aliased", bytes(10_000), True]] * 300]

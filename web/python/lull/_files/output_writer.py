@@ -18,7 +18,8 @@ _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
 # Drives, streams, devices, and aliases of other names.
 _SPECIAL_ON_WINDOWS = re.compile(r":|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|com.|lpt.) *(\.|$)", re.I)
 _PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
-_PROGRAM_SUFFIXES = (".bat", ".cmd", ".com", ".exe", ".sh")
+# A shell runs a script without "#!" too.
+_PROGRAM_SUFFIXES = ("", ".bash", ".bat", ".cmd", ".com", ".command", ".exe", ".ps1", ".sh", ".zsh")
 # Scripts, ELF, and Mach-O for one processor or several.
 _PROGRAM_MAGIC = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 _EXECUTABLE = 0o111
@@ -106,7 +107,7 @@ def _file_fault(path: str) -> str:
 
 def _is_program(path: str) -> bool:
     """The mode does not tell, because some mounts make every file executable."""
-    if path.casefold().endswith(_PROGRAM_SUFFIXES) or not os.access(path, os.R_OK):
+    if os.path.splitext(path)[1].casefold() in _PROGRAM_SUFFIXES or not os.access(path, os.R_OK):
         return True
     with open(path, "rb") as file:
         return file.read(4).startswith(_PROGRAM_MAGIC)
