@@ -2,7 +2,7 @@
 // self-contained.
 import { expect } from '@playwright/test';
 import type { LullError } from '../web/sdk/errors.ts';
-import type { Lull } from '../web/sdk/types.ts';
+import type { Lull } from '../web/api/types.ts';
 
 export interface ApiContractCase {
   readonly name: string;

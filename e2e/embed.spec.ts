@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Page } from '@playwright/test';
 import type { Net } from '../web/sdk/remote/net.ts';
-import type { Job } from '../web/sdk/types.ts';
+import type { Job } from '../web/api/types.ts';
 import {
   busyCode,
   test as base,

@@ -5,7 +5,7 @@ import { startFirefox, type Firefox } from './harness/firefox.ts';
 import { donate } from './harness/profile.ts';
 import { compiledProgram } from '../web/samples/programs-plugin.ts';
 import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
-import type { JobSpec, Limits, Result } from '../web/sdk/types.ts';
+import type { JobSpec, Limits, Result } from '../web/api/types.ts';
 
 /** Aligned sequences, for a compiled program that builds a tree from them. */
 const fasta = '>cat\nAACCGG\n>dog\nAACCGT\n>ant\nAACTGC\n';

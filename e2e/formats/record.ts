@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import { recentJobsMax } from '../../web/kernel/limits.ts';
-import type { JobSpec } from '../../web/sdk/types.ts';
+import type { JobSpec } from '../../web/api/types.ts';
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { appMembersOf, callApp } from '../harness/app-load.ts';
 import {

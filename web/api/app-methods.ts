@@ -1,7 +1,7 @@
 // The methods of an app that every front end forwards. /sdk.js includes this table, so it holds
 // only plain data.
 import type { AppCopy, AppInfo, AppSource, Upgraded } from './app-data.ts';
-import type { Finding } from '../sdk/usage-types.ts';
+import type { Finding } from './usage-types.ts';
 import type { AppSettings, RestartOptions, UpgradeOptions } from './app-spec.ts';
 import type { MethodDescriptor } from './method.ts';
 

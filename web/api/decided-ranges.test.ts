@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Span } from '../sdk/types.ts';
+import type { Span } from './types.ts';
 import {
   decidedRanges,
   decidedRows,

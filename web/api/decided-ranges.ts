@@ -1,5 +1,5 @@
 // Range arithmetic over a job's decided (committed or failed) items.
-import type { Span } from '../sdk/types.ts';
+import type { Span } from './types.ts';
 
 type Range = readonly [first: number, end: number];
 

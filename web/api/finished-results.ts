@@ -1,4 +1,4 @@
-import type { Job, Result } from '../sdk/types.ts';
+import type { Job, Result } from './types.ts';
 import { estimateBytes } from '../kernel/lib/encoding/estimate-bytes.ts';
 import { decidedRanges, itemsInRanges } from './decided-ranges.ts';
 

@@ -6,7 +6,7 @@ import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { jobId } from '../kernel/lib/ids.ts';
 import { TestGroup } from '../kernel/testing/test-group.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
-import type { JobSpec } from '../sdk/types.ts';
+import type { JobSpec } from './types.ts';
 import { emptyProgram } from '../terminal/testing/empty-program.ts';
 
 const command = { runtime: 'wasi', code: 'tool {}', programs: { tool: emptyProgram } } as const;

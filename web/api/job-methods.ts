@@ -2,10 +2,10 @@
 // plain data.
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../values/table-cell.ts';
-import type { Overview } from '../sdk/overview-types.ts';
-import type { Result } from '../sdk/result-types.ts';
-import type { JobStatus, Standing } from '../sdk/status-types.ts';
-import type { Finding } from '../sdk/usage-types.ts';
+import type { Overview } from './overview-types.ts';
+import type { Result } from './result-types.ts';
+import type { JobStatus, Standing } from './status-types.ts';
+import type { Finding } from './usage-types.ts';
 import type { Inputs } from './data.ts';
 import type { MethodDescriptor } from './method.ts';
 import type { Runtime } from './runtimes.ts';

@@ -6,7 +6,7 @@ import { jobMethods, type JobMethod } from '../api/job-methods.ts';
 import { evictOldest } from '../kernel/lib/collections/evict-oldest.ts';
 import { TokenBucket } from '../kernel/lib/async/token-bucket.ts';
 import type { Cancel, Clock } from '../kernel/platform.ts';
-import type { App, AppSource, HostOptions } from '../sdk/app-types.ts';
+import type { App, AppSource, HostOptions } from '../api/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import {
   netMethods,
@@ -16,7 +16,7 @@ import {
 } from '../sdk/remote/port-protocol.ts';
 import type { Semaphore } from '../kernel/runtime/semaphore.ts';
 import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
-import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../sdk/types.ts';
+import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../api/types.ts';
 import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, toSentJob } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs-guard.ts';

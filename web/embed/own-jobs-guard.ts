@@ -1,7 +1,7 @@
 // Restricts an embedding page to the jobs of its own identity. Other jobs appear not to exist.
 import { LullError } from '../sdk/errors.ts';
 import type { JobKey } from '../sdk/remote/port-protocol.ts';
-import type { Job } from '../sdk/types.ts';
+import type { Job } from '../api/types.ts';
 import type { MirroredJob } from './state-mirror.ts';
 import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
 

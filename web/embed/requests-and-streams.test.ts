@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { estimateBytes } from '../kernel/lib/encoding/estimate-bytes.ts';
 import { VirtualClock } from '../kernel/testing/virtual-clock.ts';
-import type { Result } from '../sdk/types.ts';
+import type { Result } from '../api/types.ts';
 import { waitForEmbedder } from './handshake.ts';
 import { parseArgs, parseFrame } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';

@@ -2,7 +2,7 @@
 // result ahead.
 import { estimateBytes } from '../kernel/lib/encoding/estimate-bytes.ts';
 import type { Clock } from '../kernel/platform.ts';
-import type { Result } from '../sdk/types.ts';
+import type { Result } from '../api/types.ts';
 
 /** The target size of a batch. A single value may be larger. */
 const bytesPerMessage = 1024 * 1024;

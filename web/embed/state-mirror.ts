@@ -1,7 +1,7 @@
 // Computes the state updates pushed to an embedding page: its identity, peers, apps and jobs. Only
 // changes are sent.
-import type { AppInfo } from '../sdk/app-types.ts';
-import type { Job, Lull } from '../sdk/types.ts';
+import type { AppInfo } from '../api/app-types.ts';
+import type { Job, Lull } from '../api/types.ts';
 import type { SentJob, StateUpdate } from '../sdk/remote/port-protocol.ts';
 import { snapshotOf } from '../sdk/jobs/job-snapshot.ts';
 

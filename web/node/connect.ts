@@ -4,7 +4,7 @@ import { checkOptions, noticeUnknown } from '../sdk/argument-checks.ts';
 import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../sdk/remote/net.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
-import type { JobSpec } from '../sdk/types.ts';
+import type { JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
 import { defaultIdentityFile, readOrCreateIdentity, secretPattern } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';

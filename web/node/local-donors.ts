@@ -2,7 +2,7 @@
 import { availableParallelism, totalmem } from 'node:os';
 import type { IdentityId } from '../kernel/lib/ids.ts';
 import { redundancyMax } from '../kernel/limits.ts';
-import type { JobSpec, Limits } from '../sdk/types.ts';
+import type { JobSpec, Limits } from '../api/types.ts';
 import { HeadlessDonor } from './chromium/headless-donor.ts';
 import type { SiteAddress } from './site.ts';
 

@@ -1,7 +1,7 @@
 // Checks of arguments that need no schema library, so that /sdk.js can use them and stay small.
 import { jobLifeMsDefault, jobLifeMsMax } from '../kernel/limits.ts';
 import { badInput } from './errors.ts';
-import type { JobSpec } from './types.ts';
+import type { JobSpec } from '../api/types.ts';
 import { unknownNamesIn, type NameRules } from '../kernel/lib/unknown-names.ts';
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;

@@ -1,6 +1,6 @@
 // The errors that the public API throws. The message is for users, the code for programs.
 import { unwrap, type FaultCode, type Outcome } from '../kernel/lib/outcome.ts';
-import type { ItemFailure } from './types.ts';
+import type { ItemFailure } from '../api/types.ts';
 
 export type LullErrorCode = FaultCode | 'bad-input' | 'aborted' | 'job-ended';
 

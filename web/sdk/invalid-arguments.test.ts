@@ -5,7 +5,7 @@ import { TestGroup } from '../kernel/testing/test-group.ts';
 import { bytesIn } from '../kernel/lib/bytes/buffer-views.ts';
 import { Listeners } from './lib/listeners.ts';
 import { lullOf } from './testing/lull-of.ts';
-import type { Lull } from './types.ts';
+import type { Lull } from '../api/types.ts';
 
 /** The API as untyped code sees it. */
 type Untyped = Record<

@@ -28,7 +28,7 @@ import { uploadFile } from './storage/upload-file.ts';
 import { checkSpec } from './submit/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
 import { callSemaphore } from './lib/call-semaphore.ts';
-import type { Job, Lull } from './types.ts';
+import type { Job, Lull } from '../api/types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';

@@ -1,7 +1,7 @@
 // The names of the options that have no table in web/api. /sdk.js includes them.
-import type { AppCode } from './app-types.ts';
+import type { AppCode } from '../api/app-types.ts';
 import type { ConnectOptions } from './remote/net.ts';
-import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from './types.ts';
+import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
 
 /** The compiler keeps the names in step with the type. */
 export const namesOf = <Options>(names: Record<keyof Options, true>): string[] =>

@@ -1,7 +1,7 @@
 // Shows an app's code, and lets its owner upgrade it.
 import { useEffect, useState, type FormEvent } from 'react';
 import { splitLibrary } from '../../samples/apps/app-sample.ts';
-import type { App, AppInfo } from '../../sdk/app-types.ts';
+import type { App, AppInfo } from '../../api/app-types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';

@@ -1,4 +1,4 @@
-import type { App, AppInfo } from '../../sdk/app-types.ts';
+import type { App, AppInfo } from '../../api/app-types.ts';
 import { parseAppCall } from '../../text/parse-app-call.ts';
 import { formatMultiline } from '../../text/format.ts';
 import { CallsCard } from './calls-card.tsx';

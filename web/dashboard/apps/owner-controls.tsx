@@ -1,6 +1,6 @@
 // The owner's controls for an app, used on its page and in the operator's console.
 import { useState, type FormEvent } from 'react';
-import type { App, AppInfo } from '../../sdk/app-types.ts';
+import type { App, AppInfo } from '../../api/app-types.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import {
   AddForm,

@@ -1,6 +1,6 @@
 // The UI of the SQL sample. Any app may select this UI, so responses are validated.
 import * as v from 'valibot';
-import type { App } from '../../sdk/app-types.ts';
+import type { App } from '../../api/app-types.ts';
 import { plural, formatInline } from '../../text/format.ts';
 import { CallsCard, type CallSuggestion } from './calls-card.tsx';
 import { PlainResponse } from './line-prompt.tsx';

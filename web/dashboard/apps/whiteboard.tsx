@@ -1,6 +1,6 @@
 // The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
-import type { App } from '../../sdk/app-types.ts';
+import type { App } from '../../api/app-types.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';

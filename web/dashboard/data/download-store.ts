@@ -2,7 +2,7 @@
 // page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { Lull } from '../../sdk/types.ts';
+import type { Lull } from '../../api/types.ts';
 import { save } from '../downloads/save-blob.ts';
 import { previewCharactersMax, previewKind, objectFileName } from './object-names.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';

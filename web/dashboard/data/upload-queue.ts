@@ -1,7 +1,7 @@
 // The upload queue. Uploads continue when the user navigates to another page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { Lull } from '../../sdk/types.ts';
+import type { Lull } from '../../api/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
 import { uploadSizeError } from './storage-messages.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';

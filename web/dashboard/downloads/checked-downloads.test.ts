@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Result } from '../../sdk/types.ts';
+import type { Result } from '../../api/types.ts';
 import { resultsTable } from '../../text/csv/results-table.ts';
 import { csvChunks } from './serialize-results.ts';
 import { checksFile } from './zip-entries.ts';

@@ -1,6 +1,6 @@
 // Serialises results as JSON, NDJSON or CSV. JSON has every field; CSV has one row per result, with
 // objects spread over columns.
-import type { Result } from '../../sdk/types.ts';
+import type { Result } from '../../api/types.ts';
 import { csvColumnsOf, csvLine } from '../../text/csv/write-csv.ts';
 import { plainJsonReplacer } from '../../text/json/plain-json.ts';
 

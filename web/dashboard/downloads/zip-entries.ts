@@ -2,7 +2,7 @@
 // else as JSON.
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
-import type { Result } from '../../sdk/types.ts';
+import type { Result } from '../../api/types.ts';
 import { plainJsonReplacer } from '../../text/json/plain-json.ts';
 import { programOutput } from '../../text/program-output.ts';
 import type { ZipEntry } from './zip.ts';

@@ -2,7 +2,7 @@ import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { StorageUse } from '../../sdk/types.ts';
+import type { StorageUse } from '../../api/types.ts';
 import {
   DeleteSelected,
   Selectable,

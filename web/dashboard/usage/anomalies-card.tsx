@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { count } from '../../text/format.ts';
 

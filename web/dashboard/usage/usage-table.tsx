@@ -1,6 +1,6 @@
 // Renders a usage statement as a table, with CSV and JSON downloads.
 import { useState } from 'react';
-import type { Amounts, Usage } from '../../sdk/usage-types.ts';
+import type { Amounts, Usage } from '../../api/usage-types.ts';
 import { PeerName } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
@@ -13,7 +13,7 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from '../../text/statement-format.ts';
+} from '../../api/statement-format.ts';
 
 const rowsAtFirst = 12;
 const rowsMore = 100;

@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core';
 import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { defaultLimits } from '../../kernel/protocol/donors/default-limits.ts';
 import { LullError } from '../../sdk/errors.ts';
-import type { Limits } from '../../sdk/types.ts';
+import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';
 import { importIdentityIntoProfile } from './import-identity.ts';
 import { followInvite } from './follow-invite.ts';

@@ -7,7 +7,7 @@ import { chromium, type Browser, type BrowserContext, type Page } from 'playwrig
 import { ensureBrowser } from './browser.mjs';
 import { launchSandboxed } from './launch-sandboxed.ts';
 import { isSnap, snapDataFolder } from './snap.mjs';
-import type { Limits, Lull } from '../../sdk/types.ts';
+import type { Limits, Lull } from '../../api/types.ts';
 
 declare global {
   // oxlint-disable-next-line no-var -- a global can only be declared so

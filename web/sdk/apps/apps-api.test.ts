@@ -7,7 +7,7 @@ import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts'
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedAccess } from '../../kernel/testing/fake-operator.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
-import type { App } from '../app-types.ts';
+import type { App } from '../../api/app-types.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 import { lullOf } from '../testing/lull-of.ts';
 

@@ -31,7 +31,7 @@ import {
   storeAppVersion,
 } from './create-app-manifest.ts';
 import { pipelineCalls } from './pipeline-calls.ts';
-import type { App, AppInfo, Apps } from '../app-types.ts';
+import type { App, AppInfo, Apps } from '../../api/app-types.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';

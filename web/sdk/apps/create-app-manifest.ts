@@ -12,7 +12,7 @@ import type {
   HostOptions,
   RestartOptions,
   UpgradeOptions,
-} from '../app-types.ts';
+} from '../../api/app-types.ts';
 import { checkedExpiry, checkOptions, noticeUnknown } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
 import { listSharedFiles, isObjectRef } from '../inputs/list-shared-files.ts';
@@ -32,7 +32,7 @@ import {
   withStoppablePrograms,
   type ProgramRewriter,
 } from '../runtimes/make-programs-stoppable.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { accessNames } from '../option-names.ts';
 

@@ -1,11 +1,11 @@
 // Converts an app's code (a function, an object of functions, or a string) to the source of a
 // module.
-import type { AppCode, AppSource } from '../app-types.ts';
+import type { AppCode, AppSource } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
 import { expressionOf } from '../submit/serialize-function.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 import { noticeUnknown } from '../argument-checks.ts';
 import { optionNames } from '../option-names.ts';
 

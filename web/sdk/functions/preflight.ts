@@ -1,7 +1,7 @@
 // Checks functions and values before they are sent. It runs on the caller's side, where values still
 // have their classes and the user sees the console.
 import { badInput, LullError } from '../errors.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../values/altered-values.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
 

@@ -1,7 +1,7 @@
 // Finds a parameter that receives the task although its author expects something else, such as its
 // default value or the index that `Array.prototype.map` passes.
 import type { AnyNode, Function as FunctionNode, ObjectPattern } from 'acorn';
-import type { Task } from '../types.ts';
+import type { Task } from '../../api/types.ts';
 import { isFunction, type ParsedModule } from '../../text/code/parsed-module.ts';
 
 const taskMembers: Record<keyof Task, true> = {

@@ -2,7 +2,7 @@
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { GroupsView, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
-import type { GroupInfo } from '../types.ts';
+import type { GroupInfo } from '../../api/types.ts';
 
 /**
  * This page's own group comes first. `groupsView` is undefined until the groups service has

@@ -14,7 +14,7 @@ import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts'
 import type { Bus } from '../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { groupConstraintsOf } from '../status/job-status.ts';
-import type { Metrics } from '../types.ts';
+import type { Metrics } from '../../api/types.ts';
 
 export class KernelMonitor {
   /** This tab's own group. Undefined until it is first published. */

@@ -2,7 +2,7 @@
 import { isFile } from '../../kernel/lib/encoding/file-values.ts';
 import { describeOversize } from '../../kernel/lib/jobs/item-size.ts';
 import { badInput, LullError } from '../errors.ts';
-import type { Inputs } from '../types.ts';
+import type { Inputs } from '../../api/types.ts';
 
 /** @throws LullError 'bad-input' for an entry that is not a file */
 export function filesAsItems(files: Extract<Inputs, { files: unknown }>['files']): readonly Blob[] {

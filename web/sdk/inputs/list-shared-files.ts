@@ -3,7 +3,7 @@ import { isSharedPath, sharedPathCharsMax } from '../../kernel/lib/jobs/validate
 import { sharedFilesMax } from '../../kernel/limits.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { badInput, LullError } from '../errors.ts';
-import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
+import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 
 export interface SharedFileInput {
   readonly role: SharedFile['role'];

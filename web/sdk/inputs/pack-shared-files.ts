@@ -6,7 +6,7 @@ import { encodeListing, foldersOf, listingBytesMax } from '../../values/pack-lis
 import { badInput, LullError } from '../errors.ts';
 import { concatenatedSegments, sizeOf, type Content } from '../storage/concatenated-segments.ts';
 import { objectBytesMax, type SegmentSource } from '../storage/put-get-objects.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 import { isObjectRef, type SharedFileInput } from './list-shared-files.ts';
 
 export interface NewSharedObject extends Omit<SharedFile, 'object'> {

@@ -7,7 +7,7 @@ import type { TableOptions } from '../../text/table/options.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from './list-shared-files.ts';
 import { objectIdOf } from '../storage/put-get-objects.ts';
-import type { Inputs, ObjectRef } from '../types.ts';
+import type { Inputs, ObjectRef } from '../../api/types.ts';
 import { strictOptions } from '../../api/option.ts';
 
 /** Re-exported for web/embed, which may not import web/text. */

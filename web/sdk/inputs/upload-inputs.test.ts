@@ -12,7 +12,7 @@ import { uploadInputs, type InputCodec } from './upload-inputs.ts';
 import { readItemInput } from './read-item-input.ts';
 import { putSegments, type PutSource } from '../storage/put-get-objects.ts';
 import { testBus } from '../testing/test-bus.ts';
-import type { Inputs, ObjectRef } from '../types.ts';
+import type { Inputs, ObjectRef } from '../../api/types.ts';
 
 /** At most three values a page. */
 const codec: InputCodec = {

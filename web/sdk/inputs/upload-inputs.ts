@@ -35,7 +35,7 @@ import {
 import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
-import type { Inputs, ObjectRef } from '../types.ts';
+import type { Inputs, ObjectRef } from '../../api/types.ts';
 import { noticeUnknown } from '../argument-checks.ts';
 import { optionNames } from '../option-names.ts';
 

@@ -6,7 +6,7 @@ import { someEvent, someJob } from '../../kernel/testing/fake-jobs.ts';
 import { AppendQueue } from './append-queue.ts';
 import { LullError } from '../errors.ts';
 import { testBus } from '../testing/test-bus.ts';
-import type { Inputs, ObjectRef } from '../types.ts';
+import type { Inputs, ObjectRef } from '../../api/types.ts';
 
 const inputOf = (items: number): JobInput => ({ kind: 'range', items, offset: 0 });
 const upTo = (items: number): Inputs => ({ range: [0, items] });

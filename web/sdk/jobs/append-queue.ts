@@ -12,7 +12,7 @@ import type { JobInput } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
-import type { Inputs } from '../types.ts';
+import type { Inputs } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
 
 /**

@@ -1,6 +1,6 @@
 // Lets a port's host follow the jobs one change at a time. It is not part of the public API.
 import type { Cancel } from '../../kernel/platform.ts';
-import type { Job, Lull } from '../types.ts';
+import type { Job, Lull } from '../../api/types.ts';
 
 export interface JobFeed {
   /** Reports each job whose snapshot or listing may have changed. */

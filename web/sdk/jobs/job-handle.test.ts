@@ -7,7 +7,7 @@ import { someJob } from '../../kernel/testing/fake-jobs.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { JobHandle } from './job-handle.ts';
 import { FakeResults } from '../testing/fake-results.ts';
-import type { JobState, Result } from '../types.ts';
+import type { JobState, Result } from '../../api/types.ts';
 
 /** A handle on a fake ledger that the test controls. */
 class World extends FakeResults {

@@ -42,8 +42,8 @@ import type {
   JobStatus,
   Standing,
   StreamOptions,
-} from '../types.ts';
-import type { Finding } from '../usage-types.ts';
+} from '../../api/types.ts';
+import type { Finding } from '../../api/usage-types.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
 import { resolveLayersFor } from '../submit/resolve-layers.ts';
 import { AutoRelease } from '../release/auto-release.ts';

@@ -4,7 +4,7 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
-import type { Inputs, Job } from '../types.ts';
+import type { Inputs, Job } from '../../api/types.ts';
 import type { TrackTransfer } from '../storage/transfers.ts';
 
 export interface JobHost {

@@ -20,7 +20,7 @@ import { jobsPublishEveryMs } from '../../kernel/limits.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError } from '../errors.ts';
-import type { JobState } from '../types.ts';
+import type { JobState } from '../../api/types.ts';
 import { removalReason } from '../release/removal.ts';
 import type { JobActivity, Transfer } from '../../kernel/lib/jobs/activity.ts';
 import type { JobHost } from './job-host.ts';

@@ -11,7 +11,7 @@ import { LostResults } from '../results/lost-result-detector.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from '../results/result-streams.ts';
 import { checkItemRange, noticeUnknown } from '../argument-checks.ts';
-import type { Job, Result, StreamOptions } from '../types.ts';
+import type { Job, Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';
 import { throwIfRemoved } from '../release/removal.ts';
 import { StorageDeadline } from '../status/storage-deadline.ts';

@@ -1,7 +1,7 @@
 // A job's `ready` and `done`, for local and remote handles.
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { deferred } from '../lib/deferred.ts';
-import type { JobState } from '../types.ts';
+import type { JobState } from '../../api/types.ts';
 
 export class JobPromises {
   readonly ready = deferred<void>();

@@ -14,7 +14,7 @@ import { JobHandle } from './job-handle.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
-import type { Job } from '../types.ts';
+import type { Job } from '../../api/types.ts';
 
 const pollEveryMs = 500;
 

@@ -1,4 +1,4 @@
-import type { JobSnapshot, Progress } from '../types.ts';
+import type { JobSnapshot, Progress } from '../../api/types.ts';
 
 export const noProgress: Progress = {
   items: 0,

@@ -1,7 +1,7 @@
 // Releases the calls of a wrapped function in batches, as their results arrive.
 import { union, type RangeList } from '../../kernel/lib/collections/range-list.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
-import type { Job } from '../types.ts';
+import type { Job } from '../../api/types.ts';
 
 const batchMs = 250;
 

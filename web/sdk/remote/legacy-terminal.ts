@@ -1,7 +1,7 @@
 // The installed CLI and gateway of release f0c8a37 load the site's current SDK and pair its results
 // with their inputs by position.
 import { missingResult } from '../../text/csv/missing-result.ts';
-import type { JobSpec, Result } from '../types.ts';
+import type { JobSpec, Result } from '../../api/types.ts';
 
 /** Their hidden page has this title and global. Later releases use another global. */
 export const isLegacyTerminal = (): boolean =>

@@ -2,7 +2,7 @@
 // calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import type { Result } from '../types.ts';
+import type { Result } from '../../api/types.ts';
 import {
   concurrentCallsMax,
   laterMethods,

@@ -11,9 +11,9 @@
 // Values travel by structured clone. The site does not trust the page: web/embed/request-schemas.ts
 // validates every message.
 import type { JobMethod } from '../../api/job-methods.ts';
-import type { AppInfo } from '../app-types.ts';
+import type { AppInfo } from '../../api/app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
-import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '../types.ts';
+import type { GroupInfo, Lull, Metrics, PeerInfo, JobSnapshot, Result } from '../../api/types.ts';
 
 export const portVersion = 1;
 

@@ -4,7 +4,7 @@ import { itemRandom } from '../../../worker/item/random.ts';
 import { seedGlobals } from '../../../worker/item/seeded-globals.ts';
 import { pinLocaleAndTimeZone } from '../../values/pin-locale.ts';
 import { badInput, LullError } from '../errors.ts';
-import type { Job } from '../types.ts';
+import type { Job } from '../../api/types.ts';
 
 /** The same limit as on the site itself. */
 export const reduceMsMax = 10 * 60_000;

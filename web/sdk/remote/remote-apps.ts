@@ -4,7 +4,7 @@ import { appMethods, type AppMethod, type AppMethods } from '../../api/app-metho
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import { linkedAppCode } from '../apps/serialize-app-code.ts';
 import { pipelineCalls } from '../apps/pipeline-calls.ts';
-import type { App, AppInfo, Apps, AppSource, HostOptions } from '../app-types.ts';
+import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
 import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';

@@ -16,7 +16,7 @@ import type {
   ReduceOptions,
   Result,
   StreamOptions,
-} from '../types.ts';
+} from '../../api/types.ts';
 import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';

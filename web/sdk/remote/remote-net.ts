@@ -20,7 +20,7 @@ import type {
   ObjectRef,
   PeerInfo,
   StorageUse,
-} from '../types.ts';
+} from '../../api/types.ts';
 import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from './net.ts';
@@ -28,7 +28,7 @@ import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
-import type { Usage } from '../usage-types.ts';
+import type { Usage } from '../../api/usage-types.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { optionNames } from '../option-names.ts';

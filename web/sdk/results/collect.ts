@@ -2,7 +2,7 @@
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { ItemError, LullError } from '../errors.ts';
 import { hintAtLogs } from './log-hint.ts';
-import type { Job, ReduceOptions, Result } from '../types.ts';
+import type { Job, ReduceOptions, Result } from '../../api/types.ts';
 
 /**
  * Passes results through, but throws if the job failed without any: a loop would otherwise end as

@@ -1,6 +1,6 @@
 // The ways to read a job's results, for local and remote handles. Each acknowledges the job once
 // its caller has everything.
-import type { Job, ReduceOptions, Result, StreamOptions } from '../types.ts';
+import type { Job, ReduceOptions, Result, StreamOptions } from '../../api/types.ts';
 import { allResults, allValues, foldValues } from './collect.ts';
 import { noticeUnknown } from '../argument-checks.ts';
 import { optionNames } from '../option-names.ts';

@@ -1,5 +1,5 @@
 // Prints a console hint when a job's items have written logs.
-import type { Result } from '../types.ts';
+import type { Result } from '../../api/types.ts';
 
 const hinted = new WeakSet<object>();
 

@@ -18,7 +18,7 @@ import type { Bus } from '../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { ResultBlobCache } from './result-blob-cache.ts';
-import type { Result } from '../types.ts';
+import type { Result } from '../../api/types.ts';
 import { votesByItem } from '../../kernel/formats/job-rules.ts';
 import type { TrackDownload } from './result-download.ts';
 

@@ -1,6 +1,6 @@
 // Describes the packages of a Python job, and sorts them for installation.
 import type { LockedPackage } from '../../values/python/pyodide-lock-file.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 import { checkWheelName, packageName, readWheel, type Wheel } from './read-wheel.ts';
 import type { SitePackages } from './site-packages.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { stoppableVersion, appendStoppableMetadata } from '../../values/wasi/stoppable-format.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import { withStoppablePrograms, type ProgramRewriter } from './make-programs-stoppable.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 const plain = Uint8Array.from([0, 0x61, 0x73, 0x6d, 1, 0, 0, 0]);
 /** Imports env.m, a memory that threads share. */

@@ -9,7 +9,7 @@ import {
 import { itemMsDefault } from '../../kernel/limits.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef, type SharedFileInput } from '../inputs/list-shared-files.ts';
-import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
+import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 
 /**
  * Makes a program stoppable. `onProgress` receives a fraction from 0 to 1. `error` continues a

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 import { preparationOf } from './preparation.ts';
 
 async function hasCheckpoints(code: string, options: Partial<JobSpec> = {}) {

@@ -4,7 +4,7 @@ import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-fil
 import { checkPlaceholders, checkPrograms } from './program-check.ts';
 import type { PackageSources } from './python-packages.ts';
 import { withStoppablePrograms, type PreparationContext } from './make-programs-stoppable.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 import { usesCheckpoints } from '../../text/code/uses-checkpoints.ts';
 
 /** All steps throw LullError 'bad-input' for a job that no donor could run. */

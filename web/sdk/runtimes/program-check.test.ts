@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { emptyProgram } from '../../terminal/testing/empty-program.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import type { Inputs } from '../types.ts';
+import type { Inputs } from '../../api/types.ts';
 
 async function submit(command: string, inputs: Inputs, open = false): Promise<void> {
   const group = new TestGroup({ seed: 'commands', script: (index) => ({ ms: 1, value: index }) });

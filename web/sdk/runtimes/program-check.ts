@@ -4,7 +4,7 @@
 import { commandError, itemsError, sampleRow } from '../../values/wasi/command-line-check.ts';
 import { parseCommandLine } from '../../values/wasi/command-line-parser.ts';
 import { badInput } from '../errors.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 /**
  * Programs that are already stored are checked by the donor instead.

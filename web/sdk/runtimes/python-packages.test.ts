@@ -6,7 +6,7 @@ import { importsOf } from './scan-python-imports.ts';
 import { pythonPackages, type PackageSources } from './python-packages.ts';
 import { SitePackages } from './site-packages.ts';
 import { fakeWheel } from '../testing/fake-wheel.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 
 const { resolve } = createRequire(import.meta.url);
 const json = (name: string) =>

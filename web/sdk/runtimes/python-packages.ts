@@ -5,7 +5,7 @@ import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { importsOf, isForValues, type OwnPythonModules } from './scan-python-imports.ts';
 import { SitePackages, type SiteRequest, type UnavailablePackage } from './site-packages.ts';
-import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
+import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 import { givenPackage, inInstallOrder, lockedPackage, type JobPackage } from './job-package.ts';
 import { packageName, WheelError } from './read-wheel.ts';
 

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { chainResultOf, type Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../testing/test-network.ts';
-import type { JobSpec, Result } from '../types.ts';
+import type { JobSpec, Result } from '../../api/types.ts';
 import { usageOf } from '../status/usage.ts';
 
 vi.setConfig({ testTimeout: 120_000 });

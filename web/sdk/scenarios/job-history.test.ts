@@ -9,7 +9,7 @@ import { memoryStorage } from '../../kernel/memory-storage.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { settleUsage } from '../status/usage.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
-import type { Job } from '../types.ts';
+import type { Job } from '../../api/types.ts';
 
 vi.mock('../../kernel/limits.ts', async (original) => ({
   ...(await original<object>()),

@@ -5,7 +5,7 @@ import { unwrap } from '../../kernel/lib/outcome.ts';
 import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { queueContract } from '../../kernel/protocol/contracts/queue.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 const itemMs = 50_000;
 const limits = { itemMs: 3_600_000 };

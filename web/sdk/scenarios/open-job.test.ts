@@ -1,7 +1,7 @@
 // Open jobs on full kernels, as two tabs of their submitter see them.
 import { describe, expect, it } from 'vitest';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
-import type { Job, Result } from '../types.ts';
+import type { Job, Result } from '../../api/types.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
 /**

@@ -8,7 +8,7 @@ import { isEvictable } from '../../kernel/protocol/objects/release.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
-import type { Job } from '../types.ts';
+import type { Job } from '../../api/types.ts';
 
 const large = (index: number) => ({ ms: 100, value: String(index).padEnd(100_000) });
 const error = (code: string, text: string) => ({ code, message: expect.stringContaining(text) });

@@ -8,7 +8,7 @@ import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { checkSpec } from '../submit/validate-spec.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 const spec: JobSpec = { name: 'job', code: 'export default (n) => n', inputs: { range: [0, 1] } };
 

@@ -6,7 +6,7 @@ import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { JobManifest, SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import { TestNetwork } from '../testing/test-network.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 

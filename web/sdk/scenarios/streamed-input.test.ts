@@ -7,7 +7,7 @@ import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
 import type { StartOptions } from '../../kernel/testing/test-group.ts';
 import { checksumIn, checksumsOf, fileItems } from '../testing/file-items.ts';
 import { TestNetwork, type Tab } from '../testing/test-network.ts';
-import type { Job, JobSpec } from '../types.ts';
+import type { Job, JobSpec } from '../../api/types.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 

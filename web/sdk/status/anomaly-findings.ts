@@ -5,7 +5,7 @@ import { schedulerClient } from '../../kernel/clients/scheduler.ts';
 import { usageClient } from '../../kernel/clients/usage.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
-import type { Finding } from '../usage-types.ts';
+import type { Finding } from '../../api/usage-types.ts';
 
 const phrases: Readonly<
   Record<Finding['measure'], readonly [now: string, then: string, what: string]>

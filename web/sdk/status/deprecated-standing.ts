@@ -1,5 +1,5 @@
 // Implements job.standing(): a job's status under the names that earlier clients and the gateway use.
-import type { JobStatus, Standing } from '../status-types.ts';
+import type { JobStatus, Standing } from '../../api/status-types.ts';
 
 export function toStanding({
   members,

@@ -4,7 +4,7 @@ import {
   computeTimeByDonor,
   type Checkpoint,
 } from '../../kernel/protocol/checkpoints/checkpoint.ts';
-import type { ItemHistory } from '../types.ts';
+import type { ItemHistory } from '../../api/types.ts';
 
 export function itemHistoriesOf(
   checkpoints: readonly Pick<Checkpoint, 'item' | 'round' | 'step' | 'by'>[],

@@ -17,7 +17,7 @@ import {
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import { itemHistoriesOf } from './item-history.ts';
-import type { ItemHistory, Metrics, MemberStatus, JobStatus } from '../types.ts';
+import type { ItemHistory, Metrics, MemberStatus, JobStatus } from '../../api/types.ts';
 
 type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
 const silent: ExclusionCode = 'silent';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { mergeAdjacentSpans, overlaySpans, overviewSpansMax } from './overview.ts';
-import type { Span } from '../types.ts';
+import type { Span } from '../../api/types.ts';
 
 const span = (
   first: number,

@@ -11,7 +11,7 @@ import { usageClient } from '../../kernel/clients/usage.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { ResultReader } from '../results/result-reader.ts';
-import type { Overview, Span } from '../types.ts';
+import type { Overview, Span } from '../../api/types.ts';
 
 export const overviewSpansMax = 10_000;
 /** How long one call may read bundles. A caller that watches a running job polls again soon. */

@@ -19,7 +19,7 @@ import {
 } from '../../kernel/protocol/contracts/usage.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { jobFindings } from './anomaly-findings.ts';
-import type { UsageOptions } from '../usage-types.ts';
+import type { UsageOptions } from '../../api/usage-types.ts';
 import { usageOf } from './usage.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { lullOf } from '../testing/lull-of.ts';

@@ -18,7 +18,7 @@ import { hashSchema, identityIdSchema, listOf } from '../../kernel/protocol/sche
 import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
-import type { Amounts, Usage, UsageOptions, UsageRow } from '../usage-types.ts';
+import type { Amounts, Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
 import { refuseUnknown } from '../argument-checks.ts';
 
 const timeoutMs = 120_000;

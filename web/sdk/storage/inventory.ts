@@ -4,7 +4,7 @@ import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
-import type { StorageUse } from '../types.ts';
+import type { StorageUse } from '../../api/types.ts';
 
 export async function storageUseOf(bus: Bus, ownJobs: readonly JobSummary[]): Promise<StorageUse> {
   const request = { groups: [...new Set(ownJobs.map(({ home }) => home))] };

@@ -16,7 +16,7 @@ import type { JobTag } from '../../kernel/protocol/objects/release.ts';
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { abortedError, badInput, LullError, throwIfAborted, valueOf } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
-import type { GetOptions, ObjectRef, PutOptions } from '../types.ts';
+import type { GetOptions, ObjectRef, PutOptions } from '../../api/types.ts';
 
 export const objectBytesMax = objectSegmentsMax * segmentBytes;
 /**

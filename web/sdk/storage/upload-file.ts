@@ -1,5 +1,5 @@
 import type { KernelHost } from '../host/kernel-host.ts';
-import type { PutOptions } from '../types.ts';
+import type { PutOptions } from '../../api/types.ts';
 import { putObject, type StoredObject } from './put-get-objects.ts';
 import { StagedUploads } from './staged-uploads.ts';
 

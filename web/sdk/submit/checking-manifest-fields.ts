@@ -9,7 +9,7 @@ import {
   type SharedFile,
 } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 /** A program that could not be made stoppable has no intervals, so two donors compute all of it. */
 export const redundancyOf = (

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { jobsInFlightPerIdentityMax } from '../../kernel/limits.ts';
 import { deferred } from '../lib/deferred.ts';
 import { JobQuota } from './job-quota.ts';
-import type { JobState } from '../types.ts';
+import type { JobState } from '../../api/types.ts';
 
 const all = (state: JobState, count: number) => Array.from({ length: count }, () => state);
 

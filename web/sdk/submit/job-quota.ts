@@ -4,7 +4,7 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { jobsInFlightPerIdentityMax } from '../../kernel/limits.ts';
 import { tooManyActiveJobsMessage } from '../../kernel/protocol/jobs/quota-messages.ts';
 import { LullError } from '../errors.ts';
-import type { JobState } from '../types.ts';
+import type { JobState } from '../../api/types.ts';
 
 export class JobQuota {
   /** Submissions that the ledger does not list yet. */

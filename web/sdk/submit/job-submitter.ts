@@ -20,7 +20,7 @@ import { JobQuota } from './job-quota.ts';
 import { JobUploads } from './job-uploads.ts';
 import { checkSpec } from './validate-spec.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 import type { Preflight } from '../functions/preflight.ts';
 

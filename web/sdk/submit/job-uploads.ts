@@ -8,7 +8,7 @@ import { jobTagOf } from '../../kernel/protocol/objects/release.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 export class JobUploads {
   readonly nonce: string;

@@ -11,7 +11,7 @@ import type { Bus } from '../../kernel/service.ts';
 import { badInput } from '../errors.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { blobOf, getObject, objectIdOf, fetchObjectManifest } from '../storage/put-get-objects.ts';
-import type { JobSpec, ObjectRef, SharedData } from '../types.ts';
+import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 
 export type ResolvedSpec = Omit<JobSpec, 'layers'> & { readonly layers?: readonly Layer[] };
 type Files = ReadonlyMap<string, SharedData>;

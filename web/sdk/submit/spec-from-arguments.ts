@@ -3,7 +3,7 @@ import { jobNameCharsMax } from '../../kernel/limits.ts';
 import { moduleSourceOf } from './serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
-import type { Inputs, Job, JobSpec, Lull, RunOptions } from '../types.ts';
+import type { Inputs, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
 
 type MapArguments = Parameters<Lull['map']>;
 

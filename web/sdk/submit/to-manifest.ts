@@ -4,7 +4,7 @@ import { itemMsDefault, jobItemsMax, manifestVersion } from '../../kernel/limits
 import type { Checking, JobManifest, SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { redundancyOf } from './checking-manifest-fields.ts';
 import type { ResolvedSpec } from './resolve-layers.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 type Origin = 'network' | 'submitter' | 'home' | 'nonce' | 'createdAt' | 'expires';
 type Stored = 'code' | 'codeHash' | 'reduce' | 'args' | 'input';

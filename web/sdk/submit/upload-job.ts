@@ -18,7 +18,7 @@ import { packedObjects } from '../inputs/pack-shared-files.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import type { JobUploads } from './job-uploads.ts';
 import { toManifest } from './to-manifest.ts';
-import type { ObjectRef } from '../types.ts';
+import type { ObjectRef } from '../../api/types.ts';
 
 export interface JobUploadDeps {
   readonly host: KernelHost;

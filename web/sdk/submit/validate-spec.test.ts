@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { checkedExpiry } from '../argument-checks.ts';
 import { checkSpec } from './validate-spec.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 const spec: JobSpec = { name: 'a', code: 'export default (n) => n', inputs: { range: [0, 1] } };
 

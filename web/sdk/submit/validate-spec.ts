@@ -4,7 +4,7 @@ import { valueError, type OptionDomain } from '../../api/option.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput, LullError } from '../errors.ts';
 import { listSharedFiles } from '../inputs/list-shared-files.ts';
-import type { JobSpec } from '../types.ts';
+import type { JobSpec } from '../../api/types.ts';
 
 /**
  * The argument may come from untyped code.

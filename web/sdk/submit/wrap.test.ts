@@ -4,7 +4,7 @@ import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError } from '../errors.ts';
 import { lullOf } from '../testing/lull-of.ts';
-import type { Inputs, Job, JobState, Lull, Result } from '../types.ts';
+import type { Inputs, Job, JobState, Lull, Result } from '../../api/types.ts';
 import { wrap } from './wrap.ts';
 import { Preflight } from '../functions/preflight.ts';
 

@@ -12,7 +12,7 @@ import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
 import { callsModuleSourceOf } from './serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
-import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../types.ts';
+import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
 import type { Preflight } from '../functions/preflight.ts';
 

@@ -2,7 +2,7 @@
 import { expect, onTestFinished } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestGroup, type StartOptions } from '../../kernel/testing/test-group.ts';
-import type { HostOptions } from '../app-types.ts';
+import type { HostOptions } from '../../api/app-types.ts';
 import { lullOf } from './lull-of.ts';
 
 export const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);

@@ -6,7 +6,7 @@ import type { Scripted } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup, type StartOptions, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { wakingBus } from '../host/waking-bus.ts';
 import { putSegments } from '../storage/put-get-objects.ts';
-import type { Job, JobSpec, Lull } from '../types.ts';
+import type { Job, JobSpec, Lull } from '../../api/types.ts';
 import { lullOf } from './lull-of.ts';
 
 export interface Tab extends TestPeer {

@@ -2,7 +2,7 @@
 // and has lost results recomputed.
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
-import type { Result } from '../../sdk/types.ts';
+import type { Result } from '../../api/types.ts';
 import { expectedValueOf } from '../scenario/item-scripts.ts';
 import { checkResultUnchanged } from '../scenario/workload.ts';
 import type { SimProcess } from '../world/world.ts';

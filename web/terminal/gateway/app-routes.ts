@@ -1,6 +1,6 @@
 // The gateway's routes for apps. The SDK validates the request bodies.
 import { appMethods } from '../../api/app-methods.ts';
-import type { App, HostOptions } from '../../sdk/app-types.ts';
+import type { App, HostOptions } from '../../api/app-types.ts';
 import { badInput } from '../../sdk/errors.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import { discoverApps } from '../handlers/discover-apps.ts';

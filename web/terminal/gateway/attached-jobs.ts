@@ -3,7 +3,7 @@
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 
 /** lull.py makes its last attempt after 1.75 s. */
 export const gracePeriodMs = 5_000;

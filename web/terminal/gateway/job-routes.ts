@@ -5,7 +5,7 @@ import { descriptorOf } from '../../api/runtimes.ts';
 import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job, JobSpec } from '../../sdk/types.ts';
+import type { Job, JobSpec } from '../../api/types.ts';
 import { typedJsonReplacer } from '../../text/json/typed-json.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import {

@@ -3,7 +3,7 @@
 import { descriptorOf, runtimeOfFile, runtimeRegistry, type Runtime } from '../../api/runtimes.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
 import { badInput } from '../../sdk/errors.ts';
-import type { Inputs, JobSpec } from '../../sdk/types.ts';
+import type { Inputs, JobSpec } from '../../api/types.ts';
 import { jsonField, jsonMembers } from '../../text/json/json-members.ts';
 import { linesIn, textIn } from '../../text/split-lines.ts';
 import { parseJsonForPython } from '../../text/json/python-json.ts';

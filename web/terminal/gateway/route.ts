@@ -1,7 +1,7 @@
 // The shape of a route: its handler together with its description for /openapi.json.
 import type { BodySchema, MethodDescriptor } from '../../api/method.ts';
 import type { NodeNet } from '../../node/connect.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
 import type { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';

@@ -1,6 +1,6 @@
 // Describes what the gateway is sending to the network, for clients whose requests wait for it.
 import type { NodeNet } from '../../node/connect.ts';
-import type { ObjectRef, PutOptions } from '../../sdk/types.ts';
+import type { ObjectRef, PutOptions } from '../../api/types.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
 import { describeActivity } from '../../text/describe-activity.ts';
 

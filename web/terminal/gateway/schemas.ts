@@ -7,7 +7,7 @@ import { appSettings, hostOptions, restartOptions, upgradeOptions } from '../../
 import * as api from '../../api/data.ts';
 import { jobOptions } from '../../api/job-spec.ts';
 import { date, type Options } from '../../api/option.ts';
-import type { AppInfo } from '../../sdk/app-types.ts';
+import type { AppInfo } from '../../api/app-types.ts';
 import type {
   MemberStanding,
   ObjectRef,
@@ -15,7 +15,7 @@ import type {
   Result,
   Standing,
   StorageUse,
-} from '../../sdk/types.ts';
+} from '../../api/types.ts';
 import { tableOptionsEntries } from '../../text/table/options-schema.ts';
 import type { JobStatusReport } from '../output/job-status.ts';
 import type { GatewayInfo } from './gateway-info.ts';

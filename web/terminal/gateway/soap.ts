@@ -11,7 +11,7 @@ import {
   VersionMismatchError,
   type XmlElement,
 } from '../../kernel/lib/encoding/soap.ts';
-import type { Job, JobSpec } from '../../sdk/types.ts';
+import type { Job, JobSpec } from '../../api/types.ts';
 import { parseTypedJson } from '../../text/json/typed-json.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { serviceNamespace } from './wsdl.ts';

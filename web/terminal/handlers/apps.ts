@@ -1,7 +1,7 @@
 // Implements `lull host`, `lull call` and `lull apps`.
 import { basename } from 'node:path';
 import { descriptorOf, runtimeOfFile } from '../../api/runtimes.ts';
-import type { App, Apps } from '../../sdk/app-types.ts';
+import type { App, Apps } from '../../api/app-types.ts';
 import { LullError } from '../../sdk/errors.ts';
 import { parseAppCall } from '../../text/parse-app-call.ts';
 import { discoverApps } from './discover-apps.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job, Result } from '../../sdk/types.ts';
+import type { Job, Result } from '../../api/types.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { CheckPackagesCommand } from '../commands/check-packages.ts';
 import { parseArguments } from '../parse-arguments.ts';

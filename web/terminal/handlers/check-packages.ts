@@ -8,7 +8,7 @@ import pandas from '../../python/package_checks/check_pandas.py?raw';
 import scipy from '../../python/package_checks/check_scipy.py?raw';
 import sklearn from '../../python/package_checks/check_sklearn.py?raw';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import {
   connectFor,
   exitCodes,

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import type { NodeNet } from '../../node/connect.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';

@@ -7,9 +7,9 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from '../../text/statement-format.ts';
+} from '../../api/statement-format.ts';
 import { bytes, count } from '../../text/format.ts';
-import type { Usage } from '../../sdk/usage-types.ts';
+import type { Usage } from '../../api/usage-types.ts';
 import type { UsageCommand } from '../commands/usage.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';

@@ -16,7 +16,7 @@ import { TestGroup } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../node/connect.ts';
 import { withoutGaps } from '../../sdk/remote/legacy-terminal.ts';
 import { lullOf } from '../../sdk/testing/lull-of.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import { gatewayServer } from '../gateway/server.ts';
 import { handleSoapRequest } from '../gateway/soap.ts';

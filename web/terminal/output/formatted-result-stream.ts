@@ -4,7 +4,7 @@ import { programOutput } from '../../text/program-output.ts';
 import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../sdk/errors.ts';
-import type { Job, Result } from '../../sdk/types.ts';
+import type { Job, Result } from '../../api/types.ts';
 import type { CsvOptions } from '../../text/csv/write-csv.ts';
 import { pairedRows, unknownInput } from '../../text/csv/paired-rows.ts';
 import { plainJsonReplacer } from '../../text/json/plain-json.ts';

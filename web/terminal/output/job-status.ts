@@ -1,5 +1,5 @@
 // A job's status as the command line and the gateway report it.
-import type { Job, JobSnapshot, Lull } from '../../sdk/types.ts';
+import type { Job, JobSnapshot, Lull } from '../../api/types.ts';
 import { snapshotOf } from '../../sdk/jobs/job-snapshot.ts';
 import { describeActivity } from '../../text/describe-activity.ts';
 

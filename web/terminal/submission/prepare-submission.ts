@@ -5,7 +5,7 @@ import { jobSpecError } from '../../api/job-spec.ts';
 import { descriptorOf } from '../../api/runtimes.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
-import type { Inputs, JobSpec } from '../../sdk/types.ts';
+import type { Inputs, JobSpec } from '../../api/types.ts';
 import { parseJsonForPython } from '../../text/json/python-json.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NodeNet } from '../../node/connect.ts';
 import { importsOf } from '../../sdk/runtimes/scan-python-imports.ts';
-import type { Job } from '../../sdk/types.ts';
+import type { Job } from '../../api/types.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
 import { LocalPythonError, type LocalPython } from './local-python.ts';
 

@@ -14,7 +14,7 @@ import { createLull } from '../../sdk/lull.ts';
 import { createPortConnection } from '../../sdk/remote/remote-net.ts';
 import { SitePackages } from '../../sdk/runtimes/site-packages.ts';
 import { hostOf } from '../../sdk/testing/lull-of.ts';
-import type { Inputs, Job, JobSpec } from '../../sdk/types.ts';
+import type { Inputs, Job, JobSpec } from '../../api/types.ts';
 import { lockFileName } from '../../values/python/pyodide-lock-file.ts';
 import { gatewayServer } from '../gateway/server.ts';
 import { DelegatingSandbox, type ItemOutcome } from './delegating-sandbox.ts';

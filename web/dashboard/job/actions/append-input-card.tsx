@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Job } from '../../../sdk/types.ts';
+import type { Job } from '../../../api/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';

@@ -1,6 +1,6 @@
 import { intervalsMax } from '../../../kernel/limits.ts';
 import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { Link } from '../../shell/router.tsx';
 import { count, plural } from '../../../text/format.ts';

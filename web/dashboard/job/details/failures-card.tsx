@@ -1,5 +1,5 @@
 import { useEffect, useReducer, useState } from 'react';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count, plural, formatInline } from '../../../text/format.ts';

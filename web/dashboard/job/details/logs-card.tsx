@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { FilterField } from '../../components/filter-field.tsx';
 import { EmptyState } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';

@@ -5,7 +5,7 @@ import {
   type JobManifest,
   type SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job } from '../../../sdk/types.ts';
+import type { Job } from '../../../api/types.ts';
 import { pathOfObject, objectDisplayName } from '../../data/object-names.ts';
 import { Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';

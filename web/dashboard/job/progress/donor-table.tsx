@@ -1,4 +1,4 @@
-import type { Overview } from '../../../sdk/types.ts';
+import type { Overview } from '../../../api/types.ts';
 import { peerStatusOfIdentity } from '../../network/peer-status.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { TableHead } from '../../components/table-head.tsx';

@@ -8,7 +8,7 @@ import {
   type PointerEvent,
 } from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Span } from '../../../sdk/types.ts';
+import type { Span } from '../../../api/types.ts';
 import { gridCellsOf, tallyCells, type GridCell, type CellState } from './grid-cells.ts';
 import { count, formatItemRange as itemsText, plural } from '../../../text/format.ts';
 

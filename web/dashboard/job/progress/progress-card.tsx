@@ -1,5 +1,5 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { count, percent, plural } from '../../../text/format.ts';

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Overview } from '../../../sdk/types.ts';
+import type { Overview } from '../../../api/types.ts';
 import { plural } from '../../../text/format.ts';
 
 const namedMax = 3;

@@ -2,7 +2,7 @@ import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Overview } from '../../../sdk/types.ts';
+import type { Overview } from '../../../api/types.ts';
 import { colourOf, Plot } from '../../charts/figures.tsx';
 import { rate, formatWholeSeconds } from '../../../text/format.ts';
 import { rateLines, stacked, withSample, type ThroughputHistory } from './throughput-history.ts';

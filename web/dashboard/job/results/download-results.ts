@@ -1,5 +1,5 @@
 // Downloads a job's results or logs as a file.
-import type { Job, Result } from '../../../sdk/types.ts';
+import type { Job, Result } from '../../../api/types.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../text/csv/paired-rows.ts';
 import { inputsWithCells, resultsTable } from '../../../text/csv/results-table.ts';

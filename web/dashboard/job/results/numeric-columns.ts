@@ -1,6 +1,6 @@
 // Stores the numbers in results as typed columns, for plots, histograms and sorting. The values
 // themselves are not retained.
-import type { Result } from '../../../sdk/types.ts';
+import type { Result } from '../../../api/types.ts';
 import { isRow } from '../../../text/csv/results-table.ts';
 
 /** The maximum number of results. Each takes about 40 bytes, plus 8 per column. */

@@ -1,7 +1,7 @@
 // Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a
 // picture.
 import { useEffect, useState } from 'react';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { SegmentedBar, BarChart, EmptyState, Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';

@@ -1,4 +1,4 @@
-import type { Result } from '../../../sdk/types.ts';
+import type { Result } from '../../../api/types.ts';
 
 export interface ResultRow {
   readonly result: Result;

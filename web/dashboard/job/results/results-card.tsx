@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState, type KeyboardEvent } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview, Result } from '../../../sdk/types.ts';
+import type { Job, Overview, Result } from '../../../api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
 import { plainJsonReplacer } from '../../../text/json/plain-json.ts';
 import { useSnapshot } from '../../shell/deps.ts';

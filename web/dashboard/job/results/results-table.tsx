@@ -9,7 +9,7 @@ import {
 } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { cellsOf } from '../../../values/table-row-codec.ts';
-import type { Job } from '../../../sdk/types.ts';
+import type { Job } from '../../../api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { isRow } from '../../../text/csv/results-table.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
-import type { Job, Overview } from '../../../sdk/types.ts';
+import type { Job, Overview } from '../../../api/types.ts';
 import { count } from '../../../text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react';
-import type { Job, Span } from '../../../sdk/types.ts';
+import type { Job, Span } from '../../../api/types.ts';
 import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, itemsInRanges, unseenRanges } from '../../../api/decided-ranges.ts';
 

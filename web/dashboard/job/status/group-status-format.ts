@@ -1,5 +1,5 @@
 // Formats a job's status in the group: member activity, the queue and long items. Pure.
-import type { ItemHistory, MemberStatus, JobStatus } from '../../../sdk/types.ts';
+import type { ItemHistory, MemberStatus, JobStatus } from '../../../api/types.ts';
 import type { Tone } from '../../components/widgets.tsx';
 import { count, duration, percent, plural, formatWholeSeconds } from '../../../text/format.ts';
 

@@ -1,5 +1,5 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Job } from '../../../sdk/types.ts';
+import type { Job } from '../../../api/types.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { duration, plural } from '../../../text/format.ts';

@@ -1,4 +1,4 @@
-import type { Job, ItemHistory, JobStatus } from '../../../sdk/types.ts';
+import type { Job, ItemHistory, JobStatus } from '../../../api/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { plural } from '../../../text/format.ts';

@@ -6,7 +6,7 @@ import {
 import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
 import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
 import { describeActivity } from '../../../text/describe-activity.ts';
-import type { JobActivity, JobState } from '../../../sdk/types.ts';
+import type { JobActivity, JobState } from '../../../api/types.ts';
 
 const held = (...codes: ReasonCode[]) => {
   const reasons = codes.map((code) => ({ code, sentence: localReasonMessage(code) }));

@@ -4,7 +4,7 @@ import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
 import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-values.ts';
 import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { JobSpec } from '../../../sdk/types.ts';
+import type { JobSpec } from '../../../api/types.ts';
 import { moduleError } from '../draft/code-validation.ts';
 
 export const checkingSchema = v.strictObject({

@@ -2,7 +2,7 @@
 // outside the sandbox.
 import { takesOption, takesSource } from '../../../api/runtimes.ts';
 import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import type { JobSpec } from '../../../sdk/types.ts';
+import type { JobSpec } from '../../../api/types.ts';
 import {
   itemMsMax,
   jobLifeMsDefault,

@@ -10,7 +10,7 @@ import type {
   SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Sample } from '../../../samples/sample.ts';
-import type { Job } from '../../../sdk/types.ts';
+import type { Job } from '../../../api/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
 import type { DraftFile } from '../files/draft-files.ts';
 import { emptyInput, type InputDraft } from '../input/input-draft.ts';

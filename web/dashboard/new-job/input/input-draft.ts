@@ -1,6 +1,6 @@
 // The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
-import type { Inputs } from '../../../sdk/types.ts';
+import type { Inputs } from '../../../api/types.ts';
 import { itemMiBRange } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../values/table-row-codec.ts';
 import { linesOf } from '../../../text/split-lines.ts';

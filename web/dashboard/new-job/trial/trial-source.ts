@@ -14,7 +14,7 @@ import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts'
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import type { JobSpec } from '../../../sdk/types.ts';
+import type { JobSpec } from '../../../api/types.ts';
 import { readFileBytes, type DraftFile } from '../files/draft-files.ts';
 import { generatorModule } from '../input/generator-code.ts';
 

@@ -6,7 +6,7 @@ import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { catchUpJob } from '../../jobs/catch-up.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../../testing/test-network.ts';
-import type { Job } from '../../types.ts';
+import type { Job } from '../../../api/types.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 

@@ -1,7 +1,7 @@
 // The types of the public API, `globalThis.lull`.
-import type { Inputs, ObjectRef } from '../api/data.ts';
-import type { JobMethods } from '../api/job-methods.ts';
-import type { JobSpec } from '../api/job-spec.ts';
+import type { Inputs, ObjectRef } from './data.ts';
+import type { JobMethods } from './job-methods.ts';
+import type { JobSpec } from './job-spec.ts';
 import type { Apps } from './app-types.ts';
 import type { IdentityId, JobId, PeerId } from '../kernel/lib/ids.ts';
 import type { MemberState } from '../kernel/protocol/contracts/groups.ts';
@@ -13,9 +13,9 @@ import type { Constraint } from './status-types.ts';
 import type { Usage, UsageOptions } from './usage-types.ts';
 import type { JobActivity } from '../kernel/lib/jobs/activity.ts';
 
-export type { Inputs, ObjectRef, SharedData } from '../api/data.ts';
+export type { Inputs, ObjectRef, SharedData } from './data.ts';
 export type { JobActivity } from '../kernel/lib/jobs/activity.ts';
-export type { JobSpec } from '../api/job-spec.ts';
+export type { JobSpec } from './job-spec.ts';
 export type { Limits } from '../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
 export type { ItemFailure, Result } from './result-types.ts';

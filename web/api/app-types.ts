@@ -1,10 +1,10 @@
 // The public types of apps: long-running programs that several donors replicate.
-import type { AppMethods } from '../api/app-methods.ts';
-import type { HostOptions } from '../api/app-spec.ts';
-import type { AppInfo, AppSource } from '../api/app-data.ts';
+import type { AppMethods } from './app-methods.ts';
+import type { HostOptions } from './app-spec.ts';
+import type { AppInfo, AppSource } from './app-data.ts';
 
-export type * from '../api/app-data.ts';
-export type { AppSettings, HostOptions, RestartOptions, UpgradeOptions } from '../api/app-spec.ts';
+export type * from './app-data.ts';
+export type { AppSettings, HostOptions, RestartOptions, UpgradeOptions } from './app-spec.ts';
 
 export interface App extends AppMethods {
   readonly id: string;

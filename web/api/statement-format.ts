@@ -1,8 +1,8 @@
 // Formats a usage statement, for the dashboard and the command line.
 import { resources } from '../kernel/lib/usage/resource-usage.ts';
-import type { Amounts, Usage } from '../sdk/usage-types.ts';
-import { csvLine } from './csv/write-csv.ts';
-import { bytes, count, duration, formatSignificant, plural } from './format.ts';
+import type { Amounts, Usage } from './usage-types.ts';
+import { csvLine } from '../text/csv/write-csv.ts';
+import { bytes, count, duration, formatSignificant, plural } from '../text/format.ts';
 
 interface Column {
   readonly title: string;
