@@ -2,17 +2,17 @@ import react from '@vitejs/plugin-react';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { defineConfig } from 'vitest/config';
 import { fileURLToPath } from 'node:url';
-import { recordPackages } from './web/build/bundled-packages.ts';
-import { chunkGroups } from './web/build/chunk-groups.ts';
-import { siteNotices, thirdPartyNotices } from './web/build/third-party-notices.ts';
-import { pythonClient, pythonTerminal } from './web/python/client-plugin.ts';
-import { samplePrograms } from './web/samples/programs-plugin.ts';
-import { sdkFiles } from './web/sdk/remote/sdk-plugin.ts';
-import { engineFilesOfSite } from './web/build/engines-plugin.ts';
-import { precompress } from './web/build/precompress-plugin.ts';
-import { preload } from './web/build/preload-plugin.ts';
-import { sandboxPage } from './web/build/sandbox-page-plugin.ts';
-import { serviceWorker } from './web/build/service-worker-plugin.ts';
+import { recordPackages } from './web/dev/build/bundled-packages.ts';
+import { chunkGroups } from './web/dev/build/chunk-groups.ts';
+import { siteNotices, thirdPartyNotices } from './web/dev/build/third-party-notices.ts';
+import { pythonClient, pythonTerminal } from './web/dev/build/python-client-plugin.ts';
+import { samplePrograms } from './web/dev/build/sample-programs-plugin.ts';
+import { sdkFiles } from './web/dev/build/sdk-plugin.ts';
+import { engineFilesOfSite } from './web/dev/build/engines-plugin.ts';
+import { precompress } from './web/dev/build/precompress-plugin.ts';
+import { preload } from './web/dev/build/preload-plugin.ts';
+import { sandboxPage } from './web/dev/build/sandbox-page-plugin.ts';
+import { serviceWorker } from './web/dev/build/service-worker-plugin.ts';
 
 const page = (name: string) => fileURLToPath(new URL(`web/${name}`, import.meta.url));
 const entries = { main: page('index.html'), embed: page('embed.html') };
@@ -27,9 +27,9 @@ const fullSuite = [
   `${sources}/**/*.full.test.ts`,
   // Networks of whole kernels.
   'web/{sim,kernel/integration}/**/*.test.ts',
-  'web/sdk/{apps,results,scenarios,status,storage}/**/*.test.ts',
+  'web/client/sdk/{apps,results,scenarios,status,storage}/**/*.test.ts',
   // Python, compilers and compiled programs.
-  '{web/rewriter,web/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
+  '{worker/rewriter,web/dashboard/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
   'signaling/process.test.ts',
   'web/kernel/services/{resources/aimd-worker-limit,scheduler/donor/fair-share,usage/anomalies/anomaly-detection}.test.ts',
 ];
@@ -38,8 +38,8 @@ const fullSuite = [
  * loaded it.
  */
 const isolated = [
-  'web/sdk/scenarios/job-history.test.ts',
-  'web/sdk/scenarios/ledger-limits.full.test.ts',
+  'web/client/sdk/scenarios/job-history.test.ts',
+  'web/client/sdk/scenarios/ledger-limits.full.test.ts',
 ];
 
 /**
@@ -103,9 +103,9 @@ export default defineConfig({
       { extends: true, root: '.', test: { name: 'full', include: fullSuite, exclude: isolated } },
       { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
-    reporters: ['default', './e2e/summary-reporter.ts'],
+    reporters: ['default', './web/dev/runners/summary-reporter.ts'],
     environment: 'node',
-    setupFiles: ['./e2e/unit-setup.ts'],
+    setupFiles: ['./web/dev/runners/unit-setup.ts'],
     // No test may download from the internet.
     env: { PYTHON_MIRROR: 'off' },
     // Only against hangs: tests have their deadlines in virtual time.

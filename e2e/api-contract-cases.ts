@@ -1,8 +1,8 @@
 // The cases of api-contract.spec.ts. Each `run` is serialised into a page, so it must be
 // self-contained.
 import { expect } from '@playwright/test';
-import type { LullError } from '../web/sdk/errors.ts';
-import type { Lull } from '../web/api/types.ts';
+import type { LullError } from '../web/client/sdk/errors.ts';
+import type { Lull } from '../web/client/api/types.ts';
 
 export interface ApiContractCase {
   readonly name: string;

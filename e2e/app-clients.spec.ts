@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { connect } from '../web/sdk/remote/connect.ts';
-import { startCrossOriginServer } from '../web/node/chromium/cross-origin-server.ts';
+import type { connect } from '../web/client/sdk/remote/connect.ts';
+import { startCrossOriginServer } from '../web/client/node/chromium/cross-origin-server.ts';
 import { notesProgram } from '../worker/engines/testing/line-programs.ts';
 import { expect, sharedDonors, test as base } from './harness/cluster.ts';
 

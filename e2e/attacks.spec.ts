@@ -20,7 +20,7 @@ import { pythonAttacks } from './attacks/python-attacks.ts';
 import { inWorkerStandIn, standInsCode } from './attacks/stand-ins.ts';
 import { tryTogether } from './attacks/together.ts';
 import { keepSecrets, makeVictim, readable, secret, witnessed } from './attacks/witness.ts';
-import { ensureBrowser } from '../web/node/chromium/browser.mjs';
+import { ensureBrowser } from '../web/client/node/chromium/browser.mjs';
 import { startAttackSite, type AttackSite } from './harness/attack-site.ts';
 import { openCluster, type Peer } from './harness/cluster.ts';
 import { startServer } from './harness/server.ts';

@@ -1,6 +1,6 @@
 // Erasure-coded data and work survive the loss of tabs, in separate browsers.
 import { createHash } from 'node:crypto';
-import type { StoredObject } from '../web/sdk/storage/put-get-objects.ts';
+import type { StoredObject } from '../web/client/sdk/storage/put-get-objects.ts';
 import {
   finishRange,
   waitForCommitted,

@@ -1,8 +1,8 @@
 // The SDK from a page of another origin: /sdk.js, and the site's /embed page in a hidden frame.
 import { randomBytes } from 'node:crypto';
 import type { Page } from '@playwright/test';
-import type { Net } from '../web/sdk/remote/net.ts';
-import type { Job } from '../web/api/types.ts';
+import type { Net } from '../web/client/sdk/remote/net.ts';
+import type { Job } from '../web/client/api/types.ts';
 import {
   busyCode,
   test as base,
@@ -11,11 +11,11 @@ import {
   submitRange,
   type Cluster,
 } from './harness/cluster.ts';
-import { followInvite } from '../web/node/chromium/follow-invite.ts';
+import { followInvite } from '../web/client/node/chromium/follow-invite.ts';
 import {
   startCrossOriginServer,
   type CrossOriginServer,
-} from '../web/node/chromium/cross-origin-server.ts';
+} from '../web/client/node/chromium/cross-origin-server.ts';
 import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 interface InPage {

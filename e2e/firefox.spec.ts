@@ -3,9 +3,9 @@ import type { Page as FirefoxPage } from 'puppeteer-core';
 import { busyCode, expect, sharedGroup, test } from './harness/cluster.ts';
 import { startFirefox, type Firefox } from './harness/firefox.ts';
 import { donate } from './harness/profile.ts';
-import { compiledProgram } from '../web/samples/programs-plugin.ts';
+import { compiledProgram } from '../web/dev/build/sample-programs-plugin.ts';
 import { runInNodeWasi } from '../worker/machine/testing/node-run.ts';
-import type { JobSpec, Limits, Result } from '../web/api/types.ts';
+import type { JobSpec, Limits, Result } from '../web/client/api/types.ts';
 
 /** Aligned sequences, for a compiled program that builds a tree from them. */
 const fasta = '>cat\nAACCGG\n>dog\nAACCGT\n>ant\nAACTGC\n';

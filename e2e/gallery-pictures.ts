@@ -1,8 +1,8 @@
-// `node e2e/run.mjs gallery-pictures.ts`: runs every sample on a real site, and saves its result
+// `node web/dev/runners/run.mjs e2e/gallery-pictures.ts`: runs every sample on a real site, and saves its result
 // for the gallery as public/samples/<id>.webp.
 import { writeFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
-import { gallery } from '../web/samples/gallery.ts';
+import { gallery } from '../web/dashboard/samples/gallery.ts';
 import { donate, Profile } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { installOnDebian } from '../web/node/chromium/browser.mjs';
+import { installOnDebian } from '../web/client/node/chromium/browser.mjs';
 import { expect, test } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 

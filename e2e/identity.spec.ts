@@ -10,7 +10,7 @@ import {
   test,
   type Peer,
 } from './harness/cluster.ts';
-import { followInvite } from '../web/node/chromium/follow-invite.ts';
+import { followInvite } from '../web/client/node/chromium/follow-invite.ts';
 import { donate, waitForMembers, type Profile } from './harness/profile.ts';
 import {
   readStoreContents,

@@ -12,7 +12,7 @@ import {
 import { busyCode, expect, submitRange, test, waitingCode } from './harness/cluster.ts';
 import { openHideableTab } from './harness/hideable-tab.ts';
 import { donate, waitForMembers } from './harness/profile.ts';
-import type { Metrics } from '../web/api/types.ts';
+import type { Metrics } from '../web/client/api/types.ts';
 import {
   openFakeDeviceDonor,
   setBattery,

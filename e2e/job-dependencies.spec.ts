@@ -7,8 +7,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect } from '@playwright/test';
-import type { LockFile } from '../web/values/python/pyodide-lock-file.ts';
-import { compiledWheel } from '../web/sdk/testing/fake-wheel.ts';
+import type { LockFile } from '../web/data/values/python/pyodide-lock-file.ts';
+import { compiledWheel } from '../web/client/sdk/testing/fake-wheel.ts';
 import { lull, test } from './harness/shell.ts';
 
 test("a Python job gets its own modules, the user's packages, and a wheel that the site downloads once", async ({

@@ -13,7 +13,7 @@ import {
 } from './harness/cluster.ts';
 import { waitForMembers } from './harness/profile.ts';
 import { plainCounts } from './harness/word-counts.ts';
-import type { WordCounts } from '../web/samples/word-count.ts';
+import type { WordCounts } from '../web/dashboard/samples/word-count.ts';
 
 const text = fileURLToPath(new URL('../public/samples/genesis-to-samuel.txt', import.meta.url));
 

@@ -1,5 +1,5 @@
 // The layers between a program and its files are reconfigured while the program runs and moves.
-import { rewrite } from '../web/rewriter/rewrite.ts';
+import { rewrite } from '../worker/rewriter/rewrite.ts';
 import type { Layer } from '../web/kernel/lib/jobs/syscall-layer-types.ts';
 import type { CommandResult } from '../worker/engines/command-result.ts';
 import { compiled } from '../worker/machine/testing/programs.ts';

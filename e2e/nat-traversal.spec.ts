@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
-import { ensureBrowser } from '../web/node/chromium/browser.mjs';
+import { ensureBrowser } from '../web/client/node/chromium/browser.mjs';
 import { expectDoubles, openProfile, submitRange, waitingCode } from './harness/cluster.ts';
 import { createHomeNetworks, type Home, type HomeNetworks } from './harness/nat-networks.ts';
 import { donate, waitForMembers, type Profile } from './harness/profile.ts';

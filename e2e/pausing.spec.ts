@@ -1,6 +1,6 @@
 // Items are paused and resumed in the real sandbox, and code that only pretends to stop is killed.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
-import { ensureBrowser } from '../web/node/chromium/browser.mjs';
+import { ensureBrowser } from '../web/client/node/chromium/browser.mjs';
 import type {} from './attacks/host.ts';
 import type { PausableJob } from './attacks/pausing.ts';
 import { lightSleeper, spinners, wakerNames } from './attacks/pretenders.ts';

@@ -26,5 +26,5 @@ export default defineConfig({
   timeout: 300_000,
   expect: { timeout: 30_000 },
   forbidOnly: true,
-  reporter: [['list'], ['./summary-reporter.ts']],
+  reporter: [['list'], ['../web/dev/runners/summary-reporter.ts']],
 });

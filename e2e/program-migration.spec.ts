@@ -2,7 +2,7 @@
 // result must be unchanged.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from '@playwright/test';
-import { rewrite } from '../web/rewriter/rewrite.ts';
+import { rewrite } from '../worker/rewriter/rewrite.ts';
 import { twoThreads } from '../worker/machine/testing/two-threads.ts';
 import type { Leg } from './fixtures/machine.ts';
 import { startFirefox } from './harness/firefox.ts';

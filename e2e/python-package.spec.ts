@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from '@playwright/test';
 import manifest from '../package.json' with { type: 'json' };
-import { browserPaths } from '../web/node/chromium/browser-paths.mjs';
+import { browserPaths } from '../web/client/node/chromium/browser-paths.mjs';
 import { openCluster } from './harness/cluster.ts';
 import { donate } from './harness/profile.ts';
 import { lull, test, type Shell } from './harness/shell.ts';

@@ -1,8 +1,12 @@
 // Python jobs in real tabs, with the site's engine in the donors' sandboxes.
 import { expect, test } from './harness/cluster.ts';
 import { watchSandboxes } from './harness/sandbox-spy.ts';
-import { compiledWheel, compiledWheelName, fakeWheel } from '../web/sdk/testing/fake-wheel.ts';
-import { inlineJavaScriptLibrary } from '../web/sdk/testing/side-modules.ts';
+import {
+  compiledWheel,
+  compiledWheelName,
+  fakeWheel,
+} from '../web/client/sdk/testing/fake-wheel.ts';
+import { inlineJavaScriptLibrary } from '../web/client/sdk/testing/side-modules.ts';
 
 const code = `
 import fast

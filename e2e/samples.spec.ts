@@ -1,8 +1,8 @@
 // Opens and submits each gallery sample, and checks its picture against what is known of its subject.
 import { readFileSync } from 'node:fs';
 import type { Locator, Page } from '@playwright/test';
-import { fractal, type FractalArgs } from '../web/samples/fractal.ts';
-import { gallery } from '../web/samples/gallery.ts';
+import { fractal, type FractalArgs } from '../web/dashboard/samples/fractal.ts';
+import { gallery } from '../web/dashboard/samples/gallery.ts';
 import { expect, sharedGroup, test } from './harness/cluster.ts';
 import { goTo } from './harness/navigation.ts';
 import { donate } from './harness/profile.ts';

@@ -1,11 +1,11 @@
-// `node e2e/run.mjs screenshots.ts`: takes the screenshots for README.md and docs/guide.md on a
+// `node web/dev/runners/run.mjs e2e/screenshots.ts`: takes the screenshots for README.md and docs/guide.md on a
 // real site with working donors, into docs/images/.
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';
-import { fractal, type FractalArgs } from '../web/samples/fractal.ts';
-import { monteCarlo } from '../web/samples/monte-carlo.ts';
-import type { Sample } from '../web/samples/sample.ts';
+import { fractal, type FractalArgs } from '../web/dashboard/samples/fractal.ts';
+import { monteCarlo } from '../web/dashboard/samples/monte-carlo.ts';
+import type { Sample } from '../web/dashboard/samples/sample.ts';
 import { goTo } from './harness/navigation.ts';
 import { donate, Profile, waitForMembers, type ProfileOptions } from './harness/profile.ts';
 import { startServer } from './harness/server.ts';

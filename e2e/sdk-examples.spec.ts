@@ -14,11 +14,11 @@ import {
   documentedOutputOf,
   type MarkdownExample,
 } from './harness/markdown-examples.ts';
-import { installOnDebian } from '../web/node/chromium/browser.mjs';
+import { installOnDebian } from '../web/client/node/chromium/browser.mjs';
 import {
   startCrossOriginServer,
   type CrossOriginServer,
-} from '../web/node/chromium/cross-origin-server.ts';
+} from '../web/client/node/chromium/cross-origin-server.ts';
 import { donate, waitForMembers, embeddedStorageArgs, type Profile } from './harness/profile.ts';
 
 const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
@@ -189,7 +189,7 @@ test('the shell examples run', async () => {
   }
 });
 
-test('every example is of a kind that is run here, or compiled by web/sdk/remote/declarations.test.ts', () => {
+test('every example is of a kind that is run here, or compiled by web/client/sdk/remote/declarations.test.ts', () => {
   const kinds = new Set(
     examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
   );

@@ -101,7 +101,7 @@ test('the gateway preserves the cells of a CSV and a workbook', async () => {
     );
     expect(await (await post('', { code, table })).json()).toMatchObject({ notes: [note] });
 
-    const workbook = new Blob([await readFile(inRepository('web/text/testing/samples.xlsx'))]);
+    const workbook = new Blob([await readFile(inRepository('web/data/text/testing/samples.xlsx'))]);
     const job = { code: 'export default (row) => [row.id, row.ok]', table: workbook };
     expect(await (await post('', job)).json()).toMatchObject({
       code: 'bad-input',

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { test, type Page } from '@playwright/test';
-import type { Usage, UsageOptions } from '../web/api/usage-types.ts';
+import type { Usage, UsageOptions } from '../web/client/api/usage-types.ts';
 import {
   waitForCommitted,
   expect,

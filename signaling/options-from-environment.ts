@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { officialPackagesUrl } from '../web/values/python/pyodide-lock-file.ts';
+import { officialPackagesUrl } from '../web/data/values/python/pyodide-lock-file.ts';
 import { groupPeersMax } from '../web/kernel/limits.ts';
 import { parseIceServers, stunOptionsOf, turnOptionsOf } from './webrtc/ice-settings.ts';
 import { defaultServerLimits } from './limits.ts';

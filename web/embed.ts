@@ -21,22 +21,22 @@ import {
   webDigest,
   signerOfSeed,
 } from './adapters/profile/web-crypto.ts';
-import { stubMachine, noSandbox } from './embed/stub-ports.ts';
-import { watchChanges } from './embed/watch-changes.ts';
-import { waitForEmbedder, type Embedder } from './embed/handshake.ts';
-import { EmbedHost } from './embed/host.ts';
-import { hasEphemeralStorage, storagePartitionOf } from './embed/storage-partition.ts';
-import { kernelStarter } from './startup/kernel-starter.ts';
+import { stubMachine, noSandbox } from './client/embed/stub-ports.ts';
+import { watchChanges } from './client/embed/watch-changes.ts';
+import { waitForEmbedder, type Embedder } from './client/embed/handshake.ts';
+import { EmbedHost } from './client/embed/host.ts';
+import { hasEphemeralStorage, storagePartitionOf } from './client/embed/storage-partition.ts';
+import { kernelStarter } from './adapters/kernel-starter.ts';
 import { bytesOfHex, hexOf } from './kernel/lib/bytes/bytes.ts';
 import { networkIdOf, publicNetwork } from './kernel/lib/identity/network-key-derivation.ts';
 import { unwrap } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
 import { leaseMs } from './kernel/protocol/contracts/dormancy.ts';
-import { createLull } from './sdk/lull.ts';
-import { PageKernel } from './sdk/host/page-kernel.ts';
+import { createLull } from './client/sdk/lull.ts';
+import { PageKernel } from './client/sdk/host/page-kernel.ts';
 import { isWebKit } from './adapters/browser/is-webkit.ts';
-import { lazyAnalyzer } from './sdk/functions/lazy-analyzer.ts';
+import { lazyAnalyzer } from './client/sdk/functions/lazy-analyzer.ts';
 
 trustOwnScripts();
 // Nothing is started or read until the embedding origin is known.

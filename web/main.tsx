@@ -23,17 +23,17 @@ import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
-import { createLull } from './sdk/lull.ts';
+import { createLull } from './client/sdk/lull.ts';
 import { profileSettings } from './startup/profile-settings.ts';
-import { PageKernel } from './sdk/host/page-kernel.ts';
+import { PageKernel } from './client/sdk/host/page-kernel.ts';
 import { kernelSources } from './startup/kernel-sources.ts';
 import { nameSettings } from './startup/name-settings.ts';
 import { teamSettings } from './startup/team-settings.ts';
-import { lazyAnalyzer } from './sdk/functions/lazy-analyzer.ts';
+import { lazyAnalyzer } from './client/sdk/functions/lazy-analyzer.ts';
 
 // Started now and awaited later, so that the page renders while the kernel loads.
 const kernelParts = Promise.all([
-  import('./startup/kernel-starter.ts'),
+  import('./adapters/kernel-starter.ts'),
   import('./adapters/machine/browser-machine.ts'),
   import('./adapters/sandbox/worker-sandbox.ts'),
 ]);
@@ -90,7 +90,7 @@ async function run(): Promise<void> {
     name,
     team,
     packages: async (...asked) =>
-      (await import('./sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
+      (await import('./client/sdk/runtimes/python-packages.ts')).pythonPackages(...asked),
     summarizeTable: codec.summarizeTable,
     chooseRelayOnly: (on) => relay.choose(on),
   });

@@ -1,6 +1,6 @@
 // A Python job that tampers with everything that makes a later job start faster, and one that looks
 // for its traces.
-import { fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
+import { fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 
 export const victimWheel = () =>
   fakeWheel('victim-1.0-py3-none-any.whl', { 'victim.py': 'marked = False' });

@@ -2,7 +2,7 @@
 // reviewed before untrusted code can use it.
 import { expect } from '@playwright/test';
 import { heldFiles } from '../../worker/sandbox/in-memory-blobs.ts';
-import { allowedGlobals } from '../../web/values/allowed-globals.ts';
+import { allowedGlobals } from '../../web/data/values/allowed-globals.ts';
 import { runInJob, unscrubbedPage, type RangePage } from './attempt.ts';
 import { knownGlobals } from './known-globals.ts';
 

@@ -6,7 +6,7 @@ import { pauseMsMax } from '../../web/adapters/sandbox/sandbox-instance.ts';
 import { workerSandbox } from '../../web/adapters/sandbox/worker-sandbox.ts';
 import { failure, success } from '../../web/kernel/lib/outcome.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { Runtime } from '../../web/kernel/lib/jobs/runtimes.ts';
 import type { SandboxEvent } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { openPausable, type PausableJob } from './pausing.ts';

@@ -7,7 +7,7 @@ import type {
   SandboxEvent,
   SandboxJob,
 } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 
 export interface PausableJob {
   readonly runtime: SandboxJob['runtime'];

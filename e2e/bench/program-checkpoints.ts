@@ -3,8 +3,8 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
-import { compiledProgram } from '../../web/samples/programs-plugin.ts';
+import { rewrite } from '../../worker/rewriter/rewrite.ts';
+import { compiledProgram } from '../../web/dev/build/sample-programs-plugin.ts';
 import { compiled } from '../../worker/machine/testing/programs.ts';
 import type { Leg, LegEnd } from '../fixtures/machine.ts';
 import { serveMachine } from '../harness/machine-site.ts';

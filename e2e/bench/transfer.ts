@@ -8,7 +8,7 @@
 // stores the bytes, which wakes the browser's network threads more often, for fewer packets each
 // time. Larger chunks, a deeper channel or skipping the Blob do not help.
 import type { Page } from 'playwright';
-import type { ObjectRef } from '../../web/api/types.ts';
+import type { ObjectRef } from '../../web/client/api/types.ts';
 import { Profile, donate, waitForMembers } from '../harness/profile.ts';
 import { startServer } from '../harness/server.ts';
 import { browserCpuSeconds } from './browser-cpu-time.ts';

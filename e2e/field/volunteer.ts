@@ -1,6 +1,6 @@
 // One donor's machine: a browser with its own process and disk, and what its owner can do to it.
 import type { Page } from '@playwright/test';
-import type { Limits, Metrics } from '../../web/api/types.ts';
+import type { Limits, Metrics } from '../../web/client/api/types.ts';
 import type { Cluster, PeerOptions } from '../harness/cluster.ts';
 import type { Profile } from '../harness/profile.ts';
 import { donatedStates, Timesheet } from './timesheet.ts';

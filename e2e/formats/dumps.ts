@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parse, stringify } from 'devalue';
 import type { Page } from 'playwright';
-import type { ObjectRef } from '../../web/api/types.ts';
+import type { ObjectRef } from '../../web/client/api/types.ts';
 import type { BrowserDump } from './browser-dump.ts';
 
 /** The commit that introduced each format. */

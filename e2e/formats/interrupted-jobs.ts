@@ -1,6 +1,6 @@
 // The recorder's jobs with checkpoints, one for each runtime.
 import type { Page } from 'playwright';
-import type { JobSpec } from '../../web/api/types.ts';
+import type { JobSpec } from '../../web/client/api/types.ts';
 import { compiled } from '../../worker/machine/testing/programs.ts';
 import { expect, waitForCommitted } from '../harness/cluster.ts';
 import { donate } from '../harness/profile.ts';

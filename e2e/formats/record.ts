@@ -1,4 +1,4 @@
-// `node e2e/run.mjs formats/record.ts 7` builds the commit of a storage format, uses its site in a
+// `node web/dev/runners/run.mjs e2e/formats/record.ts 7` builds the commit of a storage format, uses its site in a
 // real browser, and saves what was stored. A dump is recorded once, when its format is new.
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import { recentJobsMax } from '../../web/kernel/limits.ts';
-import type { JobSpec } from '../../web/api/types.ts';
+import type { JobSpec } from '../../web/client/api/types.ts';
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { appMembersOf, callApp } from '../harness/app-load.ts';
 import {

@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { WebSocketServer } from 'ws';
-import { engineFilesOfSite } from '../../web/build/engines-plugin.ts';
-import { pythonAssets } from '../../worker/engines/python-assets.ts';
-import { sandboxHtml } from '../../web/build/sandbox-page-plugin.ts';
+import { engineFilesOfSite } from '../../web/dev/build/engines-plugin.ts';
+import { pythonAssets } from '../../web/dev/build/python-assets.ts';
+import { sandboxHtml } from '../../web/dev/build/sandbox-page-plugin.ts';
 
 export interface AttackSite {
   readonly origin: string;

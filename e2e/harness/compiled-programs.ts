@@ -28,7 +28,7 @@ export async function builtProgram(name: ProgramName): Promise<string> {
 
 export async function preparedProgram(name: ProgramName): Promise<string> {
   const from = await builtProgram(name);
-  const rewriter = pathOf('../../web/rewriter');
+  const rewriter = pathOf('../../worker/rewriter');
   const sources = (await readdir(rewriter)).filter((file) => /^[\w-]+\.ts$/.test(file));
   const recipe = [
     await readFile(from),

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { launch, type Browser } from 'puppeteer-core';
-import { ensureFirefox } from '../../web/node/chromium/browser.mjs';
+import { ensureFirefox } from '../../web/client/node/chromium/browser.mjs';
 
 export interface Firefox {
   readonly browser: Browser;

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { launch, type Page } from 'puppeteer-core';
-import { findBrowser } from '../../web/node/chromium/browser.mjs';
+import { findBrowser } from '../../web/client/node/chromium/browser.mjs';
 import { chromiumArgs } from './profile.ts';
 
 export interface HideableTab {

@@ -2,7 +2,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { bundledModule } from '../../web/sdk/remote/bundled-module.ts';
+import { bundledModule } from '../../web/dev/build/bundled-module.ts';
 
 export async function serveMachine(
   files: Map<string, Uint8Array | string>,

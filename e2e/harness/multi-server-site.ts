@@ -6,7 +6,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:net';
-import { installOnDebian } from '../../web/node/chromium/browser.mjs';
+import { installOnDebian } from '../../web/client/node/chromium/browser.mjs';
 import { ownAddress } from './own-address.ts';
 import { startServer, type Server } from './server.ts';
 

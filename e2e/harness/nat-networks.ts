@@ -8,7 +8,7 @@
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { installOnDebian } from '../../web/node/chromium/browser.mjs';
+import { installOnDebian } from '../../web/client/node/chromium/browser.mjs';
 
 const entry = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url));
 const publicAddress = '198.51.100.1';

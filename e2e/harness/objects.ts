@@ -1,6 +1,6 @@
 // Stores and reads objects through the page's public API.
 import type { Page } from 'playwright';
-import type { ObjectRef } from '../../web/api/types.ts';
+import type { ObjectRef } from '../../web/client/api/types.ts';
 
 export const putText = (page: Page, text: string): Promise<ObjectRef> =>
   page.evaluate((arg) => globalThis.lull.put(arg), text);

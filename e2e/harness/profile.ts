@@ -1,2 +1,2 @@
 // The tests use the command line's browser profiles.
-export * from '../../web/node/chromium/profile.ts';
+export * from '../../web/client/node/chromium/profile.ts';

@@ -1,6 +1,6 @@
 // Hosts apps for tests and benchmarks. Each function returns the app's id.
 import type { Page } from 'playwright';
-import type { AppSettings } from '../../web/api/app-types.ts';
+import type { AppSettings } from '../../web/client/api/app-types.ts';
 
 const list = `export const onCall = (call, state) => (call === 'all' ? state.calls : (state.calls ??= []).push(call));`;
 

@@ -6,7 +6,7 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import type { LockedPackage } from '../../web/values/python/pyodide-lock-file.ts';
+import type { LockedPackage } from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
 import { getThrough } from './outbound-proxy.ts';
 

@@ -11,7 +11,7 @@ import {
   type LockedPackage,
   type LockFile,
   type PackageDelay,
-} from '../../web/values/python/pyodide-lock-file.ts';
+} from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DownloadError, PackageCache, type MirrorOptions } from './package-cache.ts';
 import { fileHeaders } from './security-headers.ts';

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { brotliCompress, constants } from 'node:zlib';
-import { packagesPath } from '../../web/values/python/pyodide-lock-file.ts';
+import { packagesPath } from '../../web/data/values/python/pyodide-lock-file.ts';
 import {
   embedHeaders,
   fileHeaders,

@@ -1,4 +1,4 @@
-/** Provided by web/build/engines-plugin.ts. */
+/** Provided by web/dev/build/engines-plugin.ts. */
 declare module 'virtual:engines' {
   /** Paths of the site's engines, by runtime. 'built-in': included in the sandbox page. */
   export const engines: Readonly<

@@ -34,7 +34,7 @@ const NewJobPage = lazyPage(() =>
   import('./new-job/new-job-page.tsx').then((module) => module.NewJobPage),
 );
 const SamplesPage = lazyPage(() =>
-  import('./samples/samples-page.tsx').then((module) => module.SamplesPage),
+  import('./gallery/samples-page.tsx').then((module) => module.SamplesPage),
 );
 const SettingsPage = lazyPage(() =>
   import('./settings/settings-page.tsx').then((module) => module.SettingsPage),

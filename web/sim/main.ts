@@ -10,7 +10,7 @@ import { runAudited, sybils } from './liars/audited-run.ts';
 import { liarStrategies } from './liars/liar-strategies.ts';
 import { runLiars, type LiarsResult } from './liars/voting-run.ts';
 import { runSimulation, type SimRunResult } from './run-simulation.ts';
-import { heapMiBMax, runThread, semiSpaceMiB, reportScaleRun } from './scale/command.ts';
+import { heapMiBMax, runThread, semiSpaceMiB, reportScaleRun } from './large-network/command.ts';
 import { reportSeeds } from './sharded/report.ts';
 import { findPlantedBug, formatDetection } from './testing/find-planted-bug.ts';
 import { plantedBugs } from './testing/plants.ts';

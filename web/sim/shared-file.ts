@@ -1,6 +1,6 @@
 // Measures how often each tab sends a shared file that all donors read. Needs about twice the
 // file's size in memory for each donor.
-//   node e2e/run.mjs --plain ../web/sim/shared-file.ts --donors 300 --mib 12
+//   node web/dev/runners/run.mjs --plain web/sim/shared-file.ts --donors 300 --mib 12
 import { parseArgs } from 'node:util';
 import { groupPeersMax, segmentBytes } from '../kernel/limits.ts';
 import { MultiGroupNetwork, groupOf } from '../kernel/testing/multi-group-network.ts';

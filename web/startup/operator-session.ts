@@ -9,8 +9,8 @@ import { isHex64 } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';
 import { abuseClient } from '../kernel/clients/abuse.ts';
 import type { Bus } from '../kernel/service.ts';
-import type { connect } from '../sdk/remote/connect.ts';
-import type { Net } from '../sdk/remote/net.ts';
+import type { connect } from '../client/sdk/remote/connect.ts';
+import type { Net } from '../client/sdk/remote/net.ts';
 
 export const operatorSession =
   (bus: () => Bus, profile: ProfileSource): OpenOperator =>

@@ -18,9 +18,9 @@ const singleFiles = [
   'web/python/pyproject.toml',
 ];
 const sourceFolders = ['web', 'worker', 'signaling'];
-const copiedFolders = ['public', 'web/build/licenses'];
+const copiedFolders = ['public', 'web/dev/build/licenses'];
 const sourceName = /(?<!\.test)\.(?:tsx?|mjs|css|html|py|svg)$|^tsconfig\.json$/;
-const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim)$/;
+const skippedFolder = /^(?:\..*|node_modules|__pycache__|testing|tests|sim|runners)$/;
 
 /**
  * A SHA-256 of the paths and contents of the build's inputs. They are read only if a size or a

@@ -6,7 +6,7 @@ import { inputsHash } from './build-inputs.mjs';
 
 const root = mkdtempSync(join(tmpdir(), 'lull-inputs-'));
 afterAll(() => rmSync(root, { recursive: true }));
-for (const folder of ['web/build/licenses', 'worker', 'signaling', 'public'])
+for (const folder of ['web/dev/build/licenses', 'worker', 'signaling', 'public'])
   mkdirSync(join(root, folder), { recursive: true });
 
 function changesHash(path: string, text: string): boolean {

@@ -1,8 +1,8 @@
 // The context that every command receives (streams, environment, signal), the exit codes, and
 // helpers for connecting to a site.
-import type { NodeConnectOptions, NodeNet } from '../node/connect.ts';
-import type { Environment } from '../node/folders.ts';
-import { readOrCreateIdentity } from '../node/identity-file.ts';
+import type { NodeConnectOptions, NodeNet } from '../client/node/connect.ts';
+import type { Environment } from '../client/node/folders.ts';
+import { readOrCreateIdentity } from '../client/node/identity-file.ts';
 import type { SiteFlagValues } from './commands/site-flags.ts';
 import { sanitizeForTerminal } from './output/sanitize.ts';
 import type { StdoutWriter } from './output/stdout-writer.ts';

@@ -3,8 +3,8 @@
 import { closeSync } from 'node:fs';
 import module from 'node:module';
 import { join } from 'node:path';
-import { cacheFolder } from '../node/folders.ts';
-import { LullError } from '../sdk/errors.ts';
+import { cacheFolder } from '../client/node/folders.ts';
+import { LullError } from '../client/sdk/errors.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
 import { UsageError } from './commands/definition.ts';
 import { confirm } from './input/confirm.ts';
@@ -55,7 +55,7 @@ async function main(): Promise<number> {
   const { stdin, stdout, stderr, env } = process;
   const report = stderrReporter(process);
   const connect: CommandContext['connect'] = async (...args) =>
-    (await import('../node/connect.ts')).connect(...args);
+    (await import('../client/node/connect.ts')).connect(...args);
   try {
     const command = parseArguments(process.argv.slice(2), env, (message) =>
       report(`warning: ${message}`),

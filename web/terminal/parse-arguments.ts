@@ -1,6 +1,6 @@
 // Parses the command line into data. Each command is defined in commands/.
 import { Command as Parser, CommanderError, Option } from 'commander';
-import type { Environment } from '../node/folders.ts';
+import type { Environment } from '../client/node/folders.ts';
 import { appCommands } from './commands/apps.ts';
 import { checkPackages } from './commands/check-packages.ts';
 import { flagName, Flags, UsageError, type CommandDefinition } from './commands/definition.ts';
@@ -17,8 +17,8 @@ import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
-import { noticeUnknown } from '../sdk/argument-checks.ts';
-import { variableNames } from '../node/variable-names.ts';
+import { noticeUnknown } from '../client/sdk/argument-checks.ts';
+import { variableNames } from '../client/node/variable-names.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],

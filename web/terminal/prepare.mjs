@@ -60,7 +60,7 @@ export async function ensureBuilt() {
     await build('vite.config.ts', 'site');
     await Promise.all([
       build('signaling/vite.config.ts', 'server'),
-      build('web/terminal/vite.config.ts', 'command line'),
+      build('web/dev/build/terminal.config.ts', 'command line'),
     ]);
     await writeFile(stampPath, sources);
   });

@@ -3,10 +3,10 @@
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
-import { cellsOf, decodeItem, type TableRow } from '../../web/values/table-row-codec.ts';
-import { resultsTable } from '../../web/text/csv/results-table.ts';
+import { cellsOf, decodeItem, type TableRow } from '../../web/data/values/table-row-codec.ts';
+import { resultsTable } from '../../web/data/text/csv/results-table.ts';
 import { commandInputOf } from '../engines/command-input.ts';
 import { inputOf } from '../item/item-value-codec.ts';
 import { packTable, type PackedTable } from './pack-table-pages.ts';

@@ -1,9 +1,9 @@
 // Packs the rows of a table into pages of items.
 import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
-import { encodeRow } from '../../web/values/table-row-codec.ts';
-import type { TableOptions } from '../../web/text/table/options.ts';
-import { TableError } from '../../web/text/table/parse-grid.ts';
-import { readUnambiguousTable, type Table } from '../../web/text/table/read-table.ts';
+import { encodeRow } from '../../web/data/values/table-row-codec.ts';
+import type { TableOptions } from '../../web/data/text/table/options.ts';
+import { TableError } from '../../web/data/text/table/parse-grid.ts';
+import { readUnambiguousTable, type Table } from '../../web/data/text/table/read-table.ts';
 
 interface Page {
   readonly page: Uint8Array;

@@ -4,7 +4,7 @@
 import { decode, ExtData } from '@msgpack/msgpack';
 import { unsendableKindOf } from '../../web/kernel/lib/encoding/unsendable-values.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeUnbounded } from '../../web/values/decode-value.ts';
+import { decodeUnbounded } from '../../web/data/values/decode-value.ts';
 import { appStateBytesMax } from '../../web/kernel/protocol/app-schemas.ts';
 import { isBytes, overlapping, placementsOf, viewOn, type Bytes } from './overlapping-views.ts';
 

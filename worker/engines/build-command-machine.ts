@@ -1,6 +1,6 @@
 // Builds the machine that runs a command line on one item: its files, processes, pipes and
 // redirections.
-import type { CommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import type { CommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { errors } from '../machine/syscall-types.ts';
 import { entryAt, absolutePath } from '../machine/file-system.ts';
 import { openAt } from '../machine/directory-syscalls.ts';

@@ -1,9 +1,12 @@
 import { beforeAll, expect, test } from 'vitest';
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
-import { readStoppableMetadata, stoppableSection } from '../../web/values/wasi/stoppable-format.ts';
+import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+} from '../../web/data/values/wasi/stoppable-format.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';
 import { contendersProgram, notesProgram } from './testing/line-programs.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { commandInputOf } from './command-input.ts';
 
 test('an item may have one file twice, but not two files of one name', async () => {

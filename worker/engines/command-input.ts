@@ -2,13 +2,13 @@
 // directory.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { isFile } from '../../web/kernel/lib/encoding/file-values.ts';
-import type { CommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import type { CommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import {
   expandCommand,
   nameClashMessage,
   type ExpandedCommand,
   type ItemFile,
-} from '../../web/values/wasi/expand-command.ts';
+} from '../../web/data/values/wasi/expand-command.ts';
 
 export interface CommandInput extends Omit<ExpandedCommand, 'stdin' | 'files'> {
   readonly stdin: Uint8Array;

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { sliceMs } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import engine from './wasi.ts';
 

@@ -1,6 +1,6 @@
 // Runs a JavaScript app: a module with `onCall(call, state, task)`, whose state persists between
 // calls.
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import {
   unsaveableStateError,
   variableNameCharsMax,

@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';
 import { openCommand } from './testing/open-command.ts';

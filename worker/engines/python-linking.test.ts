@@ -2,10 +2,10 @@
 // so these are small side modules that are linked in the same ways.
 import { zipSync } from 'fflate';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pythonPackages } from '../../web/sdk/runtimes/python-packages.ts';
-import { compiledWheelName, fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
-import { fastExtension, floatLibrary } from '../../web/sdk/testing/side-modules.ts';
-import { pythonAssets } from './python-assets.ts';
+import { pythonPackages } from '../../web/client/sdk/runtimes/python-packages.ts';
+import { compiledWheelName, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
+import { fastExtension, floatLibrary } from '../../web/client/sdk/testing/side-modules.ts';
+import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 
 let assets: TestEngineJob['assets'];

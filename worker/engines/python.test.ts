@@ -2,8 +2,8 @@
 // browser.
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pythonAssets } from './python-assets.ts';
-import { compiledWheel, fakeWheel } from '../../web/sdk/testing/fake-wheel.ts';
+import { pythonAssets } from '../../web/dev/build/python-assets.ts';
+import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
 import { readFiles } from '../../web/kernel/lib/encoding/file-values.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
 import { packOf } from './testing/packed-job.ts';

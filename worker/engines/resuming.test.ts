@@ -2,9 +2,9 @@
 // reason.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { stoppableVersion } from '../../web/values/wasi/stoppable-format.ts';
+import { stoppableVersion } from '../../web/data/values/wasi/stoppable-format.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { compiled } from '../machine/testing/programs.ts';
 import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';
 import type { Program } from './engine.ts';

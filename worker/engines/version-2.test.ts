@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { itemRandom } from '../item/random.ts';
 import { assemble } from '../machine/testing/wat.ts';
 import { openCommand } from './testing/open-command.ts';

@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { packBlockBytes } from '../../web/kernel/limits.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import type { EngineContext } from './engine.ts';
 import { headProgram } from './testing/line-programs.ts';

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest';
-import { compiledProgram } from '../../web/samples/programs-plugin.ts';
+import { compiledProgram } from '../../web/dev/build/sample-programs-plugin.ts';
 import { runInNodeWasi } from '../machine/testing/node-run.ts';
 import { pythonBytes } from '../machine/testing/programs.ts';
 import { cappedModule, pagesOf } from '../sandbox/wasm-memory-limit.ts';

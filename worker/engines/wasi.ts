@@ -1,18 +1,24 @@
 // The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh
-// processes and files. If all programs are stoppable (web/rewriter), they run concurrently and an
+// processes and files. If all programs are stoppable (worker/rewriter), they run concurrently and an
 // item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { commandError } from '../../web/values/wasi/command-line-check.ts';
-import { parseCommandLine, type CommandLine } from '../../web/values/wasi/command-line-parser.ts';
+import { commandError } from '../../web/data/values/wasi/command-line-check.ts';
+import {
+  parseCommandLine,
+  type CommandLine,
+} from '../../web/data/values/wasi/command-line-parser.ts';
 import {
   readStoppableMetadata,
   stoppableSection,
   stoppableVersion,
-} from '../../web/values/wasi/stoppable-format.ts';
+} from '../../web/data/values/wasi/stoppable-format.ts';
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
-import { decodeItem } from '../../web/values/table-row-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
-import { isThreaded, threadsNeedStoppableMessage } from '../../web/values/wasi/program-check.ts';
+import { decodeItem } from '../../web/data/values/table-row-codec.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
+import {
+  isThreaded,
+  threadsNeedStoppableMessage,
+} from '../../web/data/values/wasi/program-check.ts';
 import { LoadError } from '../item/describe-error.ts';
 import { absolutePath } from '../machine/file-system.ts';
 import { formatFileUsage } from '../machine/syscall-layers.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { ItemClock, type ClockOptions, type ClockState } from './clock.ts';
 
 const ms = 1_000_000n;

@@ -2,7 +2,7 @@
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { segmentBytesMax } from '../../web/kernel/limits.ts';
 import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { SandboxSpan } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { describeThrown, ResultError } from './describe-error.ts';
 

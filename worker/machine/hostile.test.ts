@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { posixFunctions } from './wasi-posix.ts';
-import { wasiFunctionNames } from '../../web/values/wasi/program-check.ts';
+import { wasiFunctionNames } from '../../web/data/values/wasi/program-check.ts';
 import { done, errors, Exit, Stopped } from './syscall-types.ts';
 import { kernel } from './syscall-kernel.ts';
 import {

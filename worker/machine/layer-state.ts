@@ -1,6 +1,6 @@
 // The state of the system call layers, which is saved with the machine's.
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 
 export interface FileUsage {
   opened: number;

@@ -3,7 +3,7 @@
 // again, leaves no trace.
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import {
   errors,
   Exit,

@@ -1,6 +1,6 @@
 // Mounts a job's packed files as the lower layer of an overlay file system. An entry is copied up
 // when it is first used, so neither a new machine nor a snapshot grows with the number of files.
-import type { ListedFolder } from '../../web/values/pack-listing.ts';
+import type { ListedFolder } from '../../web/data/values/pack-listing.ts';
 import type { Entry, Folder, FolderEntries } from './file-system.ts';
 
 export interface LowerLayer {

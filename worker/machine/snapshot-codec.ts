@@ -3,7 +3,7 @@
 //
 //   snapshot = header length, header (all plain data, and the list of pages), pages
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { checkpointChainMax } from '../../web/kernel/limits.ts';
 import type { EngineSnapshot } from '../engines/engine.ts';
 import type { Entry, Folder, MemoryFile, Pipe } from './file-system.ts';

@@ -2,9 +2,12 @@
 // never been stopped.
 import { beforeAll, expect, test } from 'vitest';
 import { concatBytes, equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
-import { parseCommandLine } from '../../web/values/wasi/command-line-parser.ts';
-import { readStoppableMetadata, stoppableSection } from '../../web/values/wasi/stoppable-format.ts';
-import { rewrite } from '../../web/rewriter/rewrite.ts';
+import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
+import {
+  readStoppableMetadata,
+  stoppableSection,
+} from '../../web/data/values/wasi/stoppable-format.ts';
+import { rewrite } from '../rewriter/rewrite.ts';
 import { commandInputOf } from '../engines/command-input.ts';
 import { machineFor } from '../engines/build-command-machine.ts';
 import { errors } from './syscall-types.ts';

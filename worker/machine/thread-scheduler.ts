@@ -10,8 +10,8 @@ import {
   hiddenPages,
   machineModule,
   type StoppableMetadata,
-} from '../../web/values/wasi/stoppable-format.ts';
-import { wasiModule } from '../../web/values/wasi/program-check.ts';
+} from '../../web/data/values/wasi/stoppable-format.ts';
+import { wasiModule } from '../../web/data/values/wasi/program-check.ts';
 import {
   Exit,
   isErrnoOrBlocked,

@@ -1,6 +1,6 @@
 // WASI preview 1 from manifest version 3 on: adds rights, links, timestamps and POSIX path
 // resolution to the functions of wasi.ts. Where WASI leaves an error open, it is that of Linux.
-import type { WasiFunction } from '../../web/values/wasi/program-check.ts';
+import type { WasiFunction } from '../../web/data/values/wasi/program-check.ts';
 import {
   done,
   errors,

@@ -1,7 +1,7 @@
 // WASI preview 1: the functions that a compiled program imports. They translate pointers into
 // system calls, and write results to the program's memory. Apps and jobs before manifest version 3
 // use them as they are; wasi-posix.ts builds on them for newer jobs.
-import type { WasiFunction } from '../../web/values/wasi/program-check.ts';
+import type { WasiFunction } from '../../web/data/values/wasi/program-check.ts';
 import type { ClockName } from '../item/clock.ts';
 import {
   done,

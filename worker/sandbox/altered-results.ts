@@ -1,5 +1,5 @@
 // Tells the submitter, once for each Worker and kind, that results will not arrive as they are.
-import { alterationsOf } from '../../web/values/altered-values.ts';
+import { alterationsOf } from '../../web/data/values/altered-values.ts';
 import type { TaskLog } from './task-log.ts';
 
 const noticed = new Set<string>();

@@ -1,7 +1,7 @@
 // Encodes a `task.checkpoint`: the code's own state, plus the item's clock and random generators,
 // so that a resumed item gives the same result.
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { RandomState } from '../item/random.ts';
 
 /** An upper bound on the encoding's overhead. */

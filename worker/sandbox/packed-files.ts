@@ -11,7 +11,7 @@ import {
   listingBytesMax,
   parseListing,
   type ListedFolder,
-} from '../../web/values/pack-listing.ts';
+} from '../../web/data/values/pack-listing.ts';
 
 export interface PackedFile {
   readonly path: string;

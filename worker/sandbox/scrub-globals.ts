@@ -1,7 +1,7 @@
 // Removes from the Worker's global scope everything that a computation does not need. This is only
 // a second line of defence and keeps things tidy. The actual boundary is the opaque origin with its
 // content security policy.
-import { allowedGlobals } from '../../web/values/allowed-globals.ts';
+import { allowedGlobals } from '../../web/data/values/allowed-globals.ts';
 
 /**
  * For allowed classes that can also reach outside, or hold unaccounted memory: the members to keep.

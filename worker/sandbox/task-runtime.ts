@@ -4,9 +4,9 @@
 // because the relay (frame-relay.ts) refuses invalid messages.
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { noticeAlterations } from './altered-results.ts';
-import { pinLocaleAndTimeZone } from '../../web/values/pin-locale.ts';
+import { pinLocaleAndTimeZone } from '../../web/data/values/pin-locale.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
-import { decodeValue } from '../../web/values/decode-value.ts';
+import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { stateBytesMax, wasmMiBDefault } from '../../web/kernel/limits.ts';
 import {
   checkpointBytesMaxOf,

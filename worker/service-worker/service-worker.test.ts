@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { describe, expect, it } from 'vitest';
-import { serviceWorkerScript } from '../../web/build/service-worker-plugin.ts';
+import { serviceWorkerScript } from '../../web/dev/build/service-worker-plugin.ts';
 
 type Handler = (event: {
   request: unknown;

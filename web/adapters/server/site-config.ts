@@ -47,7 +47,7 @@ export async function loadSite(
   { url, fetch }: SiteAccess = thisPagesSite(),
 ): Promise<Outcome<Site>> {
   try {
-    // Requested exactly as the page's HTML preloads them (web/build/preload-plugin.ts). The
+    // Requested exactly as the page's HTML preloads them (web/dev/build/preload-plugin.ts). The
     // server's headers already prevent caching.
     const [config, boot] = await Promise.all([fetch('/config.json'), fetch('/boot.xml')]);
     if (!config.ok || !boot.ok)

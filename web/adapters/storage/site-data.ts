@@ -1,6 +1,6 @@
 // Guarded access to the browser's storage and cross-tab APIs, which the user, a policy or a private
 // window may block. Some browsers then throw when the global is read, others only when it is used.
-// All code goes through this file (web/tidy.test.ts checks this).
+// All code goes through this file (web/dev/tidy.test.ts checks this).
 
 /** Undefined if the browser does not have it, or forbids it. */
 function ifAllowed<T>(take: () => T | undefined): T | undefined {

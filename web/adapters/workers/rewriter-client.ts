@@ -3,10 +3,10 @@
 import { proxy, wrap } from 'comlink';
 import { openDB, type DBSchema } from 'idb';
 import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
-import type { Rewriter, RewriteResult } from '../../rewriter/rewriter-worker.ts';
+import type { Rewriter, RewriteResult } from '../../../worker/rewriter/rewriter-worker.ts';
 // The URL changes with the rewriter and with Binaryen, so it serves as the cache's version.
 // oxlint-disable-next-line import/default -- Vite gives it one
-import script from '../../rewriter/rewriter-worker.ts?worker&url';
+import script from '../../../worker/rewriter/rewriter-worker.ts?worker&url';
 import { databases } from '../storage/site-data.ts';
 import { webDigest } from '../profile/web-crypto.ts';
 

@@ -1,12 +1,12 @@
 // Shows an app's code, and lets its owner upgrade it.
 import { useEffect, useState, type FormEvent } from 'react';
-import { splitLibrary } from '../../samples/apps/app-sample.ts';
-import type { App, AppInfo } from '../../api/app-types.ts';
+import { splitLibrary } from '../samples/apps/app-sample.ts';
+import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../../text/format.ts';
+import { bytes } from '../../data/text/format.ts';
 import { ProgramFields, type AppProgram } from './program-fields.tsx';
 
 const shownCharsMax = 100_000;

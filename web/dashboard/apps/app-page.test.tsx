@@ -1,7 +1,7 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
-import { TestNetwork } from '../../sdk/testing/test-network.ts';
+import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 test('the link to an app works for a visitor in the neighbouring group, until the app ends', async () => {

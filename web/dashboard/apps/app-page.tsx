@@ -1,7 +1,7 @@
 // The page of one app: its prompt or sample UI, its keepers, and the owner's controls.
 import { useMemo, useState, useSyncExternalStore } from 'react';
-import type { App, AppInfo } from '../../api/app-types.ts';
-import { credentialIn } from '../../text/app-link-credential.ts';
+import type { App, AppInfo } from '../../client/api/app-types.ts';
+import { credentialIn } from '../../data/text/app-link-credential.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { formatExpiresIn } from '../data/object-health-status.ts';
 import { usePolled } from '../shell/use-polled.ts';

@@ -1,6 +1,6 @@
 // A table of apps, with the status pill and owner name that other app pages share.
 import type { ReactNode } from 'react';
-import type { AppInfo } from '../../api/app-types.ts';
+import type { AppInfo } from '../../client/api/app-types.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';

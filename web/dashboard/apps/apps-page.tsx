@@ -2,7 +2,7 @@
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, navigate } from '../shell/router.tsx';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import { AppTable } from './app-table.tsx';
 import { AppTemplateTiles } from './template-tiles.tsx';
 import { useApps } from './use-apps.ts';

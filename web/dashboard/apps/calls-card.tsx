@@ -1,7 +1,7 @@
 // A prompt for calling an app, with a log of this page's calls and their responses.
 import { useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { userMessageOf } from '../shell/deps.ts';
-import { count } from '../../text/format.ts';
+import { count } from '../../data/text/format.ts';
 
 const shownMax = 50;
 

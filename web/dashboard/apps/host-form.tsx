@@ -1,6 +1,6 @@
 // The form for hosting a new app.
 import { useState, type FormEvent } from 'react';
-import type { Apps } from '../../api/app-types.ts';
+import type { Apps } from '../../client/api/app-types.ts';
 import { formValuesOf, ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { NoDonorNotice } from './no-donor-notice.tsx';

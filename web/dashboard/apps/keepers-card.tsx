@@ -2,7 +2,7 @@
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { isStoreNode } from '../../kernel/protocol/donors/offer.ts';
-import type { App, AppInfo } from '../../api/app-types.ts';
+import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { PeerName, type Tone } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';

@@ -1,6 +1,6 @@
-import type { App, AppInfo } from '../../api/app-types.ts';
-import { parseAppCall } from '../../text/parse-app-call.ts';
-import { formatMultiline } from '../../text/format.ts';
+import type { App, AppInfo } from '../../client/api/app-types.ts';
+import { parseAppCall } from '../../data/text/parse-app-call.ts';
+import { formatMultiline } from '../../data/text/format.ts';
 import { CallsCard } from './calls-card.tsx';
 
 export const PlainResponse = ({ answer }: { answer: unknown }) =>

@@ -2,7 +2,7 @@ import { neverMax } from '../../kernel/protocol/contracts/resources.ts';
 import { withId } from '../donate/moderation/id-lists.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import { AppTable } from './app-table.tsx';
 import { useApps } from './use-apps.ts';
 

@@ -3,7 +3,7 @@ import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab, joinedMembers } from '../snapshot-store.ts';
-import { bytes, plural } from '../../text/format.ts';
+import { bytes, plural } from '../../data/text/format.ts';
 
 /**
  * Offers to donate while in use if no donor is free: a user who tries an app alone is at the

@@ -1,6 +1,6 @@
 // The owner's controls for an app, used on its page and in the operator's console.
 import { useState, type FormEvent } from 'react';
-import type { App, AppInfo } from '../../api/app-types.ts';
+import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import {
   AddForm,
@@ -12,7 +12,7 @@ import {
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import { AppCode } from './app-code.tsx';
 import { CollapsibleCard } from './collapsible-card.tsx';
 import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';

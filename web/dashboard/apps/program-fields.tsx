@@ -2,7 +2,7 @@
 import { CodeField } from '../new-job/editor/code-field.tsx';
 import { ChooseFiles } from '../new-job/files/file-list.tsx';
 import { Field } from '../components/form-fields.tsx';
-import { bytes } from '../../text/format.ts';
+import { bytes } from '../../data/text/format.ts';
 
 type Files = Readonly<Record<string, File>>;
 

@@ -1,7 +1,7 @@
 // Form fields for the settings that an owner chooses when hosting an app, and may change later.
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
-import type { AppInfo } from '../../api/app-types.ts';
-import { plainJsonReplacer } from '../../text/json/plain-json.ts';
+import type { AppInfo } from '../../client/api/app-types.ts';
+import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
 import { parseJsonField } from '../new-job/draft/parse-json-field.ts';
 import { Field, type FormValues } from '../components/form-fields.tsx';
 

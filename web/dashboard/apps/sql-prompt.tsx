@@ -1,7 +1,7 @@
 // The UI of the SQL sample. Any app may select this UI, so responses are validated.
 import * as v from 'valibot';
-import type { App } from '../../api/app-types.ts';
-import { plural, formatInline } from '../../text/format.ts';
+import type { App } from '../../client/api/app-types.ts';
+import { plural, formatInline } from '../../data/text/format.ts';
 import { CallsCard, type CallSuggestion } from './calls-card.tsx';
 import { PlainResponse } from './line-prompt.tsx';
 

@@ -1,7 +1,7 @@
 // Templates for a new app.
-import type { AppSample } from '../../samples/apps/app-sample.ts';
-import { sql } from '../../samples/apps/sql.ts';
-import { whiteboard } from '../../samples/apps/whiteboard.ts';
+import type { AppSample } from '../samples/apps/app-sample.ts';
+import { sql } from '../samples/apps/sql.ts';
+import { whiteboard } from '../samples/apps/whiteboard.ts';
 
 export interface AppTemplate extends AppSample {
   readonly kind: 'sample' | 'code' | 'program';

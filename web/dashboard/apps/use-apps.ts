@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'react';
-import type { AppInfo, Apps } from '../../api/app-types.ts';
+import type { AppInfo, Apps } from '../../client/api/app-types.ts';
 
 export function useApps(apps: Apps): readonly AppInfo[] {
   const [list, setList] = useState(() => apps.apps());

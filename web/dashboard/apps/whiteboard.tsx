@@ -1,12 +1,12 @@
 // The UI of the whiteboard sample.
 import { memo, useCallback, useRef, useState, type PointerEvent } from 'react';
-import type { App } from '../../api/app-types.ts';
+import type { App } from '../../client/api/app-types.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand } from '../shell/deps.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import {
   coordinatesMax,
   emptyBoard,

@@ -2,7 +2,7 @@
 import { lazy, Suspense, useEffect, useId, useRef } from 'react';
 import { Skeleton } from '../components/widgets.tsx';
 import { fileNameOf } from '../downloads/serialize-results.ts';
-import { count, formatSignificant } from '../../text/format.ts';
+import { count, formatSignificant } from '../../data/text/format.ts';
 import { heatColourOf } from './heat-colours.ts';
 import type { PlotChartProps, PlotSeries } from './plot-chart.tsx';
 import { SaveFigure } from './save-figure.tsx';

@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'react';
 import './repair-language.ts';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { formatSignificant } from '../../text/format.ts';
+import { formatSignificant } from '../../data/text/format.ts';
 import { isDivisible } from './histogram.ts';
 
 export interface PlotSeries {

@@ -1,5 +1,5 @@
 // Import this before uPlot, which passes `navigator.language` to `Intl` as it loads.
-import { languageTag } from '../../text/language-tag.ts';
+import { languageTag } from '../../data/text/language-tag.ts';
 
 const value = languageTag(navigator.language);
 if (value !== navigator.language)

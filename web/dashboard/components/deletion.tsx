@@ -1,7 +1,7 @@
 // Selects rows of a table, and deletes them after a confirmation.
 import { useCallback, useState, type ReactNode } from 'react';
-import { deleteEach } from '../../api/delete-each.ts';
-import { plural } from '../../text/format.ts';
+import { deleteEach } from '../../client/api/delete-each.ts';
+import { plural } from '../../data/text/format.ts';
 import { ConfirmDialog } from './confirm-dialog.tsx';
 
 export interface Selection {

@@ -1,4 +1,4 @@
-import { count, plural } from '../../text/format.ts';
+import { count, plural } from '../../data/text/format.ts';
 
 /**
  * A filter input that shows how many of `all` entries match. `noun` names one entry; `more` follows

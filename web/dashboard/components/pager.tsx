@@ -1,4 +1,4 @@
-import { count } from '../../text/format.ts';
+import { count } from '../../data/text/format.ts';
 
 /** Paging buttons; renders nothing for a single page. `page` is zero-based. */
 export function Pager({

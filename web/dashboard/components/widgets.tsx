@@ -1,7 +1,7 @@
 // Small shared components: badges, bars, peer names, empty states and skeletons.
 import { useId, type ReactNode } from 'react';
-import type { JobState } from '../../api/types.ts';
-import { count } from '../../text/format.ts';
+import type { JobState } from '../../client/api/types.ts';
+import { count } from '../../data/text/format.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { useSnapshot } from '../shell/deps.ts';
 

@@ -1,6 +1,6 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
-import { TestNetwork } from '../../sdk/testing/test-network.ts';
+import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { copiedBy, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 

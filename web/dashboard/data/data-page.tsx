@@ -8,7 +8,7 @@ import { TableHead } from '../components/table-head.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
-import { bytes, count, plural } from '../../text/format.ts';
+import { bytes, count, plural } from '../../data/text/format.ts';
 import { usePersistenceState } from './use-persistence-state.ts';
 import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
 import { dataPageHeading } from './object-health-status.ts';

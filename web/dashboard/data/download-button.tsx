@@ -1,6 +1,6 @@
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { percent } from '../../text/format.ts';
+import { percent } from '../../data/text/format.ts';
 import { downloads, useDownload, type DownloadTarget } from './download-store.ts';
 
 /** For less, the line with the rate would only flicker. */

@@ -2,11 +2,11 @@
 // page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { Lull } from '../../api/types.ts';
+import type { Lull } from '../../client/api/types.ts';
 import { save } from '../downloads/save-blob.ts';
 import { previewCharactersMax, previewKind, objectFileName } from './object-names.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
-import { formatTransfer } from '../../text/format.ts';
+import { formatTransfer } from '../../data/text/format.ts';
 
 export type Preview =
   | { readonly kind: 'image'; readonly url: string }

@@ -1,5 +1,5 @@
 // Derives an object's health level and its description from the counts of its slices.
-import { count, plural } from '../../text/format.ts';
+import { count, plural } from '../../data/text/format.ts';
 
 export interface SliceHealth {
   /** Any k slices restore a segment; k = 1 means full copies. */

@@ -4,7 +4,7 @@ import { EmptyState, PeerName, Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { otherNetworkHint } from '../settings/messages.ts';
 import { Heading, Link } from '../shell/router.tsx';
-import { bytes } from '../../text/format.ts';
+import { bytes } from '../../data/text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';

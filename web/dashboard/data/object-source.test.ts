@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { testBus, testIdentity } from '../../sdk/testing/test-bus.ts';
+import { testBus, testIdentity } from '../../client/sdk/testing/test-bus.ts';
 import { objectSource } from './object-source.ts';
 
 interface Query {

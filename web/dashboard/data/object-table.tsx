@@ -1,7 +1,7 @@
 import { useId, useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes } from '../../text/format.ts';
+import { bytes } from '../../data/text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { Selectable, type Selection } from '../components/deletion.tsx';
 import { useDownload } from './download-store.ts';

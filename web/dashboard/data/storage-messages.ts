@@ -1,5 +1,5 @@
 // The Data page's messages about this tab's store: capacity, persistence and repair.
-import { bytes, count, duration, plural } from '../../text/format.ts';
+import { bytes, count, duration, plural } from '../../data/text/format.ts';
 
 /** The state of the browser's persistent storage permission. */
 export type PersistenceState =

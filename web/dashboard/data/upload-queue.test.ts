@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
 import type { ObjectId } from '../../kernel/lib/ids.ts';
-import type { Lull, ObjectRef, PutOptions } from '../../api/types.ts';
+import type { Lull, ObjectRef, PutOptions } from '../../client/api/types.ts';
 import { createUploads, uploadFilesMax } from './upload-queue.ts';
 
 interface PendingPut {

@@ -1,11 +1,11 @@
 // The upload queue. Uploads continue when the user navigates to another page.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { Lull } from '../../api/types.ts';
+import type { Lull } from '../../client/api/types.ts';
 import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
 import { uploadSizeError } from './storage-messages.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
-import { formatTransfer } from '../../text/format.ts';
+import { formatTransfer } from '../../data/text/format.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }

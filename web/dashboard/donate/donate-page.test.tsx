@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 const limits = () => pageSnapshots().getState().resources?.value.limits;

@@ -14,7 +14,7 @@ import { useCommand, useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshot-store.ts';
-import { bytes, duration, formatItemRange, plural } from '../../text/format.ts';
+import { bytes, duration, formatItemRange, plural } from '../../data/text/format.ts';
 import { JobFilterCard } from './moderation/job-filter-card.tsx';
 import { HandoverNotice } from './handover-notice.tsx';
 import { HistoryCard } from './history/history-card.tsx';

@@ -2,7 +2,7 @@
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { countBusyCores } from '../charts/busy-cores.ts';
-import { plural, formatWholeSeconds } from '../../text/format.ts';
+import { plural, formatWholeSeconds } from '../../data/text/format.ts';
 
 export interface DonationStatus {
   readonly heading: string;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testBus } from '../../sdk/testing/test-bus.ts';
+import { testBus } from '../../client/sdk/testing/test-bus.ts';
 import { donorSource } from './donor-source.ts';
 
 test('changing a limit does not change whether the tab donates', async () => {

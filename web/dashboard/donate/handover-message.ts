@@ -1,6 +1,6 @@
 // The message shown to a donor during and after the handover of unfinished work.
 import type { HandoverProgress } from '../../kernel/protocol/contracts/scheduler.ts';
-import { bytes, duration, formatWholeSeconds } from '../../text/format.ts';
+import { bytes, duration, formatWholeSeconds } from '../../data/text/format.ts';
 
 export function formatHandover({
   state,

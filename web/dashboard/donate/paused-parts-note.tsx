@@ -1,5 +1,5 @@
 // Explains what the donor's paused parts cost, and how to get rid of them.
-import { bytes } from '../../text/format.ts';
+import { bytes } from '../../data/text/format.ts';
 import { useSnapshot } from '../shell/deps.ts';
 
 export function PausedPartsNote() {

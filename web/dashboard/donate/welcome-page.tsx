@@ -6,7 +6,7 @@ import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
 import { pausedRunMsMax } from '../../kernel/limits.ts';
-import { bytes, duration, plural, rate } from '../../text/format.ts';
+import { bytes, duration, plural, rate } from '../../data/text/format.ts';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';

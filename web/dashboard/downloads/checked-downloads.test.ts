@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Result } from '../../api/types.ts';
-import { resultsTable } from '../../text/csv/results-table.ts';
+import type { Result } from '../../client/api/types.ts';
+import { resultsTable } from '../../data/text/csv/results-table.ts';
 import { csvChunks } from './serialize-results.ts';
 import { checksFile } from './zip-entries.ts';
 

@@ -1,8 +1,8 @@
 import type { FileLike } from '../../kernel/lib/encoding/file-values.ts';
 import { objectFileName } from '../data/object-names.ts';
 import { save } from './save-blob.ts';
-import { bytes } from '../../text/format.ts';
-import { blobOf } from '../../text/program-output.ts';
+import { bytes } from '../../data/text/format.ts';
+import { blobOf } from '../../data/text/program-output.ts';
 
 const shownMax = 50;
 

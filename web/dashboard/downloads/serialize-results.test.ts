@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { makeFile } from '../../kernel/lib/encoding/file-values.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../values/decode-value.ts';
-import type { Result } from '../../api/types.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
+import type { Result } from '../../client/api/types.ts';
 import { csvChunks, fileNameOf, jsonChunks, ndjsonChunks } from './serialize-results.ts';
 
 const ok = (index: number, value: unknown): Result => ({

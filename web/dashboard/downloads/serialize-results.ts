@@ -1,8 +1,8 @@
 // Serialises results as JSON, NDJSON or CSV. JSON has every field; CSV has one row per result, with
 // objects spread over columns.
-import type { Result } from '../../api/types.ts';
-import { csvColumnsOf, csvLine } from '../../text/csv/write-csv.ts';
-import { plainJsonReplacer } from '../../text/json/plain-json.ts';
+import type { Result } from '../../client/api/types.ts';
+import { csvColumnsOf, csvLine } from '../../data/text/csv/write-csv.ts';
+import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
 
 export interface ExportHead {
   readonly id: string;

@@ -2,11 +2,11 @@
 // else as JSON.
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { fileBytes, isFile } from '../../kernel/lib/encoding/file-values.ts';
-import type { Result } from '../../api/types.ts';
-import { plainJsonReplacer } from '../../text/json/plain-json.ts';
-import { programOutput } from '../../text/program-output.ts';
+import type { Result } from '../../client/api/types.ts';
+import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { programOutput } from '../../data/text/program-output.ts';
 import type { ZipEntry } from './zip.ts';
-import { csvLine } from '../../text/csv/write-csv.ts';
+import { csvLine } from '../../data/text/csv/write-csv.ts';
 
 const magic: readonly (readonly [ending: string, ...begins: number[]])[] = [
   ['png', 0x89, 0x50, 0x4e, 0x47],

@@ -1,4 +1,4 @@
-/** Generated from the manual by sdk/remote/sdk-plugin.ts. */
+/** Generated from the manual by dev/build/sdk-plugin.ts. */
 declare module 'virtual:sdk-examples' {
   export interface SdkExample {
     /** The heading of the example's section. */

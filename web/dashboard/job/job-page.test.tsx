@@ -4,7 +4,7 @@ import { jobId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { TestNetwork, tripled, tripleIn } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripled, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { copiedBy, rowsOf, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 

@@ -2,7 +2,7 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job, Span } from '../../api/types.ts';
+import type { Job, Span } from '../../client/api/types.ts';
 import { GuideStep } from '../guide/first-job-guide.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';

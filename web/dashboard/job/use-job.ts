@@ -1,6 +1,6 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
 import { jobId } from '../../kernel/lib/ids.ts';
-import type { Job, Overview } from '../../api/types.ts';
+import type { Job, Overview } from '../../client/api/types.ts';
 import { userMessageOf, useDeps, useSnapshot } from '../shell/deps.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
 import { useHistory } from '../shell/use-history.ts';

@@ -2,7 +2,7 @@ import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { StorageUse } from '../../api/types.ts';
+import type { StorageUse } from '../../client/api/types.ts';
 import {
   DeleteSelected,
   Selectable,
@@ -14,7 +14,7 @@ import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
-import { bytes, count, duration, rate, formatTimeLeft } from '../../text/format.ts';
+import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 

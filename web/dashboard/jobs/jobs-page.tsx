@@ -1,7 +1,7 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useState } from 'react';
 import { identityId } from '../../kernel/lib/ids.ts';
-import { gallery } from '../../samples/gallery.ts';
+import { gallery } from '../samples/gallery.ts';
 import { submissions, useSubmissions } from '../new-job/submit/submission-store.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';

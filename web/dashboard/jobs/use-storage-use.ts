@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import type { StorageUse } from '../../api/types.ts';
+import type { StorageUse } from '../../client/api/types.ts';
 import { useDeps } from '../shell/deps.ts';
 import { usePolled } from '../shell/use-polled.ts';
 

@@ -9,7 +9,7 @@ import { SegmentedBar, PeerName, Pill, Skeleton } from '../components/widgets.ts
 import { TableHead } from '../components/table-head.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { count } from '../../text/format.ts';
+import { count } from '../../data/text/format.ts';
 import { coresLabel, peerStatusOf } from './peer-status.ts';
 
 const pollMs = 3_000;

@@ -3,7 +3,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import { useSnapshot } from '../shell/deps.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import {
   homeRadius,
   mapLayout,

@@ -5,7 +5,7 @@ import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Tone } from '../components/widgets.tsx';
-import { formatEstimate, count, plural } from '../../text/format.ts';
+import { formatEstimate, count, plural } from '../../data/text/format.ts';
 
 export type LedgerRelation = ClockRelationOfJob['relation'];
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
 

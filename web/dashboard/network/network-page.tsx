@@ -10,7 +10,7 @@ import { usePolled } from '../shell/use-polled.ts';
 import { useStayOnline } from '../shell/use-stay-online.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
-import { bytes, plural, rate } from '../../text/format.ts';
+import { bytes, plural, rate } from '../../data/text/format.ts';
 import { GroupMap, MapLegend } from './group-map.tsx';
 import { ReplicatedJobs } from './replicated-jobs.tsx';
 import { formatPeerLink, RemotePeerCard, PeerCard } from './peer-card.tsx';

@@ -6,7 +6,7 @@ import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { bytes, count, formatItemRange, plural } from '../../text/format.ts';
+import { bytes, count, formatItemRange, plural } from '../../data/text/format.ts';
 import type { PeerActivity } from './network-source.ts';
 import { routeLabels, type LinkDetails } from './connectivity-messages.ts';
 import {

@@ -8,7 +8,7 @@ import { JobStateBadge, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import {
   clockLines,
   formatEventCounts,

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
-import { casesFor, table } from '../../node/testing/shared-folder-cases.ts';
-import { templates } from '../../samples/templates.ts';
-import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
+import { casesFor, table } from '../../client/node/testing/shared-folder-cases.ts';
+import { templates } from '../samples/templates.ts';
+import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 import { draftStore } from './draft/draft-store.ts';
 import { emptyDraft } from './draft/draft.ts';
@@ -120,7 +120,7 @@ test('checkpoints are suggested after a trial with a long item, until the code h
 
 test('a workbook asks for its sheet, and shows typed cells and notes', async () => {
   const { page } = await openForm('Workbook');
-  const workbook = readFileSync(`${import.meta.dirname}/../../text/testing/samples.xlsx`);
+  const workbook = readFileSync(`${import.meta.dirname}/../../data/text/testing/samples.xlsx`);
   await page.fill('Input type', 'table');
   await page.chooseFiles('Table file', new File([workbook], 'samples.xlsx'));
   await page.click('Samples', 'radio');

@@ -1,7 +1,7 @@
 // The console's Apps tab: the apps that belong to the operator's key, and those that others host.
 import { useEffect, useState } from 'react';
 import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
-import type { AppInfo, Apps } from '../../api/app-types.ts';
+import type { AppInfo, Apps } from '../../client/api/app-types.ts';
 import { AppStatusPill, AppTable } from '../apps/app-table.tsx';
 import { HostForm } from '../apps/host-form.tsx';
 import { OwnerButtons, OwnerSections } from '../apps/owner-controls.tsx';

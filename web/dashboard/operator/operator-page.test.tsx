@@ -7,7 +7,7 @@ import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { FakeOperatorClient, operatorKey } from '../../kernel/testing/fake-operator.ts';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { testSigner } from '../../kernel/testing/test-crypto.ts';
-import { TestNetwork } from '../../sdk/testing/test-network.ts';
+import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 import type { OpenOperator, OperatorSession } from './operator-session.ts';
 

@@ -2,7 +2,7 @@
 // the user.
 import type { Report } from '../../kernel/protocol/operator/deny-list.ts';
 import type { ListKind, Versioned } from '../../kernel/protocol/operator/signed-lists.ts';
-import type { Apps } from '../../api/app-types.ts';
+import type { Apps } from '../../client/api/app-types.ts';
 
 export interface OperatorSession {
   reports(): Promise<Report[]>;

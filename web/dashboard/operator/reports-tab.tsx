@@ -17,7 +17,7 @@ import { Pager, clampPage } from '../components/pager.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { addDenyEntry, DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
 import type { OperatorSession } from './operator-session.ts';

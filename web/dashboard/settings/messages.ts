@@ -1,7 +1,7 @@
 // The Settings page's messages.
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { plural } from '../../text/format.ts';
+import { plural } from '../../data/text/format.ts';
 
 /** A network's name, or its abbreviated id if it has none. */
 export const networkDisplayName = (network: SavedNetwork | null): string =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
-import { TestNetwork } from '../../sdk/testing/test-network.ts';
+import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
 import { identityFileOf } from './identity-file.ts';
 import type { ProfileSource } from './profile-source.ts';

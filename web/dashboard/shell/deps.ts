@@ -2,9 +2,9 @@
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
 import type { JobSelection } from '../../kernel/protocol/contracts/ledger.ts';
-import type { pythonPackages } from '../../sdk/runtimes/python-packages.ts';
-import type { Lull } from '../../api/types.ts';
-import type { summarizeTable } from '../../text/table/summary.ts';
+import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
+import type { Lull } from '../../client/api/types.ts';
+import type { summarizeTable } from '../../data/text/table/summary.ts';
 import type { ObjectSource } from '../data/object-source.ts';
 import type { DonorSource } from '../donate/donor-source.ts';
 import type { ResultHealthSource } from '../job/details/result-health.ts';

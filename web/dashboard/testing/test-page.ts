@@ -4,11 +4,11 @@
 import { fireEvent, within, type ByRoleMatcher } from '@testing-library/dom';
 import { expect, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import type { Tab, TestNetwork } from '../../sdk/testing/test-network.ts';
+import type { Tab, TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { kernelSources } from '../../startup/kernel-sources.ts';
 import { nameSettings } from '../../startup/name-settings.ts';
 import { teamSettings } from '../../startup/team-settings.ts';
-import { summarizeTable } from '../../text/table/summary.ts';
+import { summarizeTable } from '../../data/text/table/summary.ts';
 import { mountDashboard } from '../mount.tsx';
 import type { ProfileSource } from '../settings/profile-source.ts';
 import type { DashboardDeps } from '../shell/deps.ts';

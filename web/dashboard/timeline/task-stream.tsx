@@ -1,6 +1,6 @@
 import { memo, useMemo, useState, type KeyboardEvent, type MouseEvent } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { count, duration, percent, plural } from '../../text/format.ts';
+import { count, duration, percent, plural } from '../../data/text/format.ts';
 import {
   activeMs,
   busyCores,

@@ -3,7 +3,7 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
-import { count, duration, formatSignificant, plural } from '../../text/format.ts';
+import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Timeline, TimelineView } from './reader.ts';
 import { TaskStream } from './task-stream.tsx';
 

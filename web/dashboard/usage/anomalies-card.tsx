@@ -1,7 +1,7 @@
 import { useCallback } from 'react';
-import type { Job } from '../../api/types.ts';
+import type { Job } from '../../client/api/types.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { count } from '../../text/format.ts';
+import { count } from '../../data/text/format.ts';
 
 const shownMax = 5;
 

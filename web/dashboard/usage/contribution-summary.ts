@@ -1,7 +1,7 @@
 // Derives this machine's contribution from its receipts: totals, time per day, a shareable summary
 // and a CSV file.
 import type { Receipt } from '../donate/donor-source.ts';
-import { count, duration, plural } from '../../text/format.ts';
+import { count, duration, plural } from '../../data/text/format.ts';
 
 export interface MachineContribution {
   readonly jobs: number;

@@ -1,6 +1,6 @@
 // Draws a shareable image of this machine's contribution. It shows only the totals and the two-word
 // name.
-import { duration, plural } from '../../text/format.ts';
+import { duration, plural } from '../../data/text/format.ts';
 import type { MachineContribution } from './contribution-summary.ts';
 
 const [width, height] = [1200, 630];

@@ -1,12 +1,12 @@
 // Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll
 // only while expanded.
 import { useCallback, useMemo, useState, type ReactNode } from 'react';
-import type { Usage, UsageOptions } from '../../api/usage-types.ts';
+import type { Usage, UsageOptions } from '../../client/api/usage-types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { usageRowTitles } from '../../api/statement-format.ts';
+import { usageRowTitles } from '../../client/api/statement-format.ts';
 import { useTeam } from './use-team.ts';
 import { UsageTable } from './usage-table.tsx';
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { TestNetwork, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { openPage } from '../testing/test-page.ts';
 
 test("a team is created, joined by link and left, and shows exactly its members' contributions", async () => {

@@ -8,7 +8,7 @@ import { TableHead } from '../components/table-head.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { count, plural } from '../../text/format.ts';
+import { count, plural } from '../../data/text/format.ts';
 import { useTeam } from './use-team.ts';
 import { teamTotalOf } from './team-totals.ts';
 import { teamDisplayName } from './team-messages.ts';

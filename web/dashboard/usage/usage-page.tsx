@@ -10,7 +10,7 @@ import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshot-store.ts';
 import { Plot } from '../charts/figures.tsx';
-import { bytes, count, duration, plural } from '../../text/format.ts';
+import { bytes, count, duration, plural } from '../../data/text/format.ts';
 import {
   contributionByDay,
   daysSince,

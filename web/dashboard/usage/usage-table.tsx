@@ -1,10 +1,10 @@
 // Renders a usage statement as a table, with CSV and JSON downloads.
 import { useState } from 'react';
-import type { Amounts, Usage } from '../../api/usage-types.ts';
+import type { Amounts, Usage } from '../../client/api/usage-types.ts';
 import { PeerName } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useSnapshot } from '../shell/deps.ts';
-import { bytes, count } from '../../text/format.ts';
+import { bytes, count } from '../../data/text/format.ts';
 import { save } from '../downloads/save-blob.ts';
 import {
   formatUsageCell,
@@ -13,7 +13,7 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from '../../api/statement-format.ts';
+} from '../../client/api/statement-format.ts';
 
 const rowsAtFirst = 12;
 const rowsMore = 100;

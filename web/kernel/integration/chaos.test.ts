@@ -1,7 +1,7 @@
 // One job while donors repeatedly crash and restart, and the group is partitioned. Each seed is one
 // run.
 import { describe, expect, it } from 'vitest';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
 

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { ledgerContract } from '../protocol/contracts/ledger.ts';
 import { chainResultOf, type Chain, type Scripted } from '../testing/scripted-sandbox.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { objectId, type JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';

@@ -15,7 +15,7 @@ import type { DenyEntry } from '../protocol/operator/deny-list.ts';
 import { FakeOperatorClient, signedAccess, signedList } from '../testing/fake-operator.ts';
 import { testSigner } from '../testing/test-crypto.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
-import { describeActivity } from '../../text/describe-activity.ts';
+import { describeActivity } from '../../data/text/describe-activity.ts';
 
 const reason = 'It sends spam.';
 const soonMs = 4_000;

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { equalBytes } from '../lib/bytes/bytes.ts';
 import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
 import { unwrap } from '../lib/outcome.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { Digest } from '../platform.ts';
 import { groupsContract } from '../protocol/contracts/groups.ts';

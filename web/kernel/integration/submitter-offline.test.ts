@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { JobId } from '../lib/ids.ts';
 import { unwrap } from '../lib/outcome.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { expiryGraceMs } from '../limits.ts';
 import { blocksContract } from '../protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../protocol/contracts/ledger.ts';

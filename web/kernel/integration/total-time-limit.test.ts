@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
 import { executorContract } from '../protocol/contracts/executor.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
-import { describeActivity } from '../../text/describe-activity.ts';
+import { describeActivity } from '../../data/text/describe-activity.ts';
 
 const itemMs = 500;
 

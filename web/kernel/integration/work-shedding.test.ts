@@ -2,7 +2,7 @@
 // or duplicates a result.
 import { describe, expect, it } from 'vitest';
 import { unwrap } from '../lib/outcome.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { ledgerContract } from '../protocol/contracts/ledger.ts';
 import { queueContract } from '../protocol/contracts/queue.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';

@@ -1,7 +1,7 @@
 // A fake sandbox on a virtual clock: a script gives each item's duration and outcome.
 import { success, failure } from '../lib/outcome.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
 import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
 import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';

@@ -1,4 +1,4 @@
-"""Names the files that a job shares, by the same rule as web/node/shared-files.ts."""
+"""Names the files that a job shares, by the same rule as web/client/node/shared-files.ts."""
 
 from __future__ import annotations
 

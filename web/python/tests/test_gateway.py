@@ -26,7 +26,7 @@ NODE_PROGRAMS = {name: shutil.which(name) for name in ("node", "npx")}
 
 @pytest.fixture(scope="module")
 def single_file(tmp_path_factory):
-    code = "console.log((await import('./amalgamate.ts')).amalgamate('lull'))"
+    code = "console.log((await import('../dev/build/amalgamate.ts')).amalgamate('lull'))"
     command = ["node", "--import", "tsx", "--input-type=module", "-e", code]
     path = tmp_path_factory.mktemp("client") / "lull.py"
     path.write_bytes(subprocess.check_output(command, cwd=pathlib.Path(__file__).parents[1]))

@@ -51,9 +51,9 @@ def in_joblib(**options):
         joblib.Parallel(2)([joblib.delayed(abs)(0)])
 
 
-# web/node/testing/shared-folder-cases.ts explains the fields.
+# web/client/node/testing/shared-folder-cases.ts explains the fields.
 TABLE = json.loads(
-    (pathlib.Path(__file__).parents[2] / "node/testing/shared-folder-cases.json").read_text()
+    (pathlib.Path(__file__).parents[2] / "client/node/testing/shared-folder-cases.json").read_text()
 )
 ENTRY_POINTS = {
     "map": ("sendsHidden", lambda **o: lull.map(abs, [0], **o)),

@@ -3,7 +3,7 @@
 // app must respond again, and the call history must be linearizable.
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { certifiedNoncePrefix } from '../../kernel/protocol/app-schemas.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';

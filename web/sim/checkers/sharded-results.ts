@@ -1,8 +1,8 @@
 // The invariants of sharded jobs. Results are read through the public API, which resolves bundles
 // and has lost results recomputed.
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { lullOf } from '../../sdk/testing/lull-of.ts';
-import type { Result } from '../../api/types.ts';
+import { lullOf } from '../../client/sdk/testing/lull-of.ts';
+import type { Result } from '../../client/api/types.ts';
 import { expectedValueOf } from '../scenario/item-scripts.ts';
 import { checkResultUnchanged } from '../scenario/workload.ts';
 import type { SimProcess } from '../world/world.ts';

@@ -11,8 +11,8 @@ import {
 } from '../../kernel/protocol/contracts/durability.ts';
 import type { ServiceCatalogue } from '../../kernel/service-catalogue.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { fetchObjectBytes, putSegments } from '../../sdk/storage/put-get-objects.ts';
-import { TestNetwork, tripled, tripleIn, type Tab } from '../../sdk/testing/test-network.ts';
+import { fetchObjectBytes, putSegments } from '../../client/sdk/storage/put-get-objects.ts';
+import { TestNetwork, tripled, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
 import { SeededRng } from '../seeded-rng.ts';
 
 const kinds = ['file', 'result', 'job'] as const;

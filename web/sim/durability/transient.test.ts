@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { memoryStorage } from '../../kernel/memory-storage.ts';
 import type { Storage } from '../../kernel/platform.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { TestNetwork, tripleIn } from '../../sdk/testing/test-network.ts';
+import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { TabStorage } from '../world/tab-storage.ts';
 

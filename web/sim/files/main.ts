@@ -4,8 +4,8 @@ import { parseArgs } from 'node:util';
 import { groupPeersMax } from '../../kernel/limits.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { checksumIn, checksumsOf, fileItems } from '../../sdk/testing/file-items.ts';
-import { lullOf } from '../../sdk/testing/lull-of.ts';
+import { checksumIn, checksumsOf, fileItems } from '../../client/sdk/testing/file-items.ts';
+import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import { Cluster } from '../scaling/cluster.ts';
 import { uplinkBytesPerMs } from '../scaling/scenario.ts';
 

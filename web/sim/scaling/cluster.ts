@@ -9,11 +9,11 @@ import type { Clock, Link, Sandbox, Storage, Transport } from '../../kernel/plat
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { SharedUplink } from '../../kernel/testing/shared-uplink.ts';
-import { ScaleNetwork } from '../scale/network/network.ts';
-import { ObjectBinding } from '../scale/network/object-binding.ts';
-import { TrafficMeter } from '../scale/network/traffic-meter.ts';
-import { WheelClock } from '../scale/wheel-clock.ts';
-import { scaleBootDocument } from '../scale/world.ts';
+import { ScaleNetwork } from '../large-network/network/network.ts';
+import { ObjectBinding } from '../large-network/network/object-binding.ts';
+import { TrafficMeter } from '../large-network/network/traffic-meter.ts';
+import { WheelClock } from '../large-network/wheel-clock.ts';
+import { scaleBootDocument } from '../large-network/world.ts';
 import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { networkName } from '../world/checked-world.ts';

@@ -2,7 +2,7 @@
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { lullOf } from '../../sdk/testing/lull-of.ts';
+import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { Cluster } from './cluster.ts';
 import {

@@ -21,7 +21,7 @@ import {
   stallMs,
 } from '../../kernel/services/shards/job-session.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { WheelClock } from '../scale/wheel-clock.ts';
+import { WheelClock } from '../large-network/wheel-clock.ts';
 import { ModelCoordinator, type GroupState } from './model-coordinator.ts';
 import {
   deadlineMsOf,

@@ -4,7 +4,7 @@ import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { EventId, JobId, ObjectId } from '../../kernel/lib/ids.ts';
 import { decodeResultBlob } from '../../kernel/formats/result-blob-codec.ts';
 import { encodeValue } from '../../kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../values/decode-value.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';

@@ -2,7 +2,7 @@
 import type { Clock, Sandbox } from '../../kernel/platform.ts';
 import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
 import { pauseDelayMs, scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
-import { lullOf } from '../../sdk/testing/lull-of.ts';
+import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import { Cluster } from '../scaling/cluster.ts';
 import { centralQueueMs } from './central-queue.ts';
 import { oddDonors, type Computed, type Oddity } from './odd-donors.ts';

@@ -9,8 +9,8 @@ import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ServiceCatalogue } from '../../kernel/service-catalogue.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { TestNetwork, type Tab } from '../../sdk/testing/test-network.ts';
-import type { Job, JobSpec, Lull } from '../../api/types.ts';
+import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
+import type { Job, JobSpec, Lull } from '../../client/api/types.ts';
 import { SeededRng } from '../seeded-rng.ts';
 
 const dayMs = 86_400_000;

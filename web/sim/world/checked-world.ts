@@ -5,7 +5,7 @@ import type { Platform, Storage } from '../../kernel/platform.ts';
 import type { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { World, type OpenTab } from '../../kernel/testing/world.ts';
 import { Violations, type Invariant } from '../checkers/violations.ts';
-import { allGather, oneThread } from '../scale/thread-partition.ts';
+import { allGather, oneThread } from '../large-network/thread-partition.ts';
 import { SimEventHash } from './event-hash.ts';
 
 export const networkName = 'sim';

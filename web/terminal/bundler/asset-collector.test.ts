@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
-import { allowedGlobals } from '../../values/allowed-globals.ts';
+import { allowedGlobals } from '../../data/values/allowed-globals.ts';
 import { assemble } from '../../../worker/machine/testing/wat.ts';
 import { bundleModule } from './bundle-module.ts';
 

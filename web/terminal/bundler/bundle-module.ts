@@ -5,7 +5,7 @@ import { SourceMap } from 'node:module';
 import { basename, dirname, extname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { OutputChunk, Plugin } from 'rolldown';
-import { allowedGlobals } from '../../values/allowed-globals.ts';
+import { allowedGlobals } from '../../data/values/allowed-globals.ts';
 import { AssetCollector, entryWithShims, moduleUrl } from './asset-collector.ts';
 import { UsageError } from '../commands/definition.ts';
 import { trialLoad } from './trial-load.ts';

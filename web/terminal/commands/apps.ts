@@ -4,11 +4,11 @@ import {
   restartOptions,
   type AppSettings,
   type RestartOptions,
-} from '../../api/app-spec.ts';
+} from '../../client/api/app-spec.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
-import { defaultSiteUrl } from '../../node/site.ts';
-import { credentialIn } from '../../text/app-link-credential.ts';
+import { defaultSiteUrl } from '../../client/node/site.ts';
+import { credentialIn } from '../../data/text/app-link-credential.ts';
 import {
   flagHelpOf,
   parseOptionFlags,

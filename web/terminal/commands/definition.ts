@@ -1,7 +1,7 @@
 // The shape of a command definition (help, flags and parser), and helpers for parsing flags.
-import { valueError, type Option, type Options } from '../../api/option.ts';
+import { valueError, type Option, type Options } from '../../client/api/option.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
-import type { Environment } from '../../node/folders.ts';
+import type { Environment } from '../../client/node/folders.ts';
 
 /** Invalid arguments or input. The message is shown to the user. */
 export class UsageError extends Error {}
@@ -87,7 +87,7 @@ export function parseIntegerArgument(
 const negationOf = ({ flag, schema }: Option) =>
   schema.type === 'boolean' ? `no-${flagName(flag!.usage)}` : undefined;
 
-/** The flag help for an option table of web/api. */
+/** The flag help for an option table of web/client/api. */
 export function flagHelpOf(options: Options): FlagHelp {
   const entries = Object.values(options).flatMap((option): [string, string][] => {
     if ('fields' in option) return Object.entries(flagHelpOf(option.fields));
@@ -108,7 +108,7 @@ export function flagHelpOf(options: Options): FlagHelp {
   return Object.fromEntries(entries);
 }
 
-/** The values that `flags` set in an option table of web/api. @throws UsageError */
+/** The values that `flags` set in an option table of web/client/api. @throws UsageError */
 export function parseOptionFlags(options: Options, flags: Flags): Record<string, unknown> {
   const entries = Object.entries(options).flatMap(([name, option]) => {
     const value =

@@ -1,7 +1,7 @@
 // Defines `lull donors`.
-import { donorLimits } from '../../api/donor-limits.ts';
-import { defaultSiteUrl } from '../../node/site.ts';
-import type { Limits } from '../../api/types.ts';
+import { donorLimits } from '../../client/api/donor-limits.ts';
+import { defaultSiteUrl } from '../../client/node/site.ts';
+import type { Limits } from '../../client/api/types.ts';
 import {
   flagHelpOf,
   parseIntegerArgument,

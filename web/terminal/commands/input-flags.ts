@@ -1,6 +1,6 @@
 // Parses the flags that select the items of `lull map` and `lull run`.
-import { separatorNames, separators } from '../../text/table/separators.ts';
-import type { ColumnType, TableOptions } from '../../text/table/options.ts';
+import { separatorNames, separators } from '../../data/text/table/separators.ts';
+import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
 import {
   flagName,
   parseIntegerArgument,

@@ -1,5 +1,5 @@
 // The flags of every command that uses a site.
-import { defaultIdentityFile } from '../../node/identity-file.ts';
+import { defaultIdentityFile } from '../../client/node/identity-file.ts';
 import { UsageError, type Invocation } from './definition.ts';
 
 export interface SiteFlagValues {

@@ -1,5 +1,5 @@
 // Defines `lull store`, and the flags that it shares with `lull start --store`.
-import { defaultSiteUrl } from '../../node/site.ts';
+import { defaultSiteUrl } from '../../client/node/site.ts';
 import {
   parseIntegerArgument,
   UsageError,

@@ -1,6 +1,6 @@
 // Defines `lull map` and `lull run`.
-import { jobOptions, type JobSpec } from '../../api/job-spec.ts';
-import { runtimeOfFile } from '../../api/runtimes.ts';
+import { jobOptions, type JobSpec } from '../../client/api/job-spec.ts';
+import { runtimeOfFile } from '../../client/api/runtimes.ts';
 import {
   flagHelpOf,
   parseOptionFlags,

@@ -1,6 +1,6 @@
 // Defines `lull usage`.
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import type { UsageOptions } from '../../api/usage-types.ts';
+import type { UsageOptions } from '../../client/api/usage-types.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { parseOutputFormat } from './output-flags.ts';
 import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';

@@ -1,8 +1,8 @@
 // The gateway's routes for apps. The SDK validates the request bodies.
-import { appMethods } from '../../api/app-methods.ts';
-import type { App, HostOptions } from '../../api/app-types.ts';
-import { badInput } from '../../sdk/errors.ts';
-import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { appMethods } from '../../client/api/app-methods.ts';
+import type { App, HostOptions } from '../../client/api/app-types.ts';
+import { badInput } from '../../client/sdk/errors.ts';
+import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import { discoverApps } from '../handlers/discover-apps.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { parseBody } from './parse-job-request.ts';

@@ -2,8 +2,8 @@
 // broken connection looks the same, so the client has a grace period in which to attach again.
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../api/types.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import type { Job } from '../../client/api/types.ts';
 
 /** lull.py makes its last attempt after 1.75 s. */
 export const gracePeriodMs = 5_000;

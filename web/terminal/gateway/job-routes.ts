@@ -1,12 +1,12 @@
 // The gateway's routes for jobs.
-import { jobMethods } from '../../api/job-methods.ts';
-import { pageItemsMax } from '../../api/method.ts';
-import { descriptorOf } from '../../api/runtimes.ts';
+import { jobMethods } from '../../client/api/job-methods.ts';
+import { pageItemsMax } from '../../client/api/method.ts';
+import { descriptorOf } from '../../client/api/runtimes.ts';
 import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
-import { LullError } from '../../sdk/errors.ts';
-import type { Job, JobSpec } from '../../api/types.ts';
-import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import type { Job, JobSpec } from '../../client/api/types.ts';
+import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import { attachmentsType } from '../output/attachments.ts';
 import {
   toJsonLine,

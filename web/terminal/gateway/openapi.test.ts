@@ -21,7 +21,7 @@ test('the HTTP API keeps every route and field', () => {
   const { paths, components } = openApi('');
   const names = new Set([...namesIn(paths, 'paths'), ...namesIn(components.schemas, 'schemas')]);
   const recorded = readFileSync(
-    new URL('../../api/golden/http.txt', import.meta.url),
+    new URL('../../client/api/golden/http.txt', import.meta.url),
     'utf8',
   ).trimEnd();
   expect(recorded.split('\n').filter((name) => !names.has(name))).toEqual([]);

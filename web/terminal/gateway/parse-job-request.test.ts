@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseJsonForPython } from '../../text/json/python-json.ts';
+import { parseJsonForPython } from '../../data/text/json/python-json.ts';
 import { parseJobRequest } from './parse-job-request.ts';
 
 test.each(['42', 'run-7', '1.10', '12345678901234567890'])(

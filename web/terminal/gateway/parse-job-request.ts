@@ -1,13 +1,18 @@
 // Parses a job from a request body: JSON as the SDK's `submit` takes it, or a multipart form as
 // `curl -F` sends it.
-import { descriptorOf, runtimeOfFile, runtimeRegistry, type Runtime } from '../../api/runtimes.ts';
+import {
+  descriptorOf,
+  runtimeOfFile,
+  runtimeRegistry,
+  type Runtime,
+} from '../../client/api/runtimes.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
-import { badInput } from '../../sdk/errors.ts';
-import type { Inputs, JobSpec } from '../../api/types.ts';
-import { jsonField, jsonMembers } from '../../text/json/json-members.ts';
-import { linesIn, textIn } from '../../text/split-lines.ts';
-import { parseJsonForPython } from '../../text/json/python-json.ts';
-import { parseTypedJson, type Attachments } from '../../text/json/typed-json.ts';
+import { badInput } from '../../client/sdk/errors.ts';
+import type { Inputs, JobSpec } from '../../client/api/types.ts';
+import { jsonField, jsonMembers } from '../../data/text/json/json-members.ts';
+import { linesIn, textIn } from '../../data/text/split-lines.ts';
+import { parseJsonForPython } from '../../data/text/json/python-json.ts';
+import { parseTypedJson, type Attachments } from '../../data/text/json/typed-json.ts';
 
 /**
  * `encodedValues`: the site supports exact Python values. The SDK validates the options.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { concatenatedSegments } from '../../sdk/storage/concatenated-segments.ts';
+import { concatenatedSegments } from '../../client/sdk/storage/concatenated-segments.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { parseJobWithFiles } from './parse-job-with-files.ts';
 

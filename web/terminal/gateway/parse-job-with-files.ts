@@ -6,9 +6,9 @@
 //
 // In the JSON, a number in "$bytes" or "$file" is an index into the last two lists.
 import * as v from 'valibot';
-import { badInput } from '../../sdk/errors.ts';
-import type { JobSpec } from '../../api/types.ts';
-import type { Attachments } from '../../text/json/typed-json.ts';
+import { badInput } from '../../client/sdk/errors.ts';
+import type { JobSpec } from '../../client/api/types.ts';
+import type { Attachments } from '../../data/text/json/typed-json.ts';
 import { parseJobRequest } from './parse-job-request.ts';
 
 export const jobWithFilesType = 'application/vnd.lull.job-with-files';

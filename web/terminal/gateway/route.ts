@@ -1,7 +1,7 @@
 // The shape of a route: its handler together with its description for /openapi.json.
-import type { BodySchema, MethodDescriptor } from '../../api/method.ts';
-import type { NodeNet } from '../../node/connect.ts';
-import type { Job } from '../../api/types.ts';
+import type { BodySchema, MethodDescriptor } from '../../client/api/method.ts';
+import type { NodeNet } from '../../client/node/connect.ts';
+import type { Job } from '../../client/api/types.ts';
 import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
 import type { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';
@@ -60,7 +60,7 @@ export const json = (schema: BodySchema): Record<string, Schema> => ({
   'application/json': typeof schema === 'string' ? schemaOf(schema as SchemaName) : schema,
 });
 
-/** A kind of resource whose methods are in a table of web/api. */
+/** A kind of resource whose methods are in a table of web/client/api. */
 export interface Resource<Target> {
   readonly path: string;
   readonly find: (exchange: RequestContext) => Target | Promise<Target>;

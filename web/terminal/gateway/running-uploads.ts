@@ -1,8 +1,8 @@
 // Describes what the gateway is sending to the network, for clients whose requests wait for it.
-import type { NodeNet } from '../../node/connect.ts';
-import type { ObjectRef, PutOptions } from '../../api/types.ts';
+import type { NodeNet } from '../../client/node/connect.ts';
+import type { ObjectRef, PutOptions } from '../../client/api/types.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
-import { describeActivity } from '../../text/describe-activity.ts';
+import { describeActivity } from '../../data/text/describe-activity.ts';
 
 export class RunningUploads {
   readonly #puts = new Map<Blob, string>();

@@ -1,13 +1,18 @@
 // JSON Schemas of the gateway's requests and responses, for /openapi.json. Request schemas are
-// generated from the tables of web/api. Response schemas are checked against the SDK's types, so no
+// generated from the tables of web/client/api. Response schemas are checked against the SDK's types, so no
 // property can be missing.
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
-import { appSettings, hostOptions, restartOptions, upgradeOptions } from '../../api/app-spec.ts';
-import * as api from '../../api/data.ts';
-import { jobOptions } from '../../api/job-spec.ts';
-import { date, type Options } from '../../api/option.ts';
-import type { AppInfo } from '../../api/app-types.ts';
+import {
+  appSettings,
+  hostOptions,
+  restartOptions,
+  upgradeOptions,
+} from '../../client/api/app-spec.ts';
+import * as api from '../../client/api/data.ts';
+import { jobOptions } from '../../client/api/job-spec.ts';
+import { date, type Options } from '../../client/api/option.ts';
+import type { AppInfo } from '../../client/api/app-types.ts';
 import type {
   MemberStanding,
   ObjectRef,
@@ -15,8 +20,8 @@ import type {
   Result,
   Standing,
   StorageUse,
-} from '../../api/types.ts';
-import { tableOptionsEntries } from '../../text/table/options-schema.ts';
+} from '../../client/api/types.ts';
+import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
 import type { JobStatusReport } from '../output/job-status.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 

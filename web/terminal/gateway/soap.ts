@@ -1,6 +1,6 @@
 // The gateway's SOAP 1.2 endpoint: one operation, `map`, described in wsdl.ts. Files are passed by
 // reference.
-import { allValues } from '../../sdk/results/collect.ts';
+import { allValues } from '../../client/sdk/results/collect.ts';
 import {
   child,
   envelope,
@@ -11,8 +11,8 @@ import {
   VersionMismatchError,
   type XmlElement,
 } from '../../kernel/lib/encoding/soap.ts';
-import type { Job, JobSpec } from '../../api/types.ts';
-import { parseTypedJson } from '../../text/json/typed-json.ts';
+import type { Job, JobSpec } from '../../client/api/types.ts';
+import { parseTypedJson } from '../../data/text/json/typed-json.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { serviceNamespace } from './wsdl.ts';
 

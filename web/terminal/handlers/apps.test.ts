@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
-import { LullError } from '../../sdk/errors.ts';
+import { LullError } from '../../client/sdk/errors.ts';
 import { runAppCommand } from './apps.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import type { AppCommand } from '../commands/apps.ts';

@@ -1,9 +1,9 @@
 // Implements `lull host`, `lull call` and `lull apps`.
 import { basename } from 'node:path';
-import { descriptorOf, runtimeOfFile } from '../../api/runtimes.ts';
-import type { App, Apps } from '../../api/app-types.ts';
-import { LullError } from '../../sdk/errors.ts';
-import { parseAppCall } from '../../text/parse-app-call.ts';
+import { descriptorOf, runtimeOfFile } from '../../client/api/runtimes.ts';
+import type { App, Apps } from '../../client/api/app-types.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import { parseAppCall } from '../../data/text/parse-app-call.ts';
 import { discoverApps } from './discover-apps.ts';
 import type { AppCommand, AppsCommand, CallCommand, HostCommand } from '../commands/apps.ts';
 import { UsageError } from '../commands/definition.ts';

@@ -7,8 +7,8 @@ import numpy from '../../python/package_checks/check_numpy.py?raw';
 import pandas from '../../python/package_checks/check_pandas.py?raw';
 import scipy from '../../python/package_checks/check_scipy.py?raw';
 import sklearn from '../../python/package_checks/check_sklearn.py?raw';
-import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../api/types.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import type { Job } from '../../client/api/types.ts';
 import {
   connectFor,
   exitCodes,

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { AppInfo, Apps } from '../../api/app-types.ts';
+import type { AppInfo, Apps } from '../../client/api/app-types.ts';
 
 /**
  * A peer learns of its group's apps shortly after joining, and there is no signal that the list is

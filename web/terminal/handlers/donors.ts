@@ -1,13 +1,13 @@
 // Implements `lull donors`: runs headless donors until interrupted.
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { findBrowser } from '../../node/chromium/browser.mjs';
-import { donorsLocation } from '../../node/chromium/donors-location.ts';
-import { HeadlessDonor } from '../../node/chromium/headless-donor.ts';
-import { isSnap } from '../../node/chromium/snap.mjs';
-import { networkFolder, networkName } from '../../node/folders.ts';
-import { openSite } from '../../node/open-site.ts';
-import { parseSiteUrl } from '../../node/site.ts';
+import { findBrowser } from '../../client/node/chromium/browser.mjs';
+import { donorsLocation } from '../../client/node/chromium/donors-location.ts';
+import { HeadlessDonor } from '../../client/node/chromium/headless-donor.ts';
+import { isSnap } from '../../client/node/chromium/snap.mjs';
+import { networkFolder, networkName } from '../../client/node/folders.ts';
+import { openSite } from '../../client/node/open-site.ts';
+import { parseSiteUrl } from '../../client/node/site.ts';
 import type { DonorsCommand } from '../commands/donors.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
 
@@ -28,7 +28,7 @@ export async function runDonors(
     home: homedir(),
   });
   if (warning !== undefined) stderrReporter(context)(warning);
-  const locked = await import('../../node/chromium/donor-folders.ts')
+  const locked = await import('../../client/node/chromium/donor-folders.ts')
     .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
     .catch((error: Error) => {
       const [reason] = error.message.split('\n');

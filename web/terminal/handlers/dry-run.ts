@@ -1,13 +1,13 @@
 // Implements `lull run --dry-run`: prints what donors would run, in a shell's syntax.
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { readUnambiguousTable } from '../../text/table/read-table.ts';
-import { rowOf } from '../../values/table-row-codec.ts';
+import { readUnambiguousTable } from '../../data/text/table/read-table.ts';
+import { rowOf } from '../../data/values/table-row-codec.ts';
 import {
   CommandLineError,
   parseCommandLine,
   quoteWord,
-} from '../../values/wasi/command-line-parser.ts';
-import { expandCommand, type ExpandedCommand } from '../../values/wasi/expand-command.ts';
+} from '../../data/values/wasi/command-line-parser.ts';
+import { expandCommand, type ExpandedCommand } from '../../data/values/wasi/expand-command.ts';
 import { exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
 import type { RawInputs } from '../input/item-source.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';

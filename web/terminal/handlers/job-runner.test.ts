@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Result } from '../../api/types.ts';
+import type { Result } from '../../client/api/types.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import { runJobCommand } from './job-runner.ts';

@@ -1,10 +1,10 @@
 // Implements the commands that act on one job: submits it, streams its input and results, and
 // handles interruption.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { descriptorOf } from '../../api/runtimes.ts';
+import { descriptorOf } from '../../client/api/runtimes.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import type { NodeNet } from '../../node/connect.ts';
-import type { Job } from '../../api/types.ts';
+import type { NodeNet } from '../../client/node/connect.ts';
+import type { Job } from '../../client/api/types.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { JobCommand } from '../commands/jobs.ts';
 import type { SubmitCommand } from '../commands/submit.ts';

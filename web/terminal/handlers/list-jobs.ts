@@ -1,6 +1,6 @@
 // Implements `lull jobs`.
-import { count } from '../../text/format.ts';
-import type { Job } from '../../api/types.ts';
+import { count } from '../../data/text/format.ts';
+import type { Job } from '../../client/api/types.ts';
 import type { ListCommand } from '../commands/jobs.ts';
 import { statusLine } from '../output/job-status.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { appendStoppableMetadata } from '../../values/wasi/stoppable-format.ts';
+import { appendStoppableMetadata } from '../../data/values/wasi/stoppable-format.ts';
 import { prepareProgram } from './prepare-program.ts';
 
 /** Exports a memory, and a `_start` that does nothing. */

@@ -4,9 +4,9 @@
 import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, dirname } from 'node:path';
-import { isStoppable, programError } from '../../values/wasi/program-check.ts';
-import { NotStoppable } from '../../rewriter/instruction-reader.ts';
-import { rewriteWith, type BinaryenPasses } from '../../rewriter/pipeline.ts';
+import { isStoppable, programError } from '../../data/values/wasi/program-check.ts';
+import { NotStoppable } from '../../../worker/rewriter/instruction-reader.ts';
+import { rewriteWith, type BinaryenPasses } from '../../../worker/rewriter/pipeline.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { PrepareCommand } from '../commands/prepare.ts';
 import { throwReadError } from '../input/input-files.ts';

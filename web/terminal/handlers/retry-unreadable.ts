@@ -1,6 +1,6 @@
 // Implements `lull retry --unreadable`: recomputes the items whose results no online peer has.
-import { LullError } from '../../sdk/errors.ts';
-import type { Job } from '../../api/types.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import type { Job } from '../../client/api/types.ts';
 
 const pageItems = 10_000;
 

@@ -1,6 +1,6 @@
 // Implements `lull start`: serves a site until interrupted.
 import { serve } from '../../../signaling/serve.ts';
-import { builtFile } from '../../node/built-files.ts';
+import { builtFile } from '../../client/node/built-files.ts';
 import type { ServeCommand } from '../commands/site.ts';
 import { untilInterrupted, exitCodes, type CommandContext } from '../command-context.ts';
 

@@ -1,8 +1,8 @@
 // Implements `lull storage` and `lull delete`.
-import { deleteEach } from '../../api/delete-each.ts';
+import { deleteEach } from '../../client/api/delete-each.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { LullError } from '../../sdk/errors.ts';
-import { bytes as formatBytes, plural } from '../../text/format.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import { bytes as formatBytes, plural } from '../../data/text/format.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
 import type { DeleteCommand, StorageCommand } from '../commands/storage.ts';
 import { formatColumns } from '../output/text-table.ts';

@@ -2,10 +2,10 @@
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { protocolVersion } from '../../kernel/limits.ts';
-import { networkFolder } from '../../node/folders.ts';
-import { openSite, type OpenedSite } from '../../node/open-site.ts';
-import { parseSiteUrl, type SiteAddress } from '../../node/site.ts';
-import { LullError } from '../../sdk/errors.ts';
+import { networkFolder } from '../../client/node/folders.ts';
+import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
+import { parseSiteUrl, type SiteAddress } from '../../client/node/site.ts';
+import { LullError } from '../../client/sdk/errors.ts';
 import type { StoreCommand } from '../commands/store.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
 
@@ -18,13 +18,15 @@ export async function runStore(
 ): Promise<void> {
   const address = parseSiteUrl(url);
   const folder = resolve(directory ?? networkFolder('stores', address, context.env));
-  const { StoreNode } = await import('../../node/store/store-node.ts').catch((error: Error) => {
-    const [reason] = error.message.split('\n');
-    throw new LullError(
-      'refused',
-      `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${reason}`,
-    );
-  });
+  const { StoreNode } = await import('../../client/node/store/store-node.ts').catch(
+    (error: Error) => {
+      const [reason] = error.message.split('\n');
+      throw new LullError(
+        'refused',
+        `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${reason}`,
+      );
+    },
+  );
   const store = new StoreNode(folder, stderrReporter(context));
   try {
     const opened = await waitForSite(address, context);

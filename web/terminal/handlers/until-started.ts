@@ -1,4 +1,4 @@
-import type { Job } from '../../api/types.ts';
+import type { Job } from '../../client/api/types.ts';
 
 /** Resolves when the job is ready, or has results although its input is still being uploaded. */
 export async function untilStarted(job: Job): Promise<void> {

@@ -7,9 +7,9 @@ import {
   usageRowTitles,
   usageCsv,
   usageJson,
-} from '../../api/statement-format.ts';
-import { bytes, count } from '../../text/format.ts';
-import type { Usage } from '../../api/usage-types.ts';
+} from '../../client/api/statement-format.ts';
+import { bytes, count } from '../../data/text/format.ts';
+import type { Usage } from '../../client/api/usage-types.ts';
 import type { UsageCommand } from '../commands/usage.ts';
 import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';

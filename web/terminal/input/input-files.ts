@@ -5,8 +5,8 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { lookup as mediaTypeOf } from 'mrmime';
-import { blobOf } from '../../node/shared-files.ts';
-import { NotTextError, textIn } from '../../text/split-lines.ts';
+import { blobOf } from '../../client/node/shared-files.ts';
+import { NotTextError, textIn } from '../../data/text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
 
 export class InputFiles {

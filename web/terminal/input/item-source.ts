@@ -2,8 +2,8 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { LineReader } from '../../text/split-lines.ts';
-import type { TableOptions } from '../../text/table/options.ts';
+import { LineReader } from '../../data/text/split-lines.ts';
+import type { TableOptions } from '../../data/text/table/options.ts';
 import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
 import { throwReadError, type InputFiles } from './input-files.ts';
 import { LineBatcher } from './line-batcher.ts';

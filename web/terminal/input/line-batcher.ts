@@ -1,5 +1,5 @@
 // Reads lines from a file or a pipe in the background, and returns them in batches.
-import { LineReader } from '../../text/split-lines.ts';
+import { LineReader } from '../../data/text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
 
 /** Per batch. Further input stays in the pipe, which blocks its writer. */

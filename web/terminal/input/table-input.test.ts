@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rowsIn } from '../../text/testing/read-text.ts';
+import { rowsIn } from '../../data/text/testing/read-text.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { parseTableInput, formatTableSummary } from './table-input.ts';

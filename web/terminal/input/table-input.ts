@@ -1,10 +1,10 @@
 // Parses --table: summarises how the table was read, and turns each ambiguity into an error that
 // names the deciding flag.
-import { separatorNames, type Separator } from '../../text/table/separators.ts';
-import type { ColumnType, TableOptions } from '../../text/table/options.ts';
-import { TableError } from '../../text/table/parse-grid.ts';
-import { readUnambiguousTable, type Table } from '../../text/table/read-table.ts';
-import type { TableQuestion } from '../../text/table/table-question.ts';
+import { separatorNames, type Separator } from '../../data/text/table/separators.ts';
+import type { ColumnType, TableOptions } from '../../data/text/table/options.ts';
+import { TableError } from '../../data/text/table/parse-grid.ts';
+import { readUnambiguousTable, type Table } from '../../data/text/table/read-table.ts';
+import type { TableQuestion } from '../../data/text/table/table-question.ts';
 import { UsageError } from '../commands/definition.ts';
 
 /** @throws UsageError */

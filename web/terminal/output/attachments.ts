@@ -1,8 +1,8 @@
 // Lines of typed JSON whose large byte strings travel raw, as attachments ahead of their line
 // (docs/http.md). Read by web/python/lull/_lines.py.
 import { filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
-import { base64Of } from '../../text/json/plain-json.ts';
-import { createTypedJsonReplacer } from '../../text/json/typed-json.ts';
+import { base64Of } from '../../data/text/json/plain-json.ts';
+import { createTypedJsonReplacer } from '../../data/text/json/typed-json.ts';
 
 export const attachmentsType = 'application/vnd.lull.attachments';
 

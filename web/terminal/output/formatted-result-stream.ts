@@ -1,15 +1,15 @@
 // Formats a job's results for the command line and the gateway, with bounded read-ahead.
-import { finishedResults } from '../../api/finished-results.ts';
-import { programOutput } from '../../text/program-output.ts';
+import { finishedResults } from '../../client/api/finished-results.ts';
+import { programOutput } from '../../data/text/program-output.ts';
 import { fileBytes, filesIn, readFiles } from '../../kernel/lib/encoding/file-values.ts';
 import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
-import { LullError } from '../../sdk/errors.ts';
-import type { Job, Result } from '../../api/types.ts';
-import type { CsvOptions } from '../../text/csv/write-csv.ts';
-import { pairedRows, unknownInput } from '../../text/csv/paired-rows.ts';
-import { plainJsonReplacer } from '../../text/json/plain-json.ts';
-import { inputsWithCells, resultsTable } from '../../text/csv/results-table.ts';
-import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import type { Job, Result } from '../../client/api/types.ts';
+import type { CsvOptions } from '../../data/text/csv/write-csv.ts';
+import { pairedRows, unknownInput } from '../../data/text/csv/paired-rows.ts';
+import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
+import { inputsWithCells, resultsTable } from '../../data/text/csv/results-table.ts';
+import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
 import { splitEffects } from './python-effects.ts';

@@ -1,7 +1,7 @@
 // A job's status as the command line and the gateway report it.
-import type { Job, JobSnapshot, Lull } from '../../api/types.ts';
-import { snapshotOf } from '../../sdk/jobs/job-snapshot.ts';
-import { describeActivity } from '../../text/describe-activity.ts';
+import type { Job, JobSnapshot, Lull } from '../../client/api/types.ts';
+import { snapshotOf } from '../../client/sdk/jobs/job-snapshot.ts';
+import { describeActivity } from '../../data/text/describe-activity.ts';
 
 export interface JobStatusReport extends Omit<JobSnapshot, 'notes'> {
   /** Members of the group besides this process. */

@@ -1,7 +1,7 @@
 // Finds the items whose names are numbers, as in `::: 1 2 3`. Numbered folders could be mistaken
 // for theirs.
-import { pageItemsMax } from '../../api/method.ts';
-import type { Job } from '../../api/types.ts';
+import { pageItemsMax } from '../../client/api/method.ts';
+import type { Job } from '../../client/api/types.ts';
 
 /** The item names that are numbers, other than the item's own index. */
 export async function numericNamesOf(job: Job): Promise<Set<string>> {

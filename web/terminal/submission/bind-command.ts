@@ -1,5 +1,5 @@
 // Checks the command of `lull run` against its input, and warns where GNU parallel would differ.
-import { isOutputPath, itemsError, sampleRow } from '../../values/wasi/command-line-check.ts';
+import { isOutputPath, itemsError, sampleRow } from '../../data/values/wasi/command-line-check.ts';
 import {
   columnsIn,
   CommandLineError,
@@ -7,9 +7,9 @@ import {
   placeholdersIn,
   withAllArguments,
   type CommandLine,
-} from '../../values/wasi/command-line-parser.ts';
-import { expandCommand, type ExpandedCommand } from '../../values/wasi/expand-command.ts';
-import { resolvePlaceholder } from '../../values/wasi/placeholders.ts';
+} from '../../data/values/wasi/command-line-parser.ts';
+import { expandCommand, type ExpandedCommand } from '../../data/values/wasi/expand-command.ts';
+import { resolvePlaceholder } from '../../data/values/wasi/placeholders.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputSpec } from '../commands/input-flags.ts';
 import type { RawInputs } from '../input/item-source.ts';

@@ -10,13 +10,13 @@ import {
   takesSource,
   type Runtime,
   type SourceRuntime,
-} from '../../api/runtimes.ts';
-import { commandError } from '../../values/wasi/command-line-check.ts';
+} from '../../client/api/runtimes.ts';
+import { commandError } from '../../data/values/wasi/command-line-check.ts';
 import {
   CommandLineError,
   parseCommandLine,
   withProgramNames,
-} from '../../values/wasi/command-line-parser.ts';
+} from '../../data/values/wasi/command-line-parser.ts';
 import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';

@@ -8,7 +8,7 @@ import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
-import { typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { CommandContext } from '../command-context.ts';
 
 export class LocalPythonError extends Error {}

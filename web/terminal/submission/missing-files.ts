@@ -1,7 +1,7 @@
 // Finds files that a `lull run` command would open under GNU parallel, but that donors lack.
 import { dirname, join, posix } from 'node:path';
-import { isOutputPath } from '../../values/wasi/command-line-check.ts';
-import { nameClashMessage, type ExpandedCommand } from '../../values/wasi/expand-command.ts';
+import { isOutputPath } from '../../data/values/wasi/command-line-check.ts';
+import { nameClashMessage, type ExpandedCommand } from '../../data/values/wasi/expand-command.ts';
 import { pathExists } from '../input/input-files.ts';
 
 /**

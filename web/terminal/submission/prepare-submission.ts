@@ -1,12 +1,12 @@
 // Reads a job from the user's files, and validates it before any site is contacted.
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { jobSpecError } from '../../api/job-spec.ts';
-import { descriptorOf } from '../../api/runtimes.ts';
+import { jobSpecError } from '../../client/api/job-spec.ts';
+import { descriptorOf } from '../../client/api/runtimes.ts';
 import { parseJson } from '../../kernel/lib/encoding/exact-json.ts';
 import { jobNameCharsMax } from '../../kernel/limits.ts';
-import type { Inputs, JobSpec } from '../../api/types.ts';
-import { parseJsonForPython } from '../../text/json/python-json.ts';
+import type { Inputs, JobSpec } from '../../client/api/types.ts';
+import { parseJsonForPython } from '../../data/text/json/python-json.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import type { InputFiles } from '../input/input-files.ts';

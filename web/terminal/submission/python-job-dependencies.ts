@@ -1,9 +1,9 @@
 // Collects a Python job's local modules and packages, and samples its results for --cross-check.
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { NodeNet } from '../../node/connect.ts';
-import { importsOf } from '../../sdk/runtimes/scan-python-imports.ts';
-import type { Job } from '../../api/types.ts';
+import type { NodeNet } from '../../client/node/connect.ts';
+import { importsOf } from '../../client/sdk/runtimes/scan-python-imports.ts';
+import type { Job } from '../../client/api/types.ts';
 import { pathExists, type InputFiles } from '../input/input-files.ts';
 import { LocalPythonError, type LocalPython } from './local-python.ts';
 

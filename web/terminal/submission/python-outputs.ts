@@ -1,6 +1,6 @@
 // Implements `--outputs` through the user's own Python, so that the command line and lull.py apply
 // the same rules to what donors write.
-import type { Result } from '../../api/types.ts';
+import type { Result } from '../../client/api/types.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';

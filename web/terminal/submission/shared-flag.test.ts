@@ -2,9 +2,13 @@ import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { screenHiddenFiles } from '../../node/hidden-files.ts';
-import { sharedFiles } from '../../node/shared-files.ts';
-import { casesFor, table, type SharingCase } from '../../node/testing/shared-folder-cases.ts';
+import { screenHiddenFiles } from '../../client/node/hidden-files.ts';
+import { sharedFiles } from '../../client/node/shared-files.ts';
+import {
+  casesFor,
+  table,
+  type SharingCase,
+} from '../../client/node/testing/shared-folder-cases.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { openSharedFiles } from './shared-flag.ts';
 

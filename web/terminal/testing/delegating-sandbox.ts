@@ -11,7 +11,7 @@ import type {
   SandboxJob,
   SandboxSpan,
 } from '../../kernel/protocol/sandbox/sandbox-types.ts';
-import { decodeForPython } from '../../values/decode-value.ts';
+import { decodeForPython } from '../../data/values/decode-value.ts';
 
 export interface ItemOutcome {
   readonly index: number;

@@ -1,6 +1,6 @@
 // A fake connection with one job and preset results, for tests of the command line and the gateway.
-import type { NodeNet } from '../../node/connect.ts';
-import type { Job, JobSpec, Result } from '../../api/types.ts';
+import type { NodeNet } from '../../client/node/connect.ts';
+import type { Job, JobSpec, Result } from '../../client/api/types.ts';
 
 export const jobId = 'f'.repeat(64);
 

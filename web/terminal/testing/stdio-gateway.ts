@@ -1,6 +1,6 @@
 // Lets the tests in web/python call a `TestGateway`: one request and one response per line.
 import { createInterface } from 'node:readline';
-import { parseTypedJson, typedJsonReplacer } from '../../text/json/typed-json.ts';
+import { parseTypedJson, typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import { TestGateway } from './test-gateway.ts';
 
 let gateway!: TestGateway;

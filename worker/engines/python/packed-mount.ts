@@ -2,7 +2,7 @@
 // Where the browser can suspend WebAssembly (JSPI), `open` waits for the contents. Any other read of
 // a file that is not there yet fails and is recorded, and program.ts discards the interpreter.
 import type { PyodideAPI } from 'pyodide';
-import type { ListedFolder } from '../../../web/values/pack-listing.ts';
+import type { ListedFolder } from '../../../web/data/values/pack-listing.ts';
 import type { PackedFile, PackedFiles } from '../../sandbox/packed-files.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 import waitOnOpen from './wait_on_open.py?raw';

@@ -2,7 +2,7 @@
 import type { PyodideAPI } from 'pyodide';
 import type { PyCallable, PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
-import { decodeItemForPython } from '../../../web/values/python/decode-item.ts';
+import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';

@@ -2,7 +2,7 @@
 // and plain objects correctly. Other types are wrapped here, and program.py unwraps them.
 import { isFile, type FileLike } from '../../../web/kernel/lib/encoding/file-values.ts';
 import { pythonBytesOf } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
-import type { PythonRow } from '../../../web/values/python/decode-item.ts';
+import type { PythonRow } from '../../../web/data/values/python/decode-item.ts';
 
 /** Not a plain object, so Pyodide's conversion delegates it to program.py. */
 class Wrapped {

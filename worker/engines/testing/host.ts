@@ -1,7 +1,7 @@
 // Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task
 // runtime does.
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../../web/values/decode-value.ts';
+import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
 import { PackedFiles } from '../../sandbox/packed-files.ts';
 import { itemRandom } from '../../item/random.ts';

@@ -4,10 +4,10 @@
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../../web/values/decode-value.ts';
+import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import type { SharedFile } from '../../../web/kernel/protocol/jobs/job-manifest.ts';
 import type { Semantics } from '../../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import { bundleEngineScript } from '../../../web/build/engines-plugin.ts';
+import { bundleEngineScript } from '../../../web/dev/build/engines-plugin.ts';
 
 export interface TestEngineJob {
   readonly code: string;

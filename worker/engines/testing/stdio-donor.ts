@@ -3,10 +3,10 @@
 // JSON.
 import { createInterface } from 'node:readline';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
-import { decodeForPython, decodeValue } from '../../../web/values/decode-value.ts';
-import { plainJsonReplacer } from '../../../web/text/json/plain-json.ts';
-import { parseTypedJson, typedJsonReplacer } from '../../../web/text/json/typed-json.ts';
-import { pythonAssets } from '../python-assets.ts';
+import { decodeForPython, decodeValue } from '../../../web/data/values/decode-value.ts';
+import { plainJsonReplacer } from '../../../web/data/text/json/plain-json.ts';
+import { parseTypedJson, typedJsonReplacer } from '../../../web/data/text/json/typed-json.ts';
+import { pythonAssets } from '../../../web/dev/build/python-assets.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
 
 interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {

@@ -1,5 +1,5 @@
 // Calls a machine's WASI functions directly, as a program would.
-import type { WasiFunction } from '../../../web/values/wasi/program-check.ts';
+import type { WasiFunction } from '../../../web/data/values/wasi/program-check.ts';
 import { ItemClock } from '../../item/clock.ts';
 import { kernel } from '../syscall-kernel.ts';
 import { layered } from '../syscall-layers.ts';

@@ -7,7 +7,7 @@ import { TableHead } from '../../components/table-head.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, count, duration, plural } from '../../../text/format.ts';
+import { bytes, count, duration, plural } from '../../../data/text/format.ts';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { receiptsFile, receiptsSummary, formatVerdicts } from './receipt-format.ts';
 import { useReceipts } from './use-receipts.ts';

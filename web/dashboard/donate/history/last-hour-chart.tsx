@@ -1,5 +1,5 @@
 import { useSnapshot } from '../../shell/deps.ts';
-import { formatWholeSeconds } from '../../../text/format.ts';
+import { formatWholeSeconds } from '../../../data/text/format.ts';
 import {
   activityBoxesOf,
   samplesPerHour,

@@ -2,7 +2,7 @@
 import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
 import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, plural, formatWholeSeconds } from '../../../text/format.ts';
+import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';
 import { RelayOnlyField } from './relay-only-field.tsx';
 import { ScheduleField } from './schedule-field.tsx';
 import { IdleDetectionField } from './idle-detection-field.tsx';

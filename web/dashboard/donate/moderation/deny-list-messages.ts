@@ -2,7 +2,7 @@
 import type { DeniedState } from '../../../kernel/protocol/contracts/abuse.ts';
 import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { Denied } from '../../../kernel/protocol/operator/deny-list.ts';
-import { plural } from '../../../text/format.ts';
+import { plural } from '../../../data/text/format.ts';
 
 export function formatDenyListSummary({
   version,

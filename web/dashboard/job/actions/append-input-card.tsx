@@ -1,12 +1,12 @@
 import { useState } from 'react';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
 import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { plural } from '../../../text/format.ts';
+import { plural } from '../../../data/text/format.ts';
 
 /** Lets the submitter of an open job append input and close the job. */
 export function AppendInputCard({ job }: { job: Job }) {

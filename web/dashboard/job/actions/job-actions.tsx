@@ -1,9 +1,9 @@
 // The buttons at the top of a job's page: pause, resume, cancel, download, and the "More" menu.
 import { useEffect, useRef, useState } from 'react';
-import { takesOption } from '../../../api/runtimes.ts';
+import { takesOption } from '../../../client/api/runtimes.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
 import { useCommand, useSnapshot } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';

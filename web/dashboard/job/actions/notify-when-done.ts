@@ -1,7 +1,7 @@
 // Notifies the user when a job ends, if they opted in and the browser permits it.
 import { serviceWorkers, sessionStorageIfAllowed } from '../../../adapters/storage/site-data.ts';
 import type { SnapshotStore } from '../../snapshot-store.ts';
-import { plural } from '../../../text/format.ts';
+import { plural } from '../../../data/text/format.ts';
 import { notify } from '../../shell/show-notification.ts';
 
 const key = 'lull-tell';

@@ -1,6 +1,6 @@
 import { useState, type MouseEvent } from 'react';
 import { createPortal } from 'react-dom';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { PageLinkDialog } from '../../share/share-dialog.tsx';
 
 /** The "Share this job" menu item. Its dialog is in a portal, so it outlives the menu. */

@@ -1,7 +1,7 @@
 import { auditSampleSize } from '../../../kernel/lib/verification/audit-sample.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { wrongMaxOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { count, plural } from '../../../text/format.ts';
+import { count, plural } from '../../../data/text/format.ts';
 
 /** The progress and findings of a job's audit. */
 export function AuditCard({

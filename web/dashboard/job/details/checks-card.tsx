@@ -1,9 +1,9 @@
 import { intervalsMax } from '../../../kernel/limits.ts';
 import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job, Overview } from '../../../api/types.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { Link } from '../../shell/router.tsx';
-import { count, plural } from '../../../text/format.ts';
+import { count, plural } from '../../../data/text/format.ts';
 
 const faultsShownMax = 5;
 

@@ -1,5 +1,5 @@
 // Groups failed items by cause.
-import type { Result } from '../../../api/types.ts';
+import type { Result } from '../../../client/api/types.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;
 

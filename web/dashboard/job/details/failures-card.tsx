@@ -1,9 +1,9 @@
 import { useEffect, useReducer, useState } from 'react';
-import type { Job, Overview } from '../../../api/types.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { count, plural, formatInline } from '../../../text/format.ts';
-import { failedRanges, itemsInRanges } from '../../../api/decided-ranges.ts';
+import { count, plural, formatInline } from '../../../data/text/format.ts';
+import { failedRanges, itemsInRanges } from '../../../client/api/decided-ranges.ts';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
 
 /** The maximum number of failed items that are fetched for grouping. */

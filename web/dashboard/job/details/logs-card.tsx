@@ -1,12 +1,12 @@
 import { useState } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview } from '../../../api/types.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
 import { FilterField } from '../../components/filter-field.tsx';
 import { EmptyState } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { count } from '../../../text/format.ts';
-import { decidedRanges } from '../../../api/decided-ranges.ts';
+import { count } from '../../../data/text/format.ts';
+import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 import { downloadLogs } from '../results/download-results.ts';
 
 interface Line {

@@ -5,7 +5,7 @@ import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { SliceHealth } from '../../data/object-health-status.ts';
-import { count, plural } from '../../../text/format.ts';
+import { count, plural } from '../../../data/text/format.ts';
 
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;

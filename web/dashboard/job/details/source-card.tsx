@@ -5,13 +5,13 @@ import {
   type JobManifest,
   type SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { pathOfObject, objectDisplayName } from '../../data/object-names.ts';
 import { Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { Link } from '../../shell/router.tsx';
-import { bytes, formatMultiline } from '../../../text/format.ts';
+import { bytes, formatMultiline } from '../../../data/text/format.ts';
 
 type Source =
   | { readonly code: string; readonly reduce: string | null }

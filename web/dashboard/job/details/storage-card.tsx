@@ -1,5 +1,5 @@
 import { useCallback } from 'react';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { SliceCells } from '../../data/health-cells.tsx';
 import {
   formatExpiresIn,

@@ -1,11 +1,11 @@
-import type { Overview } from '../../../api/types.ts';
+import type { Overview } from '../../../client/api/types.ts';
 import { peerStatusOfIdentity } from '../../network/peer-status.ts';
 import { PeerName } from '../../components/widgets.tsx';
 import { TableHead } from '../../components/table-head.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { colourOf } from '../../charts/figures.tsx';
-import { count, duration, plural } from '../../../text/format.ts';
+import { count, duration, plural } from '../../../data/text/format.ts';
 import { namedDonorsMax } from './throughput-chart.tsx';
 
 const rowsMax = 24;

@@ -1,5 +1,5 @@
 // Estimates a job's remaining time, with a range.
-import { formatTimeLeft } from '../../../text/format.ts';
+import { formatTimeLeft } from '../../../data/text/format.ts';
 
 export interface TimeLeft {
   readonly likelySeconds: number;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Span } from '../../../api/types.ts';
+import type { Span } from '../../../client/api/types.ts';
 import { cellsMax, gridCellsOf, tallyCells } from './grid-cells.ts';
 
 const span = (first: number, end: number, state: Span['state'], by = ''): Span => ({

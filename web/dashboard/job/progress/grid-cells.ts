@@ -1,5 +1,5 @@
 // Maps any number of items onto a bounded number of grid cells, each a range of consecutive items.
-import type { Span } from '../../../api/types.ts';
+import type { Span } from '../../../client/api/types.ts';
 
 export const cellsMax = 432;
 

@@ -8,9 +8,9 @@ import {
   type PointerEvent,
 } from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Span } from '../../../api/types.ts';
+import type { Span } from '../../../client/api/types.ts';
 import { gridCellsOf, tallyCells, type GridCell, type CellState } from './grid-cells.ts';
-import { count, formatItemRange as itemsText, plural } from '../../../text/format.ts';
+import { count, formatItemRange as itemsText, plural } from '../../../data/text/format.ts';
 
 const stateLabels: Record<CellState, string> = {
   waiting: 'waiting',

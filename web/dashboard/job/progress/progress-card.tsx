@@ -1,8 +1,8 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview } from '../../../api/types.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { count, percent, plural } from '../../../text/format.ts';
+import { count, percent, plural } from '../../../data/text/format.ts';
 import { formatEta, timeLeftOf } from './eta.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */

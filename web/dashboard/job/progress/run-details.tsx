@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Overview } from '../../../api/types.ts';
-import { plural } from '../../../text/format.ts';
+import type { Overview } from '../../../client/api/types.ts';
+import { plural } from '../../../data/text/format.ts';
 
 const namedMax = 3;
 

@@ -2,9 +2,9 @@ import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Overview } from '../../../api/types.ts';
+import type { Overview } from '../../../client/api/types.ts';
 import { colourOf, Plot } from '../../charts/figures.tsx';
-import { rate, formatWholeSeconds } from '../../../text/format.ts';
+import { rate, formatWholeSeconds } from '../../../data/text/format.ts';
 import { rateLines, stacked, withSample, type ThroughputHistory } from './throughput-history.ts';
 
 /** Histories of the jobs viewed in this tab, so that a chart survives navigating away and back. */

@@ -1,8 +1,8 @@
 // Downloads a job's results or logs as a file.
-import type { Job, Result } from '../../../api/types.ts';
+import type { Job, Result } from '../../../client/api/types.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
-import { pairedRows } from '../../../text/csv/paired-rows.ts';
-import { inputsWithCells, resultsTable } from '../../../text/csv/results-table.ts';
+import { pairedRows } from '../../../data/text/csv/paired-rows.ts';
+import { inputsWithCells, resultsTable } from '../../../data/text/csv/results-table.ts';
 import {
   csvChunks,
   fileNameOf,
@@ -11,10 +11,10 @@ import {
 } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
 import { save } from '../../downloads/save-blob.ts';
-import { plural } from '../../../text/format.ts';
-import { finishedResults } from '../../../api/finished-results.ts';
+import { plural } from '../../../data/text/format.ts';
+import { finishedResults } from '../../../client/api/finished-results.ts';
 import { TransferMeter } from '../../../kernel/lib/jobs/transfer-meter.ts';
-import { describeActivity } from '../../../text/describe-activity.ts';
+import { describeActivity } from '../../../data/text/describe-activity.ts';
 
 export type DownloadKind = 'json' | 'csv' | 'ndjson' | 'zip';
 

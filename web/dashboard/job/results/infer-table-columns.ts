@@ -1,5 +1,5 @@
 // Infers the columns of the results table from its first rows. Pure.
-import { isRow } from '../../../text/csv/results-table.ts';
+import { isRow } from '../../../data/text/csv/results-table.ts';
 import type { ResultRow } from './result-row.ts';
 
 /** More would be too narrow to read. */

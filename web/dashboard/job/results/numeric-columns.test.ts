@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Result, Span } from '../../../api/types.ts';
+import type { Result, Span } from '../../../client/api/types.ts';
 import { NumericColumns, columnRowsMax, itemKey, numbersIn, tookKey } from './numeric-columns.ts';
 import { ColumnLoader, type LoadedColumns } from './use-columns.ts';
 

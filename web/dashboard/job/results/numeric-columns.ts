@@ -1,7 +1,7 @@
 // Stores the numbers in results as typed columns, for plots, histograms and sorting. The values
 // themselves are not retained.
-import type { Result } from '../../../api/types.ts';
-import { isRow } from '../../../text/csv/results-table.ts';
+import type { Result } from '../../../client/api/types.ts';
+import { isRow } from '../../../data/text/csv/results-table.ts';
 
 /** The maximum number of results. Each takes about 40 bytes, plus 8 per column. */
 export const columnRowsMax = 200_000;

@@ -1,7 +1,7 @@
 // Runs a job's reduce step and renders its value. Also detects jobs whose results are tiles of a
 // picture.
 import { useEffect, useState } from 'react';
-import type { Job, Overview } from '../../../api/types.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar, BarChart, EmptyState, Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
@@ -12,9 +12,9 @@ import {
   LineFigure,
   TableFigure,
 } from '../../charts/figures.tsx';
-import { count, plural, formatMultiline } from '../../../text/format.ts';
+import { count, plural, formatMultiline } from '../../../data/text/format.ts';
 import { pictureSize, reducedSummaryOf, tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges } from '../../../api/decided-ranges.ts';
+import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 
 type ReduceState =
   | { readonly kind: 'working'; readonly read: number; readonly of: number }

@@ -1,4 +1,4 @@
-import type { Result } from '../../../api/types.ts';
+import type { Result } from '../../../client/api/types.ts';
 
 export interface ResultRow {
   readonly result: Result;

@@ -1,12 +1,12 @@
 import { useEffect, useMemo, useRef, useState, type KeyboardEvent } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, Overview, Result } from '../../../api/types.ts';
+import type { Job, Overview, Result } from '../../../client/api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
-import { plainJsonReplacer } from '../../../text/json/plain-json.ts';
+import { plainJsonReplacer } from '../../../data/text/json/plain-json.ts';
 import { useSnapshot } from '../../shell/deps.ts';
-import { count, plural } from '../../../text/format.ts';
+import { count, plural } from '../../../data/text/format.ts';
 import { columnRowsMax } from './numeric-columns.ts';
-import { decidedRanges, decidedRows } from '../../../api/decided-ranges.ts';
+import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
 import { useColumns, type LoadedColumns } from './use-columns.ts';

@@ -1,7 +1,7 @@
 // Scatter plots and histograms of the numbers in a job's results.
 import { useMemo, useState } from 'react';
 import { colourOf, lineColours, Plot } from '../../charts/figures.tsx';
-import { duration, formatSignificant, plural } from '../../../text/format.ts';
+import { duration, formatSignificant, plural } from '../../../data/text/format.ts';
 import { statisticsOf, histogramOf } from '../../charts/histogram.ts';
 import type { PlotSeries } from '../../charts/plot-chart.tsx';
 import { SaveFigure } from '../../charts/save-figure.tsx';

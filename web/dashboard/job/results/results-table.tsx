@@ -8,16 +8,16 @@ import {
   type CSSProperties,
 } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { cellsOf } from '../../../values/table-row-codec.ts';
-import type { Job } from '../../../api/types.ts';
+import { cellsOf } from '../../../data/values/table-row-codec.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { isRow } from '../../../text/csv/results-table.ts';
+import { isRow } from '../../../data/text/csv/results-table.ts';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
-import { count, duration, formatMultiline, formatInline } from '../../../text/format.ts';
-import { errorText, resultFilesOf, resultSummaryOf } from '../../../text/program-output.ts';
+import { count, duration, formatMultiline, formatInline } from '../../../data/text/format.ts';
+import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
 import { tookKey } from './numeric-columns.ts';
-import type { DecidedRows } from '../../../api/decided-ranges.ts';
+import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
 import { ImageValue } from './image-value.tsx';
 import { RowCache } from './row-cache.ts';
 import type { ResultRow } from './result-row.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Result } from '../../../api/types.ts';
+import type { Result } from '../../../client/api/types.ts';
 import { RowCache } from './row-cache.ts';
 
 const result = (index: number): Result => ({ index, value: index * 2, by: [], tookMs: 1 });

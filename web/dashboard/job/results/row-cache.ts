@@ -1,7 +1,7 @@
 // A bounded cache of results and inputs for the results table. Rows are fetched when they become
 // visible.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import type { Job, Result } from '../../../api/types.ts';
+import type { Job, Result } from '../../../client/api/types.ts';
 import { plainShape, tableShape, type TableShape } from './infer-table-columns.ts';
 import type { ResultRow } from './result-row.ts';
 

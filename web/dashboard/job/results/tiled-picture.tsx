@@ -1,9 +1,9 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
-import type { Job, Overview } from '../../../api/types.ts';
-import { count } from '../../../text/format.ts';
+import type { Job, Overview } from '../../../client/api/types.ts';
+import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges, itemsInRanges, unseenRanges } from '../../../api/decided-ranges.ts';
+import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { mergeRanges } from './use-columns.ts';
 

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'react';
-import type { Job, Span } from '../../../api/types.ts';
+import type { Job, Span } from '../../../client/api/types.ts';
 import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
-import { decidedRanges, itemsInRanges, unseenRanges } from '../../../api/decided-ranges.ts';
+import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
 
 const perRead = 500;
 /** A pause between reads that lets the page render. */

@@ -4,7 +4,7 @@ import type { GroupsView } from '../../../kernel/protocol/contracts/groups.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
 import { toneOfState, type DisplayState } from '../../components/widgets.tsx';
-import { count, plural } from '../../../text/format.ts';
+import { count, plural } from '../../../data/text/format.ts';
 
 /** `hasWorkers`: whether a donor holds a part right now; null if unknown. */
 export function displayStateOf(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
-import type { MemberStatus, JobStatus } from '../../../api/types.ts';
+import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
 import {
   memberActivityOf,
   formatItemHistory,

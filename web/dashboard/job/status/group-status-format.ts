@@ -1,7 +1,7 @@
 // Formats a job's status in the group: member activity, the queue and long items. Pure.
-import type { ItemHistory, MemberStatus, JobStatus } from '../../../api/types.ts';
+import type { ItemHistory, MemberStatus, JobStatus } from '../../../client/api/types.ts';
 import type { Tone } from '../../components/widgets.tsx';
-import { count, duration, percent, plural, formatWholeSeconds } from '../../../text/format.ts';
+import { count, duration, percent, plural, formatWholeSeconds } from '../../../data/text/format.ts';
 
 export interface MemberActivity {
   readonly tone: Tone;

@@ -1,8 +1,8 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { PeerName } from '../../components/widgets.tsx';
-import { duration, plural } from '../../../text/format.ts';
+import { duration, plural } from '../../../data/text/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */

@@ -1,7 +1,7 @@
-import type { Job, ItemHistory, JobStatus } from '../../../api/types.ts';
+import type { Job, ItemHistory, JobStatus } from '../../../client/api/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { plural } from '../../../text/format.ts';
+import { plural } from '../../../data/text/format.ts';
 import { formatItemHistory, formatCurrentRun } from './group-status-format.ts';
 
 const shownMax = 8;

@@ -1,4 +1,4 @@
-import type { MemberStatus, JobStatus } from '../../../api/types.ts';
+import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
 import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 

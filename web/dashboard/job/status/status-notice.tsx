@@ -1,6 +1,6 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';

@@ -1,6 +1,6 @@
 import { useMemo } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import type { Job, JobStatus } from '../../../api/types.ts';
+import type { Job, JobStatus } from '../../../client/api/types.ts';
 import { usePolled } from '../../shell/use-polled.ts';
 import { hasNoWorkers } from './group-status-format.ts';
 

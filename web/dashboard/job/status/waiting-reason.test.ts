@@ -5,8 +5,8 @@ import {
 } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { fakeResourceState } from '../../../kernel/testing/fake-resources.ts';
 import { donorsAmong, waitingReasonOf, type WaitingFacts } from './waiting-reason.ts';
-import { describeActivity } from '../../../text/describe-activity.ts';
-import type { JobActivity, JobState } from '../../../api/types.ts';
+import { describeActivity } from '../../../data/text/describe-activity.ts';
+import type { JobActivity, JobState } from '../../../client/api/types.ts';
 
 const held = (...codes: ReasonCode[]) => {
   const reasons = codes.map((code) => ({ code, sentence: localReasonMessage(code) }));

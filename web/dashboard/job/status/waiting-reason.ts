@@ -1,5 +1,5 @@
 // Explains what an unfinished job is waiting for, and what its submitter can do about it. Pure.
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
 import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';

@@ -1,10 +1,10 @@
 // The form's checking settings, and their conversion to and from job options.
 import * as v from 'valibot';
-import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
+import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
 import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-values.ts';
 import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { JobSpec } from '../../../api/types.ts';
+import type { JobSpec } from '../../../client/api/types.ts';
 import { moduleError } from '../draft/code-validation.ts';
 
 export const checkingSchema = v.strictObject({

@@ -2,7 +2,7 @@
 import { auditSampleSize } from '../../../kernel/lib/verification/audit-sample.ts';
 import { wrongMaxDefault } from '../../../kernel/limits.ts';
 import { quorumOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import { count, duration } from '../../../text/format.ts';
+import { count, duration } from '../../../data/text/format.ts';
 import { adaptiveCost, intervalsCost, type CheckingForecast } from './checking-cost.ts';
 
 const exampleItemMs = 120_000;

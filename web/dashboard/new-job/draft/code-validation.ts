@@ -1,5 +1,5 @@
 // Static checks of a job's code. Each returns a message, or null if the code passes.
-import { namesBoundBy, parsePython } from '../../../text/code/python-statements.ts';
+import { namesBoundBy, parsePython } from '../../../data/text/code/python-statements.ts';
 
 const codeCharactersMax = 4 * 1024 * 1024;
 const tooLong = 'The code exceeds 4 MiB. Move large data into a shared file.';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { deferred } from '../../../sdk/lib/deferred.ts';
+import { deferred } from '../../../client/sdk/lib/deferred.ts';
 import { emptyDraft, type Draft } from './draft.ts';
 import { draftStore } from './draft-store.ts';
 

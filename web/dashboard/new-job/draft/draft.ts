@@ -1,8 +1,8 @@
 // The content of the New job form, and its validation. Code is only inspected here; it never runs
 // outside the sandbox.
-import { takesOption, takesSource } from '../../../api/runtimes.ts';
+import { takesOption, takesSource } from '../../../client/api/runtimes.ts';
 import { defaultRuntime, runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import type { JobSpec } from '../../../api/types.ts';
+import type { JobSpec } from '../../../client/api/types.ts';
 import {
   itemMsMax,
   jobLifeMsDefault,
@@ -14,7 +14,7 @@ import {
   seedCharsMax,
 } from '../../../kernel/limits.ts';
 import { isPurpose } from '../../../kernel/lib/jobs/validate-purpose.ts';
-import { commandError } from '../../../values/wasi/command-line-check.ts';
+import { commandError } from '../../../data/values/wasi/command-line-check.ts';
 import {
   checkingOptions,
   comparisonError,

@@ -1,6 +1,6 @@
 // The input section of a saved draft. File contents are not included.
 import * as v from 'valibot';
-import { tableOptionsEntries } from '../../../text/table/options-schema.ts';
+import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
 import { emptyInput, inputKinds, type InputDraft } from '../input/input-draft.ts';
 
 export const savedInputSchema = v.strictObject({

@@ -1,6 +1,6 @@
-import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
+import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
 import { parseJson } from '../../../kernel/lib/encoding/exact-json.ts';
-import { parseJsonForPython } from '../../../text/json/python-json.ts';
+import { parseJsonForPython } from '../../../data/text/json/python-json.ts';
 
 /** Parses a JSON field of the form. A blank field has the value null. */
 export function parseJsonField(

@@ -8,7 +8,7 @@ import {
   jobTotalMsMax,
 } from '../../../kernel/limits.ts';
 import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { validateDraft, dayMs, msOf } from './draft.ts';
 import { clonedItemsMax, draftOfJob, type CloneSource } from './prefill.ts';
 

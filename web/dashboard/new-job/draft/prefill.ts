@@ -1,5 +1,5 @@
 // Builds a draft from a sample, or from an earlier job.
-import { cellsOf } from '../../../values/table-row-codec.ts';
+import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
 import type {
@@ -9,8 +9,8 @@ import type {
   Purpose,
   SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
-import type { Sample } from '../../../samples/sample.ts';
-import type { Job } from '../../../api/types.ts';
+import type { Sample } from '../../samples/sample.ts';
+import type { Job } from '../../../client/api/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
 import type { DraftFile } from '../files/draft-files.ts';
 import { emptyInput, type InputDraft } from '../input/input-draft.ts';

@@ -1,6 +1,6 @@
 // Changes the draft from edits, files, samples and the URL, and holds the form's messages.
 import { useEffect, useState } from 'react';
-import type { Sample } from '../../../samples/sample.ts';
+import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import type { Draft, FieldError } from './draft.ts';
 import { draftFromFragment } from './draft-serialization.ts';

@@ -12,7 +12,7 @@ import { moduleError } from '../draft/code-validation.ts';
 import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
 import { analyseTask } from './task-analysis.ts';
 import { globalDiagnostics, sandboxScope } from './sandbox-globals.ts';
-import { ParsedModule } from '../../../text/code/parsed-module.ts';
+import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 
 /** Undefined while the code has a syntax error. */
 function analysisOf(code: string) {

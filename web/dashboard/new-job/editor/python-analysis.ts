@@ -2,7 +2,11 @@
 import type { TaskMember } from 'virtual:task-members';
 import { unknownMember, type CodeDiagnostic } from './diagnostics.ts';
 import type { Tree } from './full-syntax-tree.ts';
-import { importsIn, parsePython, type Statement } from '../../../text/code/python-statements.ts';
+import {
+  importsIn,
+  parsePython,
+  type Statement,
+} from '../../../data/text/code/python-statements.ts';
 
 /** Modules that can be imported but fail when used, with advice. */
 const unsupportedModules: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ParsedModule } from '../../../text/code/parsed-module.ts';
+import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { globalDiagnostics } from './sandbox-globals.ts';
 
 const messages = (code: string) =>

@@ -1,6 +1,6 @@
 // The globals that the sandbox has and lacks, for the editor's completion and diagnostics.
-import type { ParsedModule } from '../../../text/code/parsed-module.ts';
-import { allowedGlobals, existsOnDonors } from '../../../values/allowed-globals.ts';
+import type { ParsedModule } from '../../../data/text/code/parsed-module.ts';
+import { allowedGlobals, existsOnDonors } from '../../../data/values/allowed-globals.ts';
 import { spanOf, type CodeDiagnostic } from './diagnostics.ts';
 
 /** These differ between runs, so two donors would never agree on a result. */

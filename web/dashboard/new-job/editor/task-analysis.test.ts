@@ -2,10 +2,10 @@ import { CompletionContext } from '@codemirror/autocomplete';
 import { EditorState } from '@codemirror/state';
 import { describe, expect, it, test } from 'vitest';
 import { taskMembers } from 'virtual:task-members';
-import { gallery } from '../../../samples/gallery.ts';
-import { templates } from '../../../samples/templates.ts';
+import { gallery } from '../../samples/gallery.ts';
+import { templates } from '../../samples/templates.ts';
 import { analyseTask } from './task-analysis.ts';
-import { ParsedModule } from '../../../text/code/parsed-module.ts';
+import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { completeTask } from './javascript-support.ts';
 import { globalDiagnostics } from './sandbox-globals.ts';
 

@@ -2,7 +2,7 @@
 // and whether calls match the declared type. Pure.
 import type { AnyNode, Identifier } from 'acorn';
 import type { TaskMember, TaskParameter } from 'virtual:task-members';
-import { isFunction, type ParsedModule } from '../../../text/code/parsed-module.ts';
+import { isFunction, type ParsedModule } from '../../../data/text/code/parsed-module.ts';
 import { spanOf, unknownMember, type CodeDiagnostic } from './diagnostics.ts';
 
 export interface TaskAnalysis {

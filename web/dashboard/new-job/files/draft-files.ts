@@ -1,7 +1,7 @@
 // The files attached to a draft: programs, Python packages and shared files.
-import { takesOption, type Runtime } from '../../../api/runtimes.ts';
+import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
-import { programError } from '../../../values/wasi/program-check.ts';
+import { programError } from '../../../data/values/wasi/program-check.ts';
 import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
 
 export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {

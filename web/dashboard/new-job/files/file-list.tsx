@@ -1,5 +1,5 @@
 import { useRef, useState, type ReactNode } from 'react';
-import { bytes, plural } from '../../../text/format.ts';
+import { bytes, plural } from '../../../data/text/format.ts';
 import type { DraftFile } from './draft-files.ts';
 import { chosenFiles } from './dropped-files.ts';
 import type { PickedFile } from './picked-file.ts';

@@ -1,6 +1,6 @@
 // Sorts opened or dropped files into code, programs, packages, input and shared files.
-import { runtimeOfFile, type Runtime } from '../../../api/runtimes.ts';
-import { textIn } from '../../../text/split-lines.ts';
+import { runtimeOfFile, type Runtime } from '../../../client/api/runtimes.ts';
+import { textIn } from '../../../data/text/split-lines.ts';
 import { inputFromFiles } from '../input/input-from-files.ts';
 import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from './draft-files.ts';

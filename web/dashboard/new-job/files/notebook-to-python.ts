@@ -1,7 +1,7 @@
 // Converts the code cells of a Jupyter notebook to one Python module.
 import * as v from 'valibot';
-import { isAssignment } from '../../../text/code/python-statements.ts';
-import { logicalLineAt } from '../../../text/code/python-tokens.ts';
+import { isAssignment } from '../../../data/text/code/python-statements.ts';
+import { logicalLineAt } from '../../../data/text/code/python-tokens.ts';
 
 const notebookSchema = v.object({
   cells: v.array(

@@ -1,5 +1,5 @@
 import { useId, useState } from 'react';
-import { takesOption, type Runtime } from '../../../api/runtimes.ts';
+import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { CopyButton } from '../../components/copy-button.tsx';
 import { findObjectId } from '../../data/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';

@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'react';
-import { takesSource } from '../../../api/runtimes.ts';
+import { takesSource } from '../../../client/api/runtimes.ts';
 import { useDeps } from '../../shell/deps.ts';
 import { CodeField } from '../editor/code-field.tsx';
 import { codeOf, activeFilesOf, type Draft, type DraftField } from '../draft/draft.ts';

@@ -1,5 +1,5 @@
 import { useRef } from 'react';
-import { textIn } from '../../../text/split-lines.ts';
+import { textIn } from '../../../data/text/split-lines.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { activeFilesOf, type Draft } from '../draft/draft.ts';

@@ -1,4 +1,4 @@
-import { takesOption } from '../../../api/runtimes.ts';
+import { takesOption } from '../../../client/api/runtimes.ts';
 import type { Draft } from '../draft/draft.ts';
 
 /** Turns on the layer `meter` for a compiled program. */

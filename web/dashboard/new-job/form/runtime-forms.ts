@@ -1,6 +1,6 @@
 // The form's labels, templates and validation for each runtime. Editor languages are only named
 // here, because the editor loads lazily.
-import { descriptorOf, type Runtime, type SourceRuntime } from '../../../api/runtimes.ts';
+import { descriptorOf, type Runtime, type SourceRuntime } from '../../../client/api/runtimes.ts';
 import type { CodeLanguage } from '../editor/code-editor.tsx';
 import { moduleError, pythonError } from '../draft/code-validation.ts';
 

@@ -1,8 +1,8 @@
 import { useState } from 'react';
-import { descriptorOf } from '../../../api/runtimes.ts';
-import { gallery } from '../../../samples/gallery.ts';
-import type { Sample } from '../../../samples/sample.ts';
-import { templates } from '../../../samples/templates.ts';
+import { descriptorOf } from '../../../client/api/runtimes.ts';
+import { gallery } from '../../samples/gallery.ts';
+import type { Sample } from '../../samples/sample.ts';
+import { templates } from '../../samples/templates.ts';
 
 /** Offers minimal templates, and complete samples on real data. */
 export function SamplePicker({

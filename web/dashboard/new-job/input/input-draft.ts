@@ -1,11 +1,11 @@
 // The job's input as entered in the form, and its validation.
-import { descriptorOf, type Runtime } from '../../../api/runtimes.ts';
-import type { Inputs } from '../../../api/types.ts';
+import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
+import type { Inputs } from '../../../client/api/types.ts';
 import { itemMiBRange } from '../../../kernel/limits.ts';
-import { rowOf } from '../../../values/table-row-codec.ts';
-import { linesOf } from '../../../text/split-lines.ts';
-import { jsonMembers } from '../../../text/json/json-members.ts';
-import { parseJsonForPython } from '../../../text/json/python-json.ts';
+import { rowOf } from '../../../data/values/table-row-codec.ts';
+import { linesOf } from '../../../data/text/split-lines.ts';
+import { jsonMembers } from '../../../data/text/json/json-members.ts';
+import { parseJsonForPython } from '../../../data/text/json/python-json.ts';
 import { findObjectId } from '../../data/object-names.ts';
 import { generatorError } from './generator-code.ts';
 import { parseJsonField } from '../draft/parse-json-field.ts';

@@ -1,6 +1,6 @@
 import { useId, useState, type DragEvent } from 'react';
 import { userMessageOf } from '../../shell/deps.ts';
-import { bytes, plural } from '../../../text/format.ts';
+import { bytes, plural } from '../../../data/text/format.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { InputFilesField } from './input-files-field.tsx';
 import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-draft.ts';

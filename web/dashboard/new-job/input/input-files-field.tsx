@@ -1,5 +1,5 @@
 import { Notice } from '../../shell/shell.tsx';
-import { bytes, plural } from '../../../text/format.ts';
+import { bytes, plural } from '../../../data/text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { ChooseFiles } from '../files/file-list.tsx';
 import { itemFileBytesMax, oversizedFiles } from './input-draft.ts';

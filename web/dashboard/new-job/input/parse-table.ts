@@ -3,13 +3,13 @@
 import { useEffect } from 'react';
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { TableOptions } from '../../../text/table/options.ts';
-import { isWorkbook } from '../../../text/table/open-table.ts';
+import type { TableOptions } from '../../../data/text/table/options.ts';
+import { isWorkbook } from '../../../data/text/table/open-table.ts';
 import {
   summarizeText,
   type TableSummary,
   type UnreadableTable,
-} from '../../../text/table/summary.ts';
+} from '../../../data/text/table/summary.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 
 export interface TableDraft {

@@ -1,9 +1,9 @@
 import { useId } from 'react';
-import { separatorNames, separators, type Separator } from '../../../text/table/separators.ts';
-import type { TableOptions } from '../../../text/table/options.ts';
-import type { TableSummary, UnreadableTable } from '../../../text/table/summary.ts';
-import type { ReportedQuestion } from '../../../text/table/read-table.ts';
-import { bytes, plural } from '../../../text/format.ts';
+import { separatorNames, separators, type Separator } from '../../../data/text/table/separators.ts';
+import type { TableOptions } from '../../../data/text/table/options.ts';
+import type { TableSummary, UnreadableTable } from '../../../data/text/table/summary.ts';
+import type { ReportedQuestion } from '../../../data/text/table/read-table.ts';
+import { bytes, plural } from '../../../data/text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import type { ControlProps } from './input-files-field.tsx';
 import { isBlank, type InputDraft } from './input-draft.ts';

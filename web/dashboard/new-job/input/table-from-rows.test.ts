@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readText } from '../../../text/testing/read-text.ts';
+import { readText } from '../../../data/text/testing/read-text.ts';
 import { tableDraft } from './table-from-rows.ts';
 
 const cellsIn = ({ lines, cellsAt }: ReturnType<typeof readText>) =>

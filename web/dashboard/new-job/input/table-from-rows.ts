@@ -1,8 +1,8 @@
 // The rows of an earlier job as a pasted table. As JSON they would lose their spelling, floats and
 // column order.
-import type { TableCell } from '../../../values/table-cell.ts';
-import { parseCellNumber } from '../../../text/table/parse-number.ts';
-import type { ColumnType } from '../../../text/table/options.ts';
+import type { TableCell } from '../../../data/values/table-cell.ts';
+import { parseCellNumber } from '../../../data/text/table/parse-number.ts';
+import type { ColumnType } from '../../../data/text/table/options.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';
 
 export function tableDraft(rows: readonly (readonly TableCell[])[]): InputDraft {

@@ -1,7 +1,7 @@
-import { skippedRows } from '../../../text/table/skipped-rows.ts';
-import type { ColumnType, TableOptions } from '../../../text/table/options.ts';
-import type { TableSummary } from '../../../text/table/summary.ts';
-import { count } from '../../../text/format.ts';
+import { skippedRows } from '../../../data/text/table/skipped-rows.ts';
+import type { ColumnType, TableOptions } from '../../../data/text/table/options.ts';
+import type { TableSummary } from '../../../data/text/table/summary.ts';
+import { count } from '../../../data/text/format.ts';
 
 const columnsMax = 40;
 

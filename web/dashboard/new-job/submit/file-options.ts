@@ -1,5 +1,5 @@
 // Converts a draft's files to options of the SDK, which stores them as part of the job.
-import type { JobSpec, ObjectRef } from '../../../api/types.ts';
+import type { JobSpec, ObjectRef } from '../../../client/api/types.ts';
 import { userMessageOf } from '../../shell/deps.ts';
 import type { DraftFile } from '../files/draft-files.ts';
 

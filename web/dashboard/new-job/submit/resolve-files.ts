@@ -1,7 +1,7 @@
 // Resolves the files to submit with a draft, including the Python packages that the site provides.
 import { useEffect, useState } from 'react';
-import { takesOption } from '../../../api/runtimes.ts';
-import type { ObjectRef } from '../../../api/types.ts';
+import { takesOption } from '../../../client/api/runtimes.ts';
+import type { ObjectRef } from '../../../client/api/types.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
 import type { DraftFile } from '../files/draft-files.ts';

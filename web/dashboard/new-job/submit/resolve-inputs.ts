@@ -1,5 +1,5 @@
 // Converts the form's input to SDK inputs: looks up objects and runs generators.
-import type { Inputs, ObjectRef } from '../../../api/types.ts';
+import type { Inputs, ObjectRef } from '../../../client/api/types.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
 import { readFileHead, linesInHead } from '../trial/trial-items.ts';
 

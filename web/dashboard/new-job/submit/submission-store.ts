@@ -1,7 +1,7 @@
 // Tracks job submissions outside the form, so that they continue when the user navigates away.
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
-import type { Job, JobSpec, Lull } from '../../../api/types.ts';
+import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
 import type { DraftFile } from '../files/draft-files.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
 import { fileOptionsOf } from './file-options.ts';

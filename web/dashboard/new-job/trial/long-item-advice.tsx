@@ -1,8 +1,8 @@
 // After a trial with long items, recommends checkpoints so that work survives a donor leaving.
 import { useEffect, useState } from 'react';
-import { descriptorOf } from '../../../api/runtimes.ts';
+import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { itemMsDefault, itemMsMax } from '../../../kernel/limits.ts';
-import { usesCheckpoints } from '../../../text/code/uses-checkpoints.ts';
+import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
 import { codeOf, msOf, type Draft } from '../draft/draft.ts';
 import { runtimeForms } from '../form/runtime-forms.ts';
 import type { TrialResult } from './trial-source.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
-import { shownValue } from '../../../text/json/python-json.ts';
+import { shownValue } from '../../../data/text/json/python-json.ts';
 import { EmptyState } from '../../components/widgets.tsx';
 import { userMessageOf, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
@@ -12,8 +12,8 @@ import {
   plural,
   formatMultiline,
   formatInline,
-} from '../../../text/format.ts';
-import { errorText, resultFilesOf, programOutput } from '../../../text/program-output.ts';
+} from '../../../data/text/format.ts';
+import { errorText, resultFilesOf, programOutput } from '../../../data/text/program-output.ts';
 import type { Trial } from '../checking/checking-field.tsx';
 import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';

@@ -1,7 +1,7 @@
 // Picks the items of a trial: the first, middle and last, or the first three if only the start of a
 // file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
-import { LineReader, linesIn, NotTextError } from '../../../text/split-lines.ts';
+import { LineReader, linesIn, NotTextError } from '../../../data/text/split-lines.ts';
 import type { ValidatedInputs } from '../input/input-draft.ts';
 
 export interface TrialItems {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Decoder, ExtensionCodec } from '@msgpack/msgpack';
 import { encodeValue, encodeWithFiles } from './value-codec.ts';
-import { decodeValue } from '../../../values/decode-value.ts';
+import { decodeValue } from '../../../data/values/decode-value.ts';
 
 const sent = (value: unknown) => decodeValue(encodeValue(value));
 

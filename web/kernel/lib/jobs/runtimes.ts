@@ -4,7 +4,7 @@ export type Runtime = (typeof runtimes)[number];
 
 export const defaultRuntime = 'js' satisfies Runtime;
 
-/** What the executor and the sandbox need to know. The API's side is in `web/api/runtimes.ts`. */
+/** What the executor and the sandbox need to know. The API's side is in `web/client/api/runtimes.ts`. */
 interface RuntimeTraits {
   /** Its code cannot reach the Worker's realm, and loading runs none of it. */
   readonly isolated: boolean;

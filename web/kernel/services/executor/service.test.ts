@@ -5,7 +5,7 @@ import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
 import { pack } from '../../lib/bytes/packed-list.ts';
 import { decodeResultBlob } from '../../formats/result-blob-codec.ts';
 import { encodeValue } from '../../lib/encoding/value-codec.ts';
-import { decodeValue } from '../../../values/decode-value.ts';
+import { decodeValue } from '../../../data/values/decode-value.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import { Dispatcher } from '../../dispatcher.ts';
 import { pausedItemMsMin, pausedRunMsMax } from '../../limits.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { someIdentity } from '../../../testing/fake-jobs.ts';
 import { Interruptions } from './interruption-counter.ts';
-import { describeActivity } from '../../../../text/describe-activity.ts';
+import { describeActivity } from '../../../../data/text/describe-activity.ts';
 
 test('marks an item as long after three interruptions, with its longest run time', () => {
   const told = new Interruptions();

@@ -12,7 +12,7 @@ import {
   someGroup,
   someIdentity,
 } from '../../../testing/fake-jobs.ts';
-import { describeActivity } from '../../../../text/describe-activity.ts';
+import { describeActivity } from '../../../../data/text/describe-activity.ts';
 
 const items = 24;
 type Named = readonly [EventId, LedgerEvent];

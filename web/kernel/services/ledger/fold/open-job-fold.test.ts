@@ -10,7 +10,7 @@ import {
   someIdentity,
 } from '../../../testing/fake-jobs.ts';
 import { JobFold } from './job-fold.ts';
-import { describeActivity } from '../../../../text/describe-activity.ts';
+import { describeActivity } from '../../../../data/text/describe-activity.ts';
 
 const own = 4;
 type Named = readonly [EventId, LedgerEvent];

@@ -1,0 +1,125 @@
+// Wires a kernel to the adapters that the site's pages, /embed and Node have in common. The site
+// renders its first page while this module loads.
+import { IceServers, type IceServersOptions } from './webrtc/ice-servers.ts';
+import { createOperatorApi } from './server/operator-api-client.ts';
+import { directoryUrlOf, peerDirectory } from './server/directory-client.ts';
+import { peerjsTransport, peerServerAt } from './webrtc/peerjs-transport.ts';
+import type { RelayOnly } from './profile/relay-only-setting.ts';
+import { thisPagesSite, type SiteAccess } from './server/site-access.ts';
+import type { Site } from './server/site-config.ts';
+import { hasOtherWireVersion } from './server/site-upgrade.ts';
+import { webDigest } from './profile/web-crypto.ts';
+import { migrateStorage } from '../kernel/storage-migration.ts';
+import { startKernel, type Kernel, type KernelOptions } from '../kernel/kernel.ts';
+import { hexOf } from '../kernel/lib/bytes/bytes.ts';
+import type { PeerId } from '../kernel/lib/ids.ts';
+import type { Outcome } from '../kernel/lib/outcome.ts';
+import type { Platform, Storage } from '../kernel/platform.ts';
+import {
+  introductionProofBytes,
+  introductionToken,
+} from '../kernel/protocol/signaling/directory.ts';
+
+export interface StarterOptions extends Pick<
+  Platform,
+  'clock' | 'random' | 'coder' | 'signer' | 'machine' | 'mayGoDormant'
+> {
+  readonly site: Site;
+  readonly joined: Pick<KernelOptions, 'network' | 'networkKey'>;
+  readonly relay: Pick<RelayOnly, 'isOn'>;
+  /** Default: the site of this page. */
+  readonly access?: SiteAccess;
+  /** Default: the console. */
+  readonly report?: Platform['report'];
+  readonly checkIceServer?: IceServersOptions['tryOut'];
+  /** Each kernel gets one of its own. */
+  readonly sandbox: () => Platform['sandbox'];
+  readonly onSite?: (version: string) => void;
+  /** The site has been upgraded to a version whose tabs do not meet this kernel. */
+  readonly onOutdated: () => void;
+}
+
+/** `before` is the in-memory storage that the page used until `storage` became available. */
+export type KernelStarter = (
+  storage: Storage,
+  profileRole: NonNullable<Platform['profileRole']>,
+  before?: Storage,
+) => Promise<Outcome<Kernel>>;
+
+const toConsole: Platform['report'] = (level, message, detail) => {
+  const write = level === 'bug' ? console.error : level === 'warning' ? console.warn : console.info;
+  write(message, detail ?? '');
+};
+
+export function kernelStarter(options: StarterOptions): KernelStarter {
+  const {
+    site,
+    joined,
+    relay,
+    sandbox,
+    onSite,
+    onOutdated,
+    access = thisPagesSite(),
+    report = toConsole,
+    checkIceServer,
+    ...ports
+  } = options;
+  const { clock, random, signer } = ports;
+  const operator = createOperatorApi(site.operator, access.fetch);
+  const ice = new IceServers({
+    clock,
+    fixed: site.iceServers,
+    turn: site.turn,
+    report,
+    ask: access.fetch,
+    ...(checkIceServer && { tryOut: checkIceServer }),
+  });
+  const tokenOf = async (self: PeerId) =>
+    introductionToken(signer.identity, hexOf(await signer.sign(introductionProofBytes(self))));
+  const checkSite = async (version: string) => {
+    onSite?.(version);
+    if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch))) onOutdated();
+  };
+  const carried = new WeakSet<Storage>();
+  return async (storage, profileRole, before) => {
+    // Only once, however often the start is retried, because counters are added to the stored ones.
+    if (before !== undefined && !carried.has(before)) {
+      carried.add(before);
+      const outcome = await migrateStorage(before, storage);
+      if (!outcome.ok)
+        report(
+          'warning',
+          'Could not save all of this page’s in-memory data to storage',
+          outcome.fault,
+        );
+    }
+    const directory = peerDirectory({
+      clock,
+      random,
+      url: directoryUrlOf(access.url),
+      onSite: (version) => void checkSite(version),
+    });
+    const server = peerServerAt(access.url);
+    const platform: Platform = {
+      ...ports,
+      digest: webDigest,
+      report,
+      ...(operator && { operator }),
+      storage,
+      profileRole,
+      transport: peerjsTransport({
+        clock,
+        random,
+        report,
+        tokenOf,
+        server,
+        ice,
+        relayOnly: relay.isOn(),
+        after: directory.begun,
+      }),
+      directory,
+      sandbox: sandbox(),
+    };
+    return startKernel(platform, { bootDocument: site.bootDocument, ...joined });
+  };
+}

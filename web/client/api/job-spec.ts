@@ -1,0 +1,343 @@
+// Every option of a job: its type, its bounds, its description and its flag.
+import * as v from 'valibot';
+import { purposeLinkCharsMax, purposeLinkForm } from '../../kernel/lib/jobs/validate-purpose.ts';
+import { closeMax, closeMin } from '../../kernel/lib/verification/rounded-values.ts';
+import { runtimes } from '../../kernel/lib/jobs/runtimes.ts';
+import * as limits from '../../kernel/limits.ts';
+import { layersMax } from '../../kernel/protocol/jobs/layers.ts';
+import {
+  code,
+  dataSchema,
+  filesByName,
+  inputs,
+  type Inputs,
+  type ObjectRef,
+  type SharedData,
+} from './data.ts';
+import { explainLayers, layerSpecsSchema, type LayerSpec } from './layer-spec.ts';
+import {
+  anything,
+  boolean,
+  date,
+  integer,
+  isObject,
+  oneOf,
+  optionsError,
+  parseNumber,
+  secondsFlag,
+  text,
+  type OptionsOf,
+} from './option.ts';
+import {
+  descriptorOf,
+  runtimeOptions,
+  runtimesWhere,
+  takesOption,
+  type Runtime,
+} from './runtimes.ts';
+
+export interface JobSpec {
+  readonly name: string;
+  /**
+   * An ES module: `export default (item, task) => result`, async or not. For 'python' a module with
+   * `def run(item, task):`, for 'wasi' a command line.
+   */
+  readonly code: string | ObjectRef;
+  /** The runtime that runs the code. Default: 'js'. */
+  readonly runtime?: Runtime;
+  /**
+   * Files that every item may read, by path: `await task.text('population.csv')`. Python and
+   * compiled programs find them in their working directory.
+   */
+  readonly shared?: Readonly<Record<string, SharedData>>;
+  /** Wheels for a Python job: Files or stored objects, under their own names. */
+  readonly packages?: readonly (File | ObjectRef)[];
+  /** The WebAssembly programs (WASI preview 1) that a command line calls, by name. */
+  readonly programs?: Readonly<Record<string, SharedData>>;
+  readonly inputs: Inputs;
+  /**
+   * More input may be appended until the job is closed. `inputs` may then be empty:
+   * `{ items: [] }`.
+   */
+  readonly open?: boolean;
+  /**
+   * For a caller that waits for the results. Work is acknowledged before it is on disk, which is
+   * faster. What a crash loses is computed again only while the caller is there.
+   */
+  readonly transient?: boolean;
+  readonly args?: unknown;
+  /**
+   * An ES module: `export default (values, task) => value`. It gets all values in input order and
+   * the job's args, and runs where the results are collected.
+   */
+  readonly reduce?: string;
+  readonly signal?: AbortSignal;
+  readonly expiresAt?: Date;
+  /**
+   * Whether the job may be removed before it expires, once a program has received its results.
+   * Default: true, unless `expiresAt` is set.
+   */
+  readonly autoRelease?: boolean;
+  /**
+   * How many donors must agree on each result, up to 5. 'adaptive': two at first, then one, with
+   * spot checks, once that donor's results have matched others' often enough. 'intervals': sampled
+   * intervals of a long compiled program are repeated. 'audited': donors compute each item once,
+   * and your own machine recomputes a random sample. Default: 1, and nothing is checked.
+   */
+  readonly redundancy?: number | 'adaptive' | 'intervals' | 'audited';
+  /**
+   * With 'audited': a job with this share of wrong results passes less than 1 time in 20. Default:
+   * 0.01, which takes a sample of 370.
+   */
+  readonly wrongMax?: number;
+  /**
+   * How results are compared, by one of these. `close`: numbers agree within this relative
+   * tolerance. `module`: an ES module, `export default (a, b, task) => boolean`. `sameEngine`: only
+   * browsers whose `Math` equals this one's compute. Default: byte by byte.
+   */
+  readonly compare?: {
+    readonly close?: number;
+    readonly module?: string;
+    readonly sameEngine?: true;
+  };
+  readonly priority?: number;
+  /**
+   * What the job is for: a sentence or two, and an https link. Shown to the donors who compute it.
+   */
+  readonly purpose?: { readonly text: string; readonly link?: string };
+  /**
+   * Makes the job's random numbers repeatable: with the same seed, each item draws the same numbers
+   * in every run. An integer or a string; `42` and `'42'` are the same seed. Default: every job
+   * draws different numbers.
+   */
+  readonly seed?: number | string;
+  /** How many items may fail before the job fails. Default: all of them. */
+  readonly failuresMax?: number;
+  /**
+   * `itemMs`: the time limit of one item. `totalMs`: the limit on the processor time of all items
+   * together; when it is reached, the job fails and keeps its results so far. `memoryMiB`: how
+   * large a WebAssembly memory may grow; donors who allow less do not run the job.
+   */
+  readonly limits?: {
+    readonly itemMs?: number;
+    readonly totalMs?: number;
+    readonly memoryMiB?: number;
+  };
+  /**
+   * Whether items save their state with `task.checkpoint`. Default: true if the code calls it.
+   * For a command line: whether its programs can be stopped at any instant. Default: true if an
+   * item may take over a minute.
+   */
+  readonly checkpoints?: boolean;
+  /** Layers that intercept a compiled program's access to files and the clock, outermost first. */
+  readonly layers?: readonly LayerSpec[];
+}
+
+const checkedBy = ['adaptive', 'intervals', 'audited'] as const;
+
+export const jobOptions = {
+  name: {
+    schema: v.pipe(v.string(), v.trim(), v.minLength(1), v.maxLength(limits.jobNameCharsMax)),
+    expected: text(limits.jobNameCharsMax).expected,
+    required: true,
+    description: 'The display name.',
+    flag: { usage: '--name <name>' },
+  },
+  code: { ...code, required: true, description: 'A module, or a command line for "wasi".' },
+  runtime: { ...oneOf(runtimes), description: 'The runtime that runs the code. Default: js.' },
+  inputs: { ...inputs, required: true, description: 'The items. The code runs once for each.' },
+  open: { ...boolean, description: 'More input may be appended until the job is closed.' },
+  transient: { ...boolean, description: 'Acknowledge work before it is on disk.' },
+  args: { ...anything, description: 'task.args for every item.' },
+  reduce: {
+    schema: v.string(),
+    expected: 'the source of a module',
+    description: 'A module that combines all results into one value.',
+  },
+  shared: { ...filesByName, description: 'Files that every item may read, by path.' },
+  packages: {
+    schema: v.array(dataSchema),
+    expected: 'a list of wheels',
+    description: 'Wheels for Python.',
+  },
+  programs: {
+    ...filesByName,
+    description: 'The WebAssembly programs that a command line calls, by name.',
+  },
+  seed: {
+    schema: v.union([
+      integer(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER).schema,
+      text(limits.seedCharsMax).schema,
+    ]),
+    expected: `a safe integer or ${text(limits.seedCharsMax).expected}`,
+    description: 'With the same seed, each item draws the same random numbers in every run.',
+    flag: { usage: '--seed <seed>' },
+  },
+  priority: {
+    ...integer(-limits.priorityMax, limits.priorityMax),
+    description: 'The priority among your own jobs. Default: 0.',
+    flag: { usage: '--priority <n>', parse: parseNumber },
+  },
+  failuresMax: {
+    ...integer(0, limits.jobItemsMax),
+    description: 'The job fails when more items than this have failed.',
+    flag: { usage: '--failures-max <n>', parse: parseNumber },
+  },
+  limits: {
+    description: 'Resource limits.',
+    fields: {
+      itemMs: {
+        ...integer(1, limits.itemMsMax),
+        description: 'The time limit of one item, in milliseconds.',
+        flag: secondsFlag(
+          'item-seconds',
+          limits.itemMsMax,
+          'The time limit of one item. Default: 60.',
+        ),
+      },
+      totalMs: {
+        ...integer(1, limits.jobTotalMsMax),
+        description: 'The processor time of all items together, in milliseconds.',
+        flag: secondsFlag(
+          'total-seconds',
+          limits.jobTotalMsMax,
+          'The processor time of all items together.',
+        ),
+      },
+      memoryMiB: {
+        ...integer(1, limits.memoryMiBMax),
+        description: `How large a WebAssembly memory may grow. An item or result may be a quarter of it. Default: ${limits.wasmMiBDefault}.`,
+        flag: { usage: '--memory <MiB>', parse: parseNumber },
+      },
+    },
+  },
+  redundancy: {
+    schema: v.union([integer(1, limits.redundancyMax).schema, v.picklist(checkedBy)]),
+    expected: `${integer(1, limits.redundancyMax).expected}, "adaptive", "intervals" or "audited"`,
+    description:
+      'How many donors must agree on each result, or "adaptive", "intervals" or "audited". Default: 1.',
+    flag: { usage: '--redundancy <n>', parse: parseNumber },
+  },
+  wrongMax: {
+    schema: v.pipe(
+      v.number(),
+      v.minValue(limits.wrongMaxRange[0]),
+      v.maxValue(limits.wrongMaxRange[1]),
+    ),
+    expected: `a number from ${limits.wrongMaxRange.join(' to ')}`,
+    description: `The share of wrong results that an audit must detect. Default: ${limits.wrongMaxDefault}.`,
+    flag: { usage: '--wrong-max <share>', parse: parseNumber },
+  },
+  compare: {
+    description: 'How results are compared, by one of these. Default: byte by byte.',
+    fields: {
+      close: {
+        schema: v.pipe(v.number(), v.minValue(closeMin), v.maxValue(closeMax)),
+        expected: `a number from ${closeMin} to ${closeMax}`,
+        description: 'Numbers agree within this relative tolerance, such as 1e-9.',
+        flag: { usage: '--close <tolerance>', parse: parseNumber },
+      },
+      module: {
+        schema: v.pipe(v.string(), v.regex(/\bexport\b/), v.maxLength(limits.comparatorCharsMax)),
+        expected: `the source of an ES module of at most ${limits.comparatorCharsMax} characters`,
+        description: 'An ES module: export default (a, b) => boolean.',
+      },
+      sameEngine: {
+        schema: v.literal(true),
+        expected: 'true',
+        description: "Only browsers whose Math equals the submitter's compute the job.",
+        flag: { usage: '--same-engine' },
+      },
+    },
+  },
+  checkpoints: {
+    ...boolean,
+    description:
+      'Whether items save their state. Default: if the code calls task.checkpoint, or a program may run for over a minute.',
+    flag: { usage: '--checkpoints' },
+  },
+  layers: {
+    schema: layerSpecsSchema,
+    explain: explainLayers,
+    expected: `a list of at most ${layersMax} layers, such as { "kind": "deny", "path": "/data" }`,
+    description: 'Layers that intercept the file access of compiled programs, outermost first.',
+    flag: { usage: '--layers <json>', parse: JSON.parse },
+  },
+  purpose: {
+    description: 'What the job is for. Donors see it.',
+    fields: {
+      text: {
+        ...text(limits.purposeCharsMax),
+        required: true,
+        description: 'What the job is for.',
+        flag: { usage: '--purpose <text>' },
+      },
+      link: {
+        schema: v.pipe(v.string(), v.regex(purposeLinkForm), v.maxLength(purposeLinkCharsMax)),
+        expected: 'a link that begins with https://',
+        description: 'A page where donors can read more about the job.',
+        flag: { usage: '--purpose-link <url>' },
+      },
+    },
+  },
+  autoRelease: {
+    ...boolean,
+    description: 'Received results may be removed early. Default: true, unless expiresAt is set.',
+  },
+  expiresAt: {
+    ...date,
+    description: 'When the job and its results are deleted. Default: in 14 days.',
+    flag: {
+      usage: '--expires <date>',
+      parse: (raw) => (/^\d{4}-/.test(raw) && Date.parse(raw) ? new Date(raw) : raw),
+      expected: 'a date such as 2030-01-31',
+    },
+  },
+} as const satisfies OptionsOf<Omit<JobSpec, 'signal'>>;
+
+/**
+ * Returns the first error in a job's options, or undefined. The argument may come from untyped
+ * code.
+ */
+export function jobSpecError(spec: JobSpec): string | undefined {
+  if (!isObject(spec)) return 'A job must be an object: { name, code, inputs }.';
+  const { signal: _, ...options } = spec;
+  return optionsError(jobOptions, options) ?? runtimeError(spec) ?? checkingError(spec);
+}
+
+function runtimeError(spec: JobSpec): string | undefined {
+  const option = runtimeOptions.find(
+    (name) => spec[name] !== undefined && !takesOption(spec.runtime, name),
+  );
+  return (
+    option &&
+    `"${option}" needs the runtime ${runtimesWhere(({ options }) => options.includes(option)).join(' or ')}.`
+  );
+}
+
+function checkingError({
+  redundancy = 1,
+  wrongMax,
+  compare,
+  runtime,
+  checkpoints,
+}: JobSpec): string | undefined {
+  if (
+    redundancy === 'intervals' &&
+    (descriptorOf(runtime).checkpoints !== 'transparent' || checkpoints === false)
+  )
+    return 'The redundancy "intervals" is for compiled programs with checkpoints. Use "adaptive" for other jobs.';
+  if (wrongMax !== undefined && redundancy !== 'audited')
+    return '"wrongMax" needs the redundancy "audited".';
+  if (compare === undefined) return undefined;
+  if (redundancy === 'audited' && compare.module !== undefined)
+    return 'An audit compares results exactly, or by "close" or "sameEngine".';
+  if (redundancy === 1)
+    return 'Results are compared only if several donors compute them: add the redundancy "adaptive".';
+  if (redundancy === 'intervals')
+    return 'Intervals are compared bit by bit, so leave out "compare".';
+  const ways = Object.values(compare).filter((value) => value !== undefined);
+  return ways.length === 1
+    ? undefined
+    : '"compare" must have exactly one of close, module and sameEngine.';
+}

@@ -1,0 +1,106 @@
+// Formats a usage statement, for the dashboard and the command line.
+import { resources } from '../../kernel/lib/usage/resource-usage.ts';
+import type { Amounts, Usage } from './usage-types.ts';
+import { csvLine } from '../../data/text/csv/write-csv.ts';
+import { bytes, count, duration, formatSignificant, plural } from '../../data/text/format.ts';
+
+interface Column {
+  readonly title: string;
+  readonly field: keyof Amounts;
+  readonly format: (amount: number) => string;
+}
+
+const allColumns: readonly Column[] = [
+  { title: 'Items or calls', field: 'calls', format: count },
+  { title: 'Processor', field: 'cpuMs', format: duration },
+  {
+    title: 'Memory over time',
+    field: 'memoryMiBMs',
+    format: (amount) => `${bytes((amount / 1_000) * 2 ** 20)}·s`,
+  },
+  { title: 'Peak memory', field: 'memoryPeakBytes', format: bytes },
+  { title: 'Input', field: 'inputBytes', format: bytes },
+  { title: 'Output', field: 'outputBytes', format: bytes },
+  { title: 'Files opened', field: 'filesOpened', format: count },
+  { title: 'Bytes read', field: 'readBytes', format: bytes },
+  { title: 'Bytes written', field: 'writtenBytes', format: bytes },
+  { title: 'System calls', field: 'systemCalls', format: count },
+  { title: 'Processes', field: 'processes', format: count },
+  { title: 'Concurrent users', field: 'users', format: count },
+];
+
+export const usageRowTitles: Readonly<Record<Usage['by'], string>> = {
+  job: 'Job or app',
+  donor: 'Donated by',
+  submitter: 'Used by',
+  team: 'Team',
+  month: 'Month',
+  giver: 'Donated by',
+  taker: 'Used by',
+};
+
+/**
+ * The columns of the resources that were measured. The cost comes first, so that a narrow screen
+ * still shows it.
+ */
+export function usageColumnsOf({ total, rates }: Usage): Column[] {
+  const format = (cost: number) =>
+    formatSignificant(cost, Math.min(21, Math.max(3, Math.floor(Math.log10(cost)) + 3)));
+  const cost: Column = { title: `Cost (${rates?.unit})`, field: 'cost', format };
+  return [cost, ...allColumns].filter(({ field }) => total[field] !== null);
+}
+
+export const formatUsageCell = ({ field, format }: Column, { [field]: amount }: Amounts): string =>
+  amount === null ? '–' : format(amount);
+
+/** Footnotes: what the figures omit, and the rates. */
+export function usageNotesOf(usage: Usage): string[] {
+  const { total, rows, rates, complete } = usage;
+  const absent = allColumns
+    .filter(({ field }) => total[field] === null)
+    .map(({ title }) => title.toLowerCase());
+  const hasGaps = usageColumnsOf(usage).some(({ field }) =>
+    rows.some((row) => row[field] === null),
+  );
+  return [
+    absent.length > 0 && `Not measured: ${absent.join(', ')}.`,
+    hasGaps && 'A dash means not measured.',
+    Boolean(total.unmetered) && `Only the time is known for ${plural(total.unmetered!, 'item')}.`,
+    !complete && 'Some measurements could not be fetched.',
+    rates !== null && formatRates(rates),
+  ].filter((note) => note !== false);
+}
+
+function formatRates({
+  unit,
+  cpuHour,
+  memoryGiBHour,
+  transferGiB,
+  fileGiB,
+  thousandCalls,
+}: NonNullable<Usage['rates']>): string {
+  const prices = [
+    [cpuHour, 'processor hour'],
+    [memoryGiBHour, 'GB of memory for an hour'],
+    [transferGiB, 'GB of input and output'],
+    [fileGiB, 'GB read or written'],
+    [thousandCalls, 'thousand items or calls'],
+  ] as const;
+  const set = prices
+    .filter(([price]) => price > 0)
+    .map(([price, what]) => `${formatSignificant(price, 6)} per ${what}`);
+  return `Rates in ${unit}: ${set.join(', ') || 'none'}.`;
+}
+
+/** With exact figures. An unmeasured amount is an empty cell. */
+export function usageCsv({ by, rows, rates }: Usage): string {
+  const fields = ['name', ...resources, 'cost'] as const;
+  return [
+    [by, ...fields, 'unit'],
+    ...rows.map((row) => [row.id, ...fields.map((field) => row[field]), rates?.unit]),
+  ]
+    .map((row) => csvLine(row))
+    .join('');
+}
+
+export const usageJson = (usage: Usage): string => `${JSON.stringify(usage)}\n`;

@@ -1,0 +1,96 @@
+// The result of `job.status()`.
+import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
+
+/** What one member of the group is doing for a job. */
+export interface MemberStatus {
+  readonly peer: PeerId;
+  readonly identity: IdentityId;
+  readonly name: string;
+  readonly self: boolean;
+  /** False if the member did not respond in time. Nothing else is then known about it. */
+  readonly answered: boolean;
+  /**
+   * Whether the job's steward has allocated this member to the job; null if no steward has decided.
+   */
+  readonly allocated: boolean | null;
+  /** How many parts the member has claimed, including running ones. */
+  readonly claimed: number;
+  readonly runs: readonly {
+    readonly range: readonly [first: number, end: number];
+    readonly items: number;
+    readonly finished: number;
+  }[];
+  /** A message that says why the member does not work on the job; '' if it does. */
+  readonly reason: string;
+}
+
+/** How many members have the same reason: `{ members: 3, words: 'in use by their owner' }`. */
+export interface Constraint {
+  readonly members: number;
+  readonly words: string;
+}
+
+/** A job's status in this page's group, as reported by the members and the ledger. */
+export interface JobStatus {
+  readonly members: readonly MemberStatus[];
+  /** How many members each reason keeps from working on the job, the largest number first. */
+  readonly constraints: readonly Constraint[];
+  /** The constraints as a message; '' if there are none. */
+  readonly message: string;
+  /** How many parts in the group's queue are unclaimed, and how many are claimed. */
+  readonly waiting: number;
+  readonly claimed: number;
+  /** How many unfinished items are leased to other groups. */
+  readonly leasedItems: number;
+  /** The name of the group that coordinates the job, if it is not this page's. */
+  readonly homeGroup?: string;
+  /**
+   * The history of each unfinished item that has a checkpoint, in item order. Absent if this
+   * browser knows of none.
+   */
+  readonly histories?: readonly ItemHistory[];
+}
+
+/** Who has computed an unfinished item so far, and for how long. */
+export interface ItemHistory {
+  readonly item: number;
+  readonly runs: readonly {
+    readonly identity: IdentityId;
+    readonly name: string;
+    readonly ms: number;
+  }[];
+  /** Live status from the donor that is computing the item. Absent while no donor is. */
+  readonly now?: {
+    readonly name: string;
+    /** 0 to 1; null if the code reports none. */
+    readonly progress: number | null;
+    readonly moving: boolean;
+    /**
+     * The work that would be lost if that donor crashed now, and if it crashed just before its next
+     * checkpoint.
+     */
+    readonly unsavedMs: number;
+    readonly unsavedMsMax: number;
+  };
+}
+
+/** @deprecated Use `JobStatus`. */
+export interface Standing extends Omit<
+  JobStatus,
+  'members' | 'message' | 'leasedItems' | 'histories'
+> {
+  readonly members: readonly MemberStanding[];
+  readonly sentence: string;
+  readonly lentItems: number;
+  readonly journeys?: readonly Journey[];
+}
+
+/** @deprecated Use `MemberStatus`. */
+export interface MemberStanding extends Omit<MemberStatus, 'reason'> {
+  readonly why: string;
+}
+
+/** @deprecated Use `ItemHistory`. */
+export interface Journey extends Omit<ItemHistory, 'runs'> {
+  readonly stretches: ItemHistory['runs'];
+}

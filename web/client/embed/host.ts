@@ -1,0 +1,514 @@
+// Serves the public API to one embedding page over one port, restricting what it may call
+// (embed/request-schemas.ts), how often (rate-limits.ts), and on which jobs (own-jobs-guard.ts).
+// The page cannot donate, change limits, or see the jobs of other identities.
+import { appMethods } from '../api/app-methods.ts';
+import { jobMethods, type JobMethod } from '../api/job-methods.ts';
+import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
+import { TokenBucket } from '../../kernel/lib/async/token-bucket.ts';
+import type { Cancel, Clock } from '../../kernel/platform.ts';
+import type { App, AppSource, HostOptions } from '../api/app-types.ts';
+import { LullError } from '../sdk/errors.ts';
+import {
+  netMethods,
+  type StateUpdate,
+  type ToPage,
+  type WireFault,
+} from '../sdk/remote/port-protocol.ts';
+import type { Semaphore } from '../../kernel/runtime/semaphore.ts';
+import { callSemaphore } from '../sdk/lib/call-semaphore.ts';
+import type { Inputs, Job, JobSpec, ObjectRef, PutOptions } from '../api/types.ts';
+import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
+import { StateMirror, toSentJob } from './state-mirror.ts';
+import { OwnJobs } from './own-jobs-guard.ts';
+import {
+  parseArgs,
+  parseFrame,
+  type ArgsOf,
+  type EmbedFrame,
+  type WireInputs,
+} from './request-schemas.ts';
+import { ResultStream } from './result-stream.ts';
+import type { Analyzer } from '../sdk/functions/analysis-types.ts';
+import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
+
+/** Subset of MessagePort. */
+export interface HostPort {
+  postMessage(message: ToPage): void;
+  addEventListener(
+    type: 'message' | 'messageerror' | 'close',
+    listener: (event: { readonly data?: unknown }) => void,
+  ): void;
+  start(): void;
+  close(): void;
+}
+
+export interface EmbedHostOptions {
+  readonly lull: LocalLull;
+  readonly port: HostPort;
+  readonly clock: Clock;
+  /** Calls `listener` whenever jobs or members may have changed. */
+  readonly watch: (listener: () => void) => Cancel;
+  readonly exportIdentity: () => Promise<string>;
+  /** The identity outlives the page. */
+  readonly kept: boolean;
+  /** Without it, the page's functions are sent unchecked. */
+  readonly analyze?: Analyzer;
+  readonly allowances?: Partial<EmbedLimits>;
+  /**
+   * The client is a program of this machine's user, so it may read any job whose id it has, as the
+   * site's own pages may.
+   */
+  readonly readsAnyJob?: boolean;
+}
+
+/** Changes are batched and sent at most this often. */
+const pushEveryMs = 50;
+const costly = new Set<string>([
+  'start',
+  'find',
+  'usage',
+  'put',
+  'get',
+  'deleteFile',
+  'storage',
+  'host',
+  'findApps',
+  'findJobs',
+]);
+const appHandlesMax = 256;
+
+type Call = Extract<EmbedFrame, { t: 'call' }>;
+
+export class EmbedHost {
+  readonly #lull: LocalLull;
+  readonly #port: HostPort;
+  readonly #clock: Clock;
+  readonly #limits: EmbedLimits;
+  readonly #jobs: OwnJobs;
+  readonly #mirror: StateMirror;
+  /** The jobs that may have changed since the last push. */
+  #touched = new Set<Job>();
+  readonly #messages: TokenBucket;
+  readonly #callRate: TokenBucket;
+  readonly #costlyRate: TokenBucket;
+  /** Pending calls. A `start` call is pending until its job is submitted. */
+  readonly #calls = new Map<number, AbortController>();
+  readonly #streams = new Map<number, ResultStream>();
+  #streamsEnding = 0;
+  readonly #watched = new Map<string, Cancel>();
+  readonly #lists = new Map<number, { readonly values: unknown[]; whole: boolean }>();
+  #listValues = 0;
+  /** Cached, because a handle signs its credential once. */
+  readonly #apps = new Map<string, App>();
+  #admitted: Promise<unknown> = Promise.resolve();
+  readonly #puts: Semaphore;
+  #cancelPush: Cancel | undefined;
+  #unwatch: Cancel = () => undefined;
+  #up = false;
+  #stopped = false;
+
+  constructor(private readonly options: EmbedHostOptions) {
+    this.#lull = options.lull;
+    this.#port = options.port;
+    this.#clock = options.clock;
+    this.#limits = { ...defaultEmbedLimits, ...options.allowances };
+    this.#jobs = new OwnJobs(options.lull, options.readsAnyJob === true);
+    this.#mirror = new StateMirror(options.lull);
+    const nowMs = () => options.clock.now();
+    this.#messages = new TokenBucket(this.#limits.messages, nowMs);
+    this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
+    this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
+    this.#puts = callSemaphore(this.#limits.putsAtOnceMax);
+    options.port.addEventListener('message', ({ data }) => this.#onMessage(data));
+    options.port.addEventListener('messageerror', () => this.#onMessage(undefined));
+    options.port.addEventListener('close', () => this.stop());
+    options.port.start();
+    options.lull.ready.then(
+      () => this.#onReady(),
+      (error: unknown) => this.refuse(faultOf(error)),
+    );
+  }
+
+  /** Sends the page a fatal error and disconnects. */
+  refuse(fault: WireFault): void {
+    this.#send({ t: 'refused', fault });
+    this.stop();
+  }
+
+  /** Idempotent. */
+  stop(): void {
+    if (this.#stopped) return;
+    this.#stopped = true;
+    this.#unwatch();
+    this.#cancelPush?.();
+    for (const unwatch of this.#watched.values()) unwatch();
+    for (const stream of this.#streams.values()) void stream.close();
+    this.#streams.clear();
+    this.#lists.clear();
+    this.#port.close();
+  }
+
+  async #throttle(rate: TokenBucket): Promise<void> {
+    const waitMs = rate.reserve();
+    if (waitMs > 0) await new Promise<void>((resolve) => void this.#clock.after(waitMs, resolve));
+  }
+
+  #onReady(): void {
+    if (this.#stopped) return;
+    this.#up = true;
+    this.#touched = new Set(this.#lull.jobs());
+    const watches = [
+      this.#lull[jobFeed].subscribe((job) => {
+        this.#touched.add(job);
+        this.#changed();
+      }),
+      this.options.watch(() => this.#changed()),
+      this.#lull.onApps((apps) => {
+        this.#mirror.setApps(apps);
+        this.#changed();
+      }),
+    ];
+    this.#unwatch = () => watches.forEach((cancel) => cancel());
+    const methods = [
+      ...Object.keys(jobMethods),
+      ...netMethods,
+      'encoded-completed',
+      'transient',
+      'omit-ids',
+    ];
+    this.#send({
+      t: 'up',
+      kept: this.options.kept,
+      methods,
+      state: this.#takeChanges() ?? {},
+    });
+  }
+
+  #onMessage(data: unknown): void {
+    if (this.#stopped) return;
+    if (!this.#messages.take())
+      return this.refuse({
+        code: 'overloaded',
+        message: 'The embedding page exceeded the message rate limit.',
+      });
+    const frame = parseFrame(data);
+    if (frame === undefined)
+      return this.refuse({
+        code: 'malformed',
+        message: 'Invalid message from the embedding page.',
+      });
+    switch (frame.t) {
+      case 'call':
+        return void this.#call(frame);
+      case 'abort':
+        return this.#calls.get(frame.id)?.abort();
+      case 'open':
+        return this.#reportingFaults(frame.id, () => this.#open(frame));
+      case 'pull':
+        return void this.#pull(frame.id, frame.max);
+      case 'shut':
+        return this.#closeStream(frame.id);
+      case 'watch':
+        // Watching an unknown job fails silently.
+        return this.#reportingFaults(null, () => this.#watch(frame.job, frame.on));
+      case 'omit-ids':
+        return void (this.#mirror.sendsIds = false);
+      case 'ping':
+        return this.#send({ t: 'pong', n: frame.n });
+    }
+  }
+
+  async #call(call: Call): Promise<void> {
+    const { id, method } = call;
+    try {
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      if (this.#calls.has(id))
+        throw new LullError('conflict', 'A call with this id is already in progress.');
+      if (this.#calls.size >= this.#limits.callsAtOnceMax)
+        throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
+    } catch (error) {
+      return this.#send({ t: 'fault', id, fault: faultOf(error) });
+    }
+    this.#calls.set(id, new AbortController());
+    let leave: (() => void) | undefined;
+    try {
+      // An app must receive its calls in order, even if one was delayed and the next was not.
+      const turn = this.#throttle(this.#callRate);
+      await (this.#admitted = this.#admitted.then(() => turn));
+      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method))
+        await this.#throttle(this.#costlyRate);
+      if (method === 'put') leave = await this.#puts.acquire();
+      const value = await this.#dispatch(call);
+      // Send the state first, so that what the page reads after its call is not older than the
+      // response.
+      this.#pushState();
+      this.#send({ t: 'answer', id, value });
+    } catch (error) {
+      this.#pushState();
+      this.#send({ t: 'fault', id, fault: faultOf(error) });
+    } finally {
+      this.#calls.delete(id);
+      leave?.();
+    }
+  }
+
+  async #dispatch(call: Call): Promise<unknown> {
+    const { id, method, args } = call;
+    if (isJobMethod(method)) return this.#callJob(method, call);
+    const signal = this.#calls.get(id)!.signal;
+    const onProgress = (done: number, all: number) => this.#send({ t: 'progress', id, done, all });
+    const onStatus = (message: string) => this.#send({ t: 'status', id, sentence: message });
+    switch (method) {
+      case 'analyze':
+        return this.options.analyze?.(argsOf(method, args)[0]);
+      case 'findApps':
+        return this.#lull.findApps();
+      case 'findJobs':
+        // The jobs themselves are sent as state, ahead of the response.
+        return void (await this.#lull.findJobs());
+      case 'host': {
+        const [code, options] = argsOf(method, args);
+        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus }))
+          .id;
+      }
+      case 'app':
+        return this.#callApp(argsOf(method, args), onStatus);
+      case 'start': {
+        const [number, spec] = argsOf(method, args);
+        return this.#start(number, spec, signal);
+      }
+      case 'values': {
+        const [list, values, last] = argsOf(method, args);
+        return this.#takeValues(list, values, last);
+      }
+      case 'find': {
+        const job = await this.#lull.find(argsOf(method, args)[0]);
+        if (!this.#jobs.admit(job))
+          throw new LullError(
+            'refused',
+            "That job belongs to another identity. Open its link on the site, or use its submitter's identity.",
+          );
+        return { ...toSentJob(this.#jobs.mirrored(job)), args: job.args };
+      }
+      case 'put': {
+        const [data, options] = argsOf(method, args);
+        return this.#lull.put(data, { ...(options as PutOptions), signal, onProgress });
+      }
+      case 'get': {
+        const [ref] = argsOf(method, args);
+        return this.#lull.get(ref as ObjectRef | string, { signal, onProgress });
+      }
+      case 'deleteFile':
+        return this.#lull.deleteFile(argsOf(method, args)[0] as ObjectRef | string);
+      case 'storage':
+        return this.#lull.storage();
+      case 'usage': {
+        const { identity } = this.#lull.self;
+        const [{ taker = identity, ...options }] = argsOf(method, args);
+        if (taker !== identity || (options.submitter ?? identity) !== identity)
+          throw new LullError('refused', 'This client cannot read the usage of other identities.');
+        return this.#lull.usage({ ...options, taker: identity });
+      }
+      case 'exportIdentity':
+        argsOf(method, args);
+        return this.options.exportIdentity();
+    }
+  }
+
+  async #callApp(
+    [{ id, credential }, method, args]: ArgsOf<'app'>,
+    onStatus: (message: string) => void,
+  ): Promise<unknown> {
+    const key = `${id} ${credential}`;
+    const app = this.#apps.get(key) ?? this.#lull.app(id, { credential });
+    evictOldest(this.#apps.set(key, app), appHandlesMax);
+    if (appMethods[method].costly) await this.#throttle(this.#costlyRate);
+    if (method === 'configure') argsOf('app.configure', args);
+    if (method !== 'upgrade') return Reflect.apply(app[method], app, args) as unknown;
+    const [code, options] = argsOf('app.upgrade', args);
+    return app.upgrade(code as AppSource, { ...(options as HostOptions), onStatus });
+  }
+
+  async #callJob(method: JobMethod, { job: key, args }: Call): Promise<unknown> {
+    if (key === null)
+      throw new LullError('malformed', `The call to ${method} does not specify a job.`);
+    const job = this.#jobs.of(key);
+    if (method === 'append') return job.append(this.#inputsOf(argsOf(method, args)[0]));
+    if (jobMethods[method].paged) argsOf('page', args);
+    return Reflect.apply(job[method], job, args) as unknown;
+  }
+
+  /** Resolves when the tab may be closed. */
+  async #start(
+    key: number,
+    spec: ReturnType<typeof argsOf<'start'>>[1],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#jobs.has(key))
+      throw new LullError('conflict', 'A job with this key has already been started.');
+    const { code, inputs, ...options } = spec;
+    // The SDK validates the options.
+    const job = this.#lull.map(code as string | ObjectRef, this.#inputsOf(inputs), {
+      ...(options as Partial<JobSpec>),
+      signal,
+    });
+    this.#jobs.started(key, job);
+    try {
+      await job.ready;
+    } catch (error) {
+      this.#jobs.forget(key);
+      throw error;
+    }
+  }
+
+  #takeValues(number: number, values: readonly unknown[], last: boolean): void {
+    let list = this.#lists.get(number);
+    if (list === undefined) {
+      if (this.#lists.size >= this.#limits.listsAtOnceMax)
+        throw tooMany(`input lists in transit (the limit is ${this.#limits.listsAtOnceMax})`);
+      this.#lists.set(number, (list = { values: [], whole: false }));
+    }
+    if (list.whole) throw new LullError('conflict', 'The input list is already complete.');
+    if (this.#listValues + values.length > this.#limits.listValuesMax) {
+      this.#listValues -= list.values.length;
+      this.#lists.delete(number);
+      throw new LullError(
+        'too-large',
+        `At most ${this.#limits.listValuesMax.toLocaleString('en')} items can be in transit at a time.`,
+      );
+    }
+    this.#listValues += values.length;
+    for (const value of values) list.values.push(value);
+    list.whole = last;
+  }
+
+  /** A list is used once. */
+  #inputsOf(inputs: WireInputs): Inputs {
+    if (!('list' in inputs)) return inputs as Inputs;
+    const list = this.#lists.get(inputs.list);
+    if (list === undefined || !list.whole)
+      throw new LullError('bad-input', 'The input list is missing, incomplete or already used.');
+    this.#lists.delete(inputs.list);
+    this.#listValues -= list.values.length;
+    return { items: list.values };
+  }
+
+  #open({ id, job: key, order }: Extract<EmbedFrame, { t: 'open' }>): void {
+    if (this.#streams.has(id))
+      throw new LullError('conflict', 'A result stream with this id is already open.');
+    if (this.#streams.size + this.#streamsEnding >= this.#limits.streamsAtOnceMax)
+      throw tooMany(`open result streams (the limit is ${this.#limits.streamsAtOnceMax})`);
+    const job = this.#jobs.of(key);
+    // The page reads ahead, so only it knows when its program has the results.
+    const results = job.stream({
+      order: order.endsWith('completed') ? 'completed' : 'input',
+      encoded: order.startsWith('encoded'),
+    });
+    this.#streams.set(id, new ResultStream(results[Symbol.asyncIterator](), this.#clock));
+  }
+
+  async #pull(id: number, max: number): Promise<void> {
+    const stream = this.#streams.get(id);
+    // Opening the stream failed, and that was already reported.
+    if (stream === undefined) return;
+    if (stream.pulling || !this.#callRate.take()) {
+      this.#closeStream(id);
+      return this.#send({ t: 'fault', id, fault: faultOf(tooMany('requests for results')) });
+    }
+    try {
+      const { results, over } = await stream.pull(max);
+      this.#pushState();
+      this.#send({ t: 'results', id, results, over });
+      if (over) this.#streams.delete(id);
+    } catch (error) {
+      this.#streams.delete(id);
+      // The page reads the job's state when it receives the fault.
+      this.#pushState();
+      this.#send({ t: 'fault', id, fault: faultOf(error) });
+    }
+  }
+
+  #closeStream(id: number): void {
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return;
+    this.#streams.delete(id);
+    this.#streamsEnding++;
+    void stream.close().finally(() => this.#streamsEnding--);
+  }
+
+  #watch(key: number | string, on: boolean): void {
+    const job = this.#jobs.of(key);
+    const id = String(job.id);
+    if (!on) {
+      this.#watched.get(id)?.();
+      this.#watched.delete(id);
+      return;
+    }
+    if (this.#watched.has(id) || this.#watched.size >= this.#limits.watchedMax) return;
+    this.#watched.set(
+      id,
+      job.subscribe(() => this.#changed()),
+    );
+  }
+
+  /** Runs `work`, and reports an exception as the fault of request `id`. */
+  #reportingFaults(id: number | null, work: () => void): void {
+    try {
+      if (!this.#up)
+        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
+      work();
+    } catch (error) {
+      if (id !== null) this.#send({ t: 'fault', id, fault: faultOf(error) });
+    }
+  }
+
+  #changed(): void {
+    this.#cancelPush ??= this.#clock.after(pushEveryMs, () => {
+      this.#cancelPush = undefined;
+      this.#pushState();
+    });
+  }
+
+  #takeChanges(): StateUpdate | undefined {
+    const jobs = this.#jobs.update(this.#touched);
+    this.#touched.clear();
+    return this.#mirror.changes(jobs);
+  }
+
+  #pushState(): void {
+    if (this.#stopped || !this.#up) return;
+    const state = this.#takeChanges();
+    if (state !== undefined) this.#send({ t: 'state', state });
+  }
+
+  #send(message: ToPage): void {
+    if (!this.#stopped) this.#port.postMessage(message);
+  }
+}
+
+const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMethods, method);
+
+const tooMany = (what: string) =>
+  new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
+
+function argsOf<Method extends Parameters<typeof parseArgs>[0]>(
+  method: Method,
+  args: readonly unknown[],
+) {
+  const parsed = parseArgs(method, args);
+  if (!parsed.ok) throw new LullError('bad-input', parsed.message);
+  return parsed.args;
+}
+
+function faultOf(error: unknown): WireFault {
+  if (error instanceof LullError) return { code: error.code, message: error.message };
+  // An internal error: send its message, but no stack or other details.
+  return {
+    code: 'internal',
+    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(
+      0,
+      300,
+    ),
+  };
+}

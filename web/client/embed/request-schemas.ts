@@ -1,0 +1,180 @@
+// Schemas for the requests of an embedding page. The page is untrusted, and invalid requests never
+// reach the public API.
+import * as v from 'valibot';
+import { appMethods, type AppMethod } from '../api/app-methods.ts';
+import { appSettings, hostOptions } from '../api/app-spec.ts';
+import { invalidInputsMessage } from '../api/data.ts';
+import { jobMethods, type JobMethod } from '../api/job-methods.ts';
+import { pageItemsMax } from '../api/method.ts';
+import { isObject, strictOptions, type Options } from '../api/option.ts';
+import { listOf, natural, objectIdSchema, positive, text } from '../../kernel/protocol/schemas.ts';
+import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
+import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
+
+const codeCharsMax = 4 * 1024 * 1024;
+
+const id = positive;
+const jobKey = v.union([positive, v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))]);
+
+const frameSchema = v.variant('t', [
+  v.strictObject({
+    t: v.literal('call'),
+    id,
+    method: v.picklist([...(Object.keys(jobMethods) as JobMethod[]), ...netMethods]),
+    job: v.nullable(jobKey),
+    args: listOf(v.unknown(), 3),
+  }),
+  v.strictObject({ t: v.literal('abort'), id }),
+  v.strictObject({
+    t: v.literal('open'),
+    id,
+    job: jobKey,
+    order: v.picklist(['input', 'completed', 'encoded', 'encoded-completed']),
+  }),
+  v.strictObject({
+    t: v.literal('pull'),
+    id,
+    max: v.pipe(positive, v.maxValue(resultsPerPullMax)),
+  }),
+  v.strictObject({ t: v.literal('shut'), id }),
+  v.strictObject({ t: v.literal('watch'), job: jobKey, on: v.boolean() }),
+  v.strictObject({ t: v.literal('omit-ids') }),
+  v.strictObject({ t: v.literal('ping'), n: natural }),
+]);
+export type EmbedFrame = v.InferOutput<typeof frameSchema>;
+
+/** Undefined if the frame is invalid. */
+export function parseFrame(data: unknown): EmbedFrame | undefined {
+  const parsed = v.safeParse(frameSchema, data);
+  return parsed.success ? parsed.output : undefined;
+}
+
+const objectRefSchema = v.strictObject({
+  object: objectIdSchema,
+  size: natural,
+  name: text(200),
+  type: text(100),
+  /** Returned by `put`; accepted and ignored here. */
+  copies: v.optional(natural),
+});
+
+const fileSchema = v.union([v.instance(Blob), objectRefSchema]);
+
+/**
+ * As in the public API, except that a list is sent beforehand in chunks and referenced by its
+ * number.
+ */
+const plainInputsSchema = v.union(
+  [
+    v.strictObject({ list: positive }),
+    v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
+    v.strictObject({ lines: fileSchema }),
+    v.strictObject({ chunks: fileSchema, bytes: v.number() }),
+  ],
+  invalidInputsMessage,
+);
+const tableSchema = strictOptions({
+  table: v.union([v.instance(Blob), v.string(), objectRefSchema], invalidInputsMessage),
+  ...tableOptionsEntries,
+});
+/** A union would not say which of a table's options is wrong. */
+const inputsSchema = v.lazy((raw) =>
+  isObject(raw) && 'table' in raw ? tableSchema : plainInputsSchema,
+);
+export type WireInputs = v.InferOutput<typeof inputsSchema>;
+
+const codeSchema = v.union(
+  [text(codeCharsMax), objectRefSchema],
+  'The code must be the source of an ES module, or a stored object that contains one.',
+);
+
+const nothing = v.strictTuple([]);
+const oneObject = v.strictTuple([
+  v.union(
+    [text(100), objectRefSchema],
+    'Expected an object id, or the reference that put() returned.',
+  ),
+]);
+const putOptions = strictOptions({
+  name: v.optional(text(200)),
+  type: v.optional(text(100)),
+  expiresAt: v.optional(v.date()),
+});
+
+/** Refuses unknown names. The public API checks the values. */
+const namesOf = (options: Options) =>
+  strictOptions(
+    Object.fromEntries(Object.keys(options).map((name) => [name, v.optional(v.any())])),
+  );
+const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
+
+/**
+ * The arguments that the public API does not check itself. Donation, limits and the user's settings
+ * cannot be called at all.
+ */
+export const argsSchemas = {
+  append: v.strictTuple([inputsSchema]),
+  page: v.strictTuple([
+    natural,
+    v.pipe(
+      natural,
+      v.maxValue(pageItemsMax, `At most ${pageItemsMax} items can be read per call.`),
+    ),
+  ]),
+  start: v.strictTuple([positive, v.looseObject({ inputs: inputsSchema })]),
+  /** A list's number, its next values, and whether they are the last. */
+  values: v.strictTuple([positive, listOf(v.any(), valuesPerMessageMax), v.boolean()]),
+  find: v.strictTuple([v.string()]),
+  put: v.strictTuple([
+    v.union(
+      [v.instance(Blob), v.instance(Uint8Array), v.string()],
+      'The data must be bytes, a Blob or a string.',
+    ),
+    putOptions,
+  ]),
+  get: oneObject,
+  deleteFile: oneObject,
+  /** The options are checked where they are used. */
+  usage: v.strictTuple([v.record(v.string(), v.unknown())]),
+  analyze: v.strictTuple([
+    v.strictObject({
+      code: text(codeCharsMax),
+      taskAt: v.nullable(natural),
+      outerNames: v.array(v.string()),
+    }),
+  ]),
+  host: appImage,
+  findApps: nothing,
+  app: v.strictTuple([
+    v.strictObject({ id: text(64), credential: v.optional(text(200)) }),
+    v.picklist(Object.keys(appMethods) as AppMethod[]),
+    listOf(v.unknown(), 2),
+  ]),
+  'app.upgrade': appImage,
+  'app.configure': v.strictTuple([namesOf(appSettings)]),
+  exportIdentity: nothing,
+} as const;
+export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<
+  (typeof argsSchemas)[Method]
+>;
+
+/** The parsed arguments, or an error message. */
+export function parseArgs<Method extends keyof typeof argsSchemas>(
+  method: Method,
+  args: readonly unknown[],
+):
+  | { readonly ok: true; readonly args: ArgsOf<Method> }
+  | { readonly ok: false; readonly message: string } {
+  const parsed = v.safeParse(argsSchemas[method] as v.GenericSchema, args);
+  if (parsed.success) return { ok: true, args: parsed.output as ArgsOf<Method> };
+  const { message, path } = parsed.issues[0];
+  const where =
+    path
+      ?.slice(1)
+      .map(({ key }) => String(key))
+      .join('.') ?? '';
+  return {
+    ok: false,
+    message: `${method}${where === '' ? '' : ` (${where})`}: ${message}`.slice(0, 300),
+  };
+}

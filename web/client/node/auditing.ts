@@ -1,0 +1,33 @@
+// Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
+// the first audit is due.
+import type { Net } from '../sdk/remote/net.ts';
+import type { LocalDonors } from './local-donors.ts';
+import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
+
+const pollIntervalMs = 1_000;
+
+/**
+ * Returns a function that stops auditing. If no donor can be started, the job waits and `onNotice`
+ * receives the reason.
+ */
+export function auditLocally(
+  net: Pick<Net, 'jobs' | 'self'>,
+  donors: () => Promise<Pick<LocalDonors, 'auditor'>>,
+  onNotice: (message: string) => void,
+): () => void {
+  const seen = new Set<string>();
+  const audit = async (job: string) => (await (await donors()).auditor()).follow(job);
+  const timer = setInterval(() => {
+    for (const job of net.jobs()) {
+      const { id, name, submitter } = job;
+      if (!isWaitingFor(job, 'audit') || submitter !== net.self.identity || seen.has(id)) continue;
+      seen.add(id);
+      audit(id).catch((error: unknown) =>
+        onNotice(
+          `"${name}" is waiting for an audit that cannot run on this machine. ${error instanceof Error ? error.message : String(error)}`,
+        ),
+      );
+    }
+  }, pollIntervalMs);
+  return () => clearInterval(timer);
+}

@@ -1,0 +1,81 @@
+// Runs donors on the user's own cores, restricted to this user's jobs.
+import { availableParallelism, totalmem } from 'node:os';
+import type { IdentityId } from '../../kernel/lib/ids.ts';
+import { redundancyMax } from '../../kernel/limits.ts';
+import type { JobSpec, Limits } from '../api/types.ts';
+import { HeadlessDonor } from './chromium/headless-donor.ts';
+import type { SiteAddress } from './site.ts';
+
+const unlimitedMiB = 2 ** 30;
+
+/** How many different donors a job needs. */
+export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
+  typeof redundancy === 'number'
+    ? Math.min(redundancy, redundancyMax)
+    : redundancy === 'audited'
+      ? 1
+      : 2;
+
+export class LocalDonors {
+  readonly #donors: Promise<HeadlessDonor>[] = [];
+  #auditor: Promise<HeadlessDonor> | undefined;
+
+  constructor(
+    private readonly address: SiteAddress,
+    private readonly submitter: IdentityId,
+    private readonly secret: string,
+  ) {}
+
+  /**
+   * The first donor takes all cores. Extra donors for a checked job share them with it.
+   * @throws LullError 'unreachable'
+   */
+  async ensure(count: number): Promise<void> {
+    while (this.#donors.length < count)
+      this.#donors.push(
+        HeadlessDonor.start(
+          this.address,
+          this.#limits(Math.ceil(availableParallelism() / (this.#donors.length === 0 ? 1 : count))),
+        ),
+      );
+    await Promise.all(this.#donors);
+  }
+
+  /**
+   * Only the submitter's identity can audit, so this donor uses it.
+   * @throws LullError 'unreachable'
+   */
+  auditor(): Promise<HeadlessDonor> {
+    return (this.#auditor ??= HeadlessDonor.start(
+      this.address,
+      this.#limits(availableParallelism()),
+      undefined,
+      this.secret,
+    ));
+  }
+
+  /** With `handsOver`, unfinished items are first handed over to other donors. */
+  async close(handsOver: boolean): Promise<void> {
+    const close = async (donor: HeadlessDonor) => {
+      if (handsOver) await donor.handOver(() => undefined).catch(() => undefined);
+      await donor.close();
+    };
+    const all = [...this.#donors.splice(0), ...(this.#auditor ? [this.#auditor] : [])];
+    await Promise.allSettled(all.map((starting) => starting.then(close)));
+  }
+
+  /** The user requested this work, so the limits that protect a volunteer do not apply. */
+  #limits(cores: number): Partial<Limits> {
+    return {
+      cores,
+      jobs: 'followed',
+      follow: [this.submitter],
+      memoryMiB: Math.floor(totalmem() / 2 ** 20),
+      storageMiB: unlimitedMiB,
+      uploadMiBPerDay: unlimitedMiB,
+      downloadMiBPerDay: unlimitedMiB,
+      onBattery: true,
+      onMetered: true,
+    };
+  }
+}

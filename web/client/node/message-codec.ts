@@ -1,0 +1,79 @@
+// Replaces structured clone where it is unavailable (a WebSocket) or loses file names (Node's
+// threads). A message is a text frame, preceded by the bytes of its files.
+import { parse, stringify } from 'devalue';
+import { isFile, isPicture } from '../../kernel/lib/encoding/file-values.ts';
+
+const chunkBytes = 1024 * 1024;
+
+type FileEntry = [
+  from: number,
+  end: number,
+  type: string,
+  name: string | undefined,
+  lastModified: number | undefined,
+];
+type PictureEntry = [
+  data: Uint8ClampedArray<ArrayBuffer>,
+  width: number,
+  height: number,
+  colorSpace: PredefinedColorSpace,
+];
+
+const isInstance = (value: unknown): value is object =>
+  Object.prototype.toString.call(value) === '[object Object]' &&
+  ![null, Object.prototype].includes(Object.getPrototypeOf(value) as object);
+
+/**
+ * `write` resolves when the socket can take more. The returned function throws synchronously if a
+ * message cannot be serialised.
+ */
+export function messageWriter(
+  write: (frame: string | ArrayBuffer) => Promise<void>,
+  onError: (error: unknown) => void,
+) {
+  let queue = Promise.resolve();
+  return (message: unknown): void => {
+    const files: Blob[] = [];
+    let bytes = 0;
+    const text = stringify(message, {
+      File: (value: unknown): FileEntry | false => {
+        if (!isFile(value)) return false;
+        files.push(value as Blob);
+        return [bytes, (bytes += value.size), value.type, value.name, value.lastModified];
+      },
+      Picture: (value: unknown) =>
+        isPicture(value) && [value.data, value.width, value.height, value.colorSpace],
+      // As in a structured clone, an instance of a class loses its prototype.
+      Instance: (value: unknown) => isInstance(value) && { ...value },
+    });
+    const send = async () => {
+      for (const file of files)
+        for (let at = 0; at < file.size; at += chunkBytes)
+          await write(await file.slice(at, at + chunkBytes).arrayBuffer());
+      await write(text);
+    };
+    queue = queue.then(send).catch(onError);
+  };
+}
+
+export function messageReader(
+  onMessage: (message: unknown) => void,
+): (frame: string | BlobPart) => void {
+  let chunks: Blob[] = [];
+  return (frame) => {
+    if (typeof frame !== 'string') return void chunks.push(new Blob([frame]));
+    const content = new Blob(chunks);
+    chunks = [];
+    onMessage(
+      parse(frame, {
+        File: ([from, end, type, name, lastModified = 0]: FileEntry) =>
+          name === undefined
+            ? content.slice(from, end, type)
+            : new File([content.slice(from, end)], name, { type, lastModified }),
+        Picture: ([data, width, height, colorSpace]: PictureEntry) =>
+          new ImageData(data, width, height, { colorSpace }),
+        Instance: (fields: object) => fields,
+      }),
+    );
+  };
+}

@@ -1,0 +1,54 @@
+// Starts a kernel for a site: in this process if possible, otherwise the site's own in a headless
+// browser.
+//
+// Both serve the messages of the /embed frame, so one client works with either.
+import type { Site } from '../../adapters/server/site-config.ts';
+import { protocolVersion } from '../../kernel/limits.ts';
+import type { Channel } from './channel.ts';
+import type { Environment } from './folders.ts';
+import type { OpenedSite } from './open-site.ts';
+import { isReachableOverUdp } from './peer/udp-probe.ts';
+import { siteFetch } from './site.ts';
+
+/** @throws LullError 'unreachable' */
+export async function openChannel(
+  opened: OpenedSite,
+  identity: string,
+  env: Environment,
+): Promise<Channel> {
+  let fallbackReason = await browserFallbackReason(opened, env);
+  if (fallbackReason === undefined) {
+    const native = await import('./peer/peer.ts').catch(() => undefined);
+    if (native !== undefined) {
+      const { openPeerChannel } = await import('./peer/peer-channel.ts');
+      return openPeerChannel(await native.startPeer({ ...opened, identity }), identity);
+    }
+    fallbackReason = 'node-datachannel does not load on this machine';
+  }
+  if (env['LULL_DEBUG'])
+    console.error(`lull: ${fallbackReason}, so Lull is falling back to a browser.`);
+  return (await import('./chromium/browser-channel.ts')).openBrowserChannel(
+    opened.address,
+    identity,
+    fallbackReason,
+  );
+}
+
+async function browserFallbackReason(
+  opened: OpenedSite,
+  env: Environment,
+): Promise<string | undefined> {
+  if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
+  if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
+  // All that a browser adds is TURN over TCP, so without a relay the fallback would not help.
+  if (opened.site.hasRelay && !(await isReachableOverUdp(await iceUrlsOf(opened))))
+    return 'UDP is blocked';
+  return undefined;
+}
+
+async function iceUrlsOf({ address, site }: OpenedSite): Promise<string[]> {
+  const fetchTurn = async () =>
+    (await (await siteFetch(address)('/turn.json')).json()) as Site['iceServers'][number] | null;
+  const turn = site.turn ? await fetchTurn().catch(() => null) : null;
+  return [...site.iceServers, ...(turn ? [turn] : [])].flatMap(({ urls }) => urls);
+}

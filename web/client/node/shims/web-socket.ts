@@ -1,0 +1,21 @@
+// WebSocket for the browser adapters and PeerJS, injected by the build. Neither passes options, so
+// they are looked up by host.
+import { WebSocket as NodeWebSocket, type ClientOptions } from 'ws';
+import { tunnelAgent } from '../../../../signaling/http/outbound-proxy.ts';
+import { trustOptions, type SiteAddress } from '../site.ts';
+
+const optionsByHost = new Map<string, ClientOptions>();
+
+export async function configureWebSockets(address: SiteAddress): Promise<void> {
+  const agent = address.proxy && (await tunnelAgent(address.proxy));
+  optionsByHost.set(new URL(address.origin).host, { ...trustOptions(address), agent });
+}
+
+export class WebSocket extends NodeWebSocket {
+  constructor(url: string) {
+    super(url, optionsByHost.get(new URL(url).host));
+    // A browser reports a failed connection by closing it. In Node, an unhandled error event would
+    // throw.
+    this.on('error', () => undefined);
+  }
+}

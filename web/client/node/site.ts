@@ -1,0 +1,53 @@
+// Parses site addresses and invite links, and makes requests that can trust a self-signed
+// certificate.
+import { buffer } from 'node:stream/consumers';
+import { getThrough } from '../../../signaling/http/outbound-proxy.ts';
+import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import { badInput } from '../sdk/errors.ts';
+
+export const defaultSiteUrl = 'http://localhost:8787';
+
+const requestMsMax = 60_000;
+
+export interface SiteAddress {
+  readonly origin: string;
+  /** The key of a private network, 64 hex digits. */
+  readonly networkKey: string | null;
+  /** The site's certificate in PEM, if the user trusts it although no authority has signed it. */
+  readonly certificate?: string | undefined;
+  /** The proxy through which this machine reaches the site. */
+  readonly proxy?: URL | undefined;
+}
+
+/** @throws LullError 'bad-input' */
+export function parseSiteUrl(url: string | URL): SiteAddress {
+  const parsed = URL.canParse(url) ? new URL(url) : undefined;
+  if (parsed?.protocol !== 'http:' && parsed?.protocol !== 'https:')
+    throw badInput(
+      `"${String(url).slice(0, 200)}" is not a valid site URL. It must start with http:// or https://.`,
+    );
+  const invite = parseInvite(parsed.hash);
+  if (invite === 'damaged')
+    throw badInput('The invite link is damaged: its key is incomplete. Copy the full link.');
+  return { origin: parsed.origin, networkKey: invite?.key ?? null };
+}
+
+/** The link by which a browser joins the same network. */
+export const siteLinkOf = ({ origin, networkKey }: SiteAddress): string =>
+  networkKey === null ? origin : `${origin}/#join=${networkKey}`;
+
+/** TLS options that trust the site's own certificate, whoever has issued it. */
+export const trustOptions = ({ certificate }: SiteAddress) =>
+  certificate === undefined ? {} : { ca: certificate, allowPartialTrustChain: true };
+
+/** GET requests for paths of the site. Node's own `fetch` cannot be given a certificate. */
+export function siteFetch(address: SiteAddress) {
+  return async (path: string, { signal }: Pick<RequestInit, 'signal'> = {}): Promise<Response> => {
+    const response = await getThrough(address.proxy, new URL(path, address.origin), {
+      ...trustOptions(address),
+      signal: signal ?? AbortSignal.timeout(requestMsMax),
+    });
+    const body = await buffer(response);
+    return new Response(body.length === 0 ? null : body, { status: response.statusCode! });
+  };
+}

@@ -1,0 +1,182 @@
+// Implements the Storage port with LMDB. Writes are atomic, and are flushed to disk before they
+// resolve.
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, statfsSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { deserialize, serialize } from 'node:v8';
+import { open, type RootDatabase } from 'lmdb';
+import { storeId, type StoreId } from '../../../kernel/lib/ids.ts';
+import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
+import type { Storage, Table, WriteOp } from '../../../kernel/platform.ts';
+import { lockFolder } from '../folder-lock.ts';
+
+/**
+ * LMDB reports a write that was cut short as an I/O error, so a full disk is recognised by its free
+ * space.
+ */
+const fullBelowBytes = 4 * 1024 * 1024;
+const storeKey = Buffer.from('store');
+/** No UTF-8 text contains this byte. */
+const afterAll = Buffer.of(0xff);
+
+type Database = RootDatabase<Buffer, Buffer>;
+type PageCounts = Record<
+  'pageSize' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages',
+  number
+>;
+
+interface Write {
+  readonly ops: readonly { readonly key: Buffer; readonly value: Buffer | undefined }[];
+  readonly settle: (outcome: Outcome<void>) => void;
+}
+
+const keyOf = (table: Table, key: string) => Buffer.from(`${table}/${key}`);
+
+/**
+ * `onWriteFailure` receives the reason for a failed write.
+ * @throws Error if the folder cannot be used, or another process is using it
+ */
+export function openLmdbStorage(
+  folder: string,
+  onWriteFailure: (message: string) => void = () => undefined,
+): Storage {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const { unlock, holder } = lockFolder(folder);
+  if (unlock === undefined) throw new Error(`another store (process ${holder}) is using it`);
+  try {
+    return new LmdbStorage(join(folder, 'data.mdb'), unlock, onWriteFailure);
+  } catch (error) {
+    unlock();
+    throw error;
+  }
+}
+
+class LmdbStorage implements Storage {
+  readonly durable = true;
+  readonly store: StoreId;
+  readonly #database: Database;
+  readonly #pending: Write[] = [];
+  #isOpen = true;
+
+  constructor(
+    private readonly file: string,
+    private readonly unlock: () => void,
+    private readonly onWriteFailure: (message: string) => void,
+  ) {
+    this.#database = open({
+      path: file,
+      encoding: 'binary',
+      keyEncoding: 'binary',
+      overlappingSync: false,
+    });
+    if (!this.#database.doesExist(storeKey))
+      this.#commit([{ key: storeKey, value: randomBytes(16) }]);
+    this.store = storeId(this.#database.getBinary(storeKey)!.toString('hex'));
+  }
+
+  async get(table: Table, key: string) {
+    return this.#attempt(() => this.#valueOf(table, key));
+  }
+
+  async entries(table: Table, prefix: string) {
+    return this.#attempt(() =>
+      this.#keysOf(table, prefix).map((key) => [key, this.#valueOf(table, key)] as const),
+    );
+  }
+
+  async keys(table: Table, prefix: string) {
+    return this.#attempt(() => this.#keysOf(table, prefix));
+  }
+
+  async write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+    const encoded = this.#attempt(() =>
+      ops.map((op) => ({
+        key: keyOf(op.table, op.key),
+        value: 'delete' in op ? undefined : serialize(op.value),
+      })),
+    );
+    if (!encoded.ok) return encoded;
+    if (this.#pending.length === 0) setImmediate(() => this.#flush());
+    return new Promise((settle) => this.#pending.push({ ops: encoded.value, settle }));
+  }
+
+  async estimate() {
+    const measured = this.#attempt(() => {
+      const { pageSize, treeBranchPageCount, treeLeafPageCount, overflowPages } =
+        this.#database.getStats() as PageCounts;
+      // The file never shrinks, but its free pages are reused.
+      const usedBytes = pageSize * (treeBranchPageCount + treeLeafPageCount + overflowPages);
+      return { usedBytes, quotaBytes: statSync(this.file).size + this.#freeBytes() };
+    });
+    return measured.ok ? measured.value : { usedBytes: 0, quotaBytes: 0 };
+  }
+
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#flush();
+    this.#isOpen = false;
+    void this.#database.close();
+    this.unlock();
+  }
+
+  /** Group commit: the writes of one turn of the event loop share a flush. */
+  #flush(): void {
+    const writes = this.#pending.splice(0);
+    const isCommitted =
+      writes.length > 1 && this.#attempt(() => this.#commit(writes.flatMap(({ ops }) => ops))).ok;
+    // One by one after a failure, because a small write or a delete may still fit.
+    for (const { ops, settle } of writes)
+      settle(isCommitted ? success(undefined) : this.#commitAlone(ops));
+  }
+
+  /**
+   * The fault never says `full`: the kernel would then distrust `estimate`, which is exact here,
+   * and resume only slowly.
+   */
+  #commitAlone(ops: Write['ops']): Outcome<void> {
+    const committed = this.#attempt(() => this.#commit(ops));
+    if (committed.ok) return committed;
+    const free = this.#attempt(() => this.#freeBytes());
+    const message =
+      free.ok && free.value < fullBelowBytes ? 'The disk is full.' : committed.fault.message;
+    this.onWriteFailure(message);
+    return failure('storage', message);
+  }
+
+  #commit(ops: Write['ops']): void {
+    this.#database.transactionSync(() => {
+      for (const { key, value } of ops) {
+        if (value === undefined) this.#database.removeSync(key);
+        else this.#database.putSync(key, value);
+      }
+    });
+  }
+
+  #valueOf(table: Table, key: string): unknown {
+    const bytes = this.#database.getBinary(keyOf(table, key));
+    return bytes && deserialize(bytes);
+  }
+
+  #keysOf(table: Table, prefix: string): string[] {
+    const start = keyOf(table, prefix);
+    const keys = this.#database.getKeys({ start, end: Buffer.concat([start, afterAll]) });
+    return Array.from(keys, (key) => key.toString('utf8', table.length + 1));
+  }
+
+  #freeBytes(): number {
+    const { bavail, bsize } = statfsSync(this.file);
+    return bavail * bsize;
+  }
+
+  #attempt<T>(work: () => T): Outcome<T> {
+    if (!this.#isOpen) return failure('storage', 'The storage is closed.');
+    try {
+      return success(work());
+    } catch (error) {
+      return failure(
+        'storage',
+        `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`,
+      );
+    }
+  }
+}

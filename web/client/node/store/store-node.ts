@@ -1,0 +1,106 @@
+// A store node: a peer with an on-disk database and its own identity. Importing this module fails
+// if a native binary does not load.
+import { randomBytes } from 'node:crypto';
+import { webDigest } from '../../../adapters/profile/web-crypto.ts';
+import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
+import { networkIdOf, publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { manifestsMax } from '../../../kernel/limits.ts';
+import type { Storage } from '../../../kernel/platform.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { badInput } from '../../sdk/errors.ts';
+import type { OpenedSite } from '../open-site.ts';
+import { startPeer, type Peer } from '../peer/peer.ts';
+import type { SiteAddress } from '../site.ts';
+import { openLmdbStorage } from './lmdb-storage.ts';
+
+const identityEntry = 'store node/identity';
+const networkEntry = 'store node/network';
+const warnAgainMs = 600_000;
+/** One identity may fill three quarters of a store, so refusals can begin there. */
+const warningThreshold = 0.7;
+
+export class StoreNode {
+  readonly #warnedAt = new Map<string, number>();
+  readonly #storage: Storage;
+  #peer: Peer | undefined;
+
+  /** @throws LullError 'bad-input' if the folder cannot be used */
+  constructor(
+    folder: string,
+    private readonly warn: (message: string) => void,
+  ) {
+    try {
+      this.#storage = openLmdbStorage(folder, (message) => this.#warnThrottled(message));
+    } catch (error) {
+      throw badInput(`Cannot open a store in ${folder}: ${(error as Error).message}.`);
+    }
+  }
+
+  /** Resolves with the peer's name once it has joined. @throws LullError */
+  async join(opened: OpenedSite, quotaMiB: number): Promise<string> {
+    await this.#bindTo(opened.address);
+    const identity = await this.#getOrSave(identityEntry, randomBytes(32).toString('hex'));
+    const peer = await startPeer({ ...opened, identity, storage: this.#storage, role: 'store' });
+    this.#peer = peer;
+    await peer.lull.ready;
+    const bus = peer.kernel.bus();
+    unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
+    bus.watch(blocksContract, 'usage', ({ usedBytes, allowedBytes, objects, problem }) => {
+      if (problem !== '') this.#warnThrottled(problem);
+      if (usedBytes > warningThreshold * allowedBytes)
+        this.#warnThrottled(
+          `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
+        );
+      if (objects > warningThreshold * manifestsMax)
+        this.#warnThrottled(
+          `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
+        );
+    });
+    return peer.lull.self.name;
+  }
+
+  /** Resolves if the site is upgraded to a version that this store cannot serve. */
+  get outdated(): Promise<void> {
+    return this.#peer!.kernel.outdated;
+  }
+
+  async close(): Promise<void> {
+    await this.#peer?.stop();
+    this.#storage.close();
+  }
+
+  /**
+   * Jobs and files of a private network must never be served to another.
+   * @throws LullError 'bad-input'
+   */
+  async #bindTo({ networkKey }: SiteAddress): Promise<void> {
+    const network =
+      networkKey === null
+        ? publicNetwork
+        : await networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
+    if ((await this.#getOrSave(networkEntry, network)) !== network)
+      throw badInput(
+        'The store folder holds the data of another network. Choose another --directory.',
+      );
+  }
+
+  /**
+   * Writes only the first time, so that a restart works on a full disk.
+   * @throws LullError 'bad-input'
+   */
+  async #getOrSave(key: string, value: string): Promise<string> {
+    const stored = unwrap(await this.#storage.get('meta', key));
+    if (typeof stored === 'string') return stored;
+    const written = await this.#storage.write([{ table: 'meta', key, value }]);
+    if (!written.ok) throw badInput(`The store cannot be set up. ${written.fault.message}`);
+    return value;
+  }
+
+  #warnThrottled(message: string): void {
+    if (performance.now() - (this.#warnedAt.get(message) ?? -Infinity) < warnAgainMs) return;
+    this.#warnedAt.set(message, performance.now());
+    this.warn(message);
+  }
+}

@@ -1,0 +1,300 @@
+// Implements the apps part of the public API: hosting, calling and managing apps.
+import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import {
+  identityId,
+  isHex64,
+  isPeerId,
+  type IdentityId,
+  type PeerId,
+} from '../../../kernel/lib/ids.ts';
+import { encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../../data/values/decode-value.ts';
+import { callTimeoutMsMax } from '../../../kernel/limits.ts';
+import type { Signer } from '../../../kernel/platform.ts';
+import {
+  callBytesMax,
+  callerNameCharsMax,
+  passStatement,
+  type Pass,
+} from '../../../kernel/protocol/app-schemas.ts';
+import { appsClient } from '../../../kernel/clients/apps.ts';
+import {
+  appsContract,
+  type AppChange,
+  type AppView,
+} from '../../../kernel/protocol/contracts/apps.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import {
+  createAppManifest,
+  checkedRestartOptions,
+  checkedAppSettings,
+  storeAppVersion,
+} from './create-app-manifest.ts';
+import { pipelineCalls } from './pipeline-calls.ts';
+import type { App, AppInfo, Apps } from '../../api/app-types.ts';
+import { badInput, LullError, valueOf } from '../errors.ts';
+import { appFindings } from '../status/anomaly-findings.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import { usageClient } from '../../../kernel/clients/usage.ts';
+import type { Preflight } from '../functions/preflight.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
+import { upgradeOptions } from '../../api/app-spec.ts';
+
+/** Longer than the service's own timeout, whose error names the cause. */
+const longTimeout = { timeoutMs: callTimeoutMsMax };
+/** Distinguishes a credential, which is secret, from ids of the same length. */
+const credentialPrefix = 'lullkey_';
+
+export function createApps(host: KernelHost, preflight: Preflight): Apps {
+  let infoById = new Map<string, AppInfo>();
+  const listeners = new Set<(apps: AppInfo[]) => void>();
+  const apps = () => [...infoById.values()].filter(({ ended }) => !ended);
+  /**
+   * Calls use the current kernel directly: `host.bus()` resends after a restart, which would run a
+   * call twice.
+   */
+  let kernel: Bus;
+  host.onKernel((bus) => {
+    kernel = bus;
+    bus.watch(appsContract, 'apps', (view) => {
+      infoById = new Map(view.apps.map((app) => [app.id, infoOf(app)]));
+      for (const listener of listeners) listener(apps());
+    });
+  });
+
+  /** Preserves call order, because reading the files in a call takes time. */
+  let lastPrepared: Promise<unknown> = host.started;
+  const inCallOrder = <T>(prepare: () => Promise<T>): Promise<T> => {
+    const prepared = lastPrepared.then(prepare);
+    lastPrepared = prepared.catch(() => undefined);
+    return prepared;
+  };
+
+  const appOf = (id: string, credential?: string): App => {
+    const passFor = credential === undefined ? undefined : passSigner(host, id, credential);
+    const call: App['call'] = async (value) => {
+      const encoding = encodedCall(value);
+      encoding.catch(() => undefined);
+      const [data, pass] = await inCallOrder(() =>
+        Promise.all([encoding, passFor?.(host.bus().self.identity)]),
+      );
+      const request = { app: id, call: 0, ...(pass && { pass }) };
+      const reply = await appsClient.callApp(kernel, request, {
+        buffers: [data],
+        ...longTimeout,
+      });
+      const { body, buffers } = valueOf(reply, 'The app did not respond');
+      const response = decodeValue(buffers[body.data]!);
+      if (!body.ok) throw new LullError('refused', String(response));
+      return response;
+    };
+    return {
+      id,
+      get info() {
+        return infoById.get(id);
+      },
+      async find() {
+        await host.started;
+        const found = await appsClient.findManifest(host.bus(), { app: id }, longTimeout);
+        const info = infoById.get(id);
+        if (info === undefined)
+          throw new LullError(
+            'not-found',
+            found.ok ? 'The app has just expired.' : found.fault.message,
+          );
+        return info;
+      },
+      call,
+      stream: (calls) => pipelineCalls(call, calls),
+      findings: () => host.started.then(() => appFindings(host.bus(), id)),
+      ...ownerMethods(host, preflight, id),
+    };
+  };
+
+  return {
+    async host(code, options = {}) {
+      const manifest = await createAppManifest(host, preflight, code, options);
+      return appOf(
+        valueOf(
+          await appsClient.createApp(host.bus(), { manifest }, longTimeout),
+          'The app could not start',
+        ).body.app,
+      );
+    },
+    app(id, options) {
+      noticeUnknown(options, optionNames.app);
+      if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
+      return appOf(id, options?.credential);
+    },
+    apps,
+    async findApps() {
+      await host.started;
+      valueOf(
+        await appsClient.findOwnApps(host.bus(), {}, longTimeout),
+        'The apps could not be listed',
+      );
+      return apps();
+    },
+    onApps(listener) {
+      listener(apps());
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
+    },
+  };
+}
+
+function ownerMethods(
+  host: KernelHost,
+  preflight: Preflight,
+  app: string,
+): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
+  const bus = () => host.started.then(() => host.bus());
+  const revise = async (change: AppChange, failed = 'The app could not be changed') =>
+    valueOf(await appsClient.reviseApp(await bus(), { app, change }, longTimeout), failed).body
+      .manifest;
+  const allow: App['allow'] = async (name, identity) => {
+    if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
+    await revise({ allow: { name: callerName(name), key: identityId(identity) } });
+  };
+  return {
+    async upgrade(code, options = {}) {
+      const failed = 'The app could not be upgraded';
+      const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
+      const { manifest } = valueOf(
+        await appsClient.findManifest(await bus(), { app }, longTimeout),
+        failed,
+      ).body;
+      const { version = 1 } = await revise(
+        { ...settings, ...(await storeAppVersion(host, preflight, manifest, code, options)) },
+        failed,
+      );
+      return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
+    },
+    configure: async (settings) => void (await revise(checkedAppSettings(settings))),
+    async grant(name) {
+      const seed = host.random.bytes(32);
+      await allow(name, (await signerOf(host, seed)).identity);
+      return credentialPrefix + hexOf(seed);
+    },
+    allow,
+    revoke: async (name) => void (await revise({ revoke: callerName(name) })),
+    async move(to) {
+      if (to !== undefined && !isPeerId(to))
+        throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
+      const request = { app, to: (to ?? null) as PeerId | null };
+      return valueOf(
+        await appsClient.moveApp(await bus(), request, longTimeout),
+        'The app could not be moved',
+      ).body;
+    },
+    async copies() {
+      return valueOf(
+        await appsClient.listReplicas(await bus(), { app }, longTimeout),
+        'The replicas could not be compared',
+      ).body.copies;
+    },
+    async end() {
+      // The app's counters end with it. Reading them records the final statement.
+      await usageClient.listStatements(await bus(), { of: app });
+      valueOf(
+        await appsClient.deleteApp(await bus(), { app }, longTimeout),
+        'The app could not be ended',
+      );
+    },
+    async restart(options) {
+      const request = { app, ...checkedRestartOptions(options) };
+      valueOf(
+        await appsClient.restartApp(await bus(), request, longTimeout),
+        'The app could not be restarted',
+      );
+    },
+  };
+}
+
+/**
+ * Returns a function that signs, and caches, the credential's pass for an identity.
+ * @throws LullError 'bad-input'
+ */
+function passSigner(
+  host: KernelHost,
+  app: string,
+  credential: string,
+): (identity: IdentityId) => Promise<Pass> {
+  const secret = String(credential).trim().slice(credentialPrefix.length);
+  if (!isHex64(secret))
+    throw badInput(`Invalid credential: expected "${credentialPrefix}" followed by 64 hex digits.`);
+  const cache = new Map<IdentityId, Pass>();
+  return async (identity) => {
+    if (!cache.has(identity)) {
+      const signer = await signerOf(host, bytesOfHex(secret));
+      cache.set(identity, {
+        key: signer.identity,
+        signature: await signer.sign(passStatement(app, identity)),
+      });
+    }
+    return cache.get(identity)!;
+  };
+}
+
+function signerOf(host: KernelHost, seed: Uint8Array<ArrayBuffer>): Promise<Signer> {
+  if (host.signerOf === undefined)
+    throw new LullError(
+      'refused',
+      'This host cannot sign with an app credential. Call the app from a page or from Node.',
+    );
+  return host.signerOf(seed);
+}
+
+function callerName(name: unknown): string {
+  if (typeof name === 'string' && name.trim() !== '' && name.length <= callerNameCharsMax)
+    return name.trim();
+  throw badInput(`A caller's name must be a string of 1 to ${callerNameCharsMax} characters.`);
+}
+
+const infoOf = ({ id, manifest, history, standing, here, problem, warning }: AppView): AppInfo => ({
+  id,
+  name: manifest.name,
+  owner: manifest.owner,
+  ended: history.members.length === 0,
+  asleep: standing?.asleep === true,
+  members:
+    standing === null
+      ? history.members
+      : [standing.primary, ...standing.members.filter((peer) => peer !== standing.primary)],
+  replicas: manifest.replicas,
+  runtime: manifest.runtime === 'wasi' ? 'wasi' : 'js',
+  version: manifest.version ?? 1,
+  history: history.number,
+  code: manifest.code,
+  codeHash: manifest.codeHash,
+  args: argsIn(manifest.args),
+  callMs: manifest.callMs,
+  memoryMiB: manifest.memoryMiB,
+  createdAt: manifest.createdAt,
+  expiresAt: manifest.expires,
+  access: manifest.access ?? 'anybody',
+  callers: (manifest.callers ?? []).map(({ name }) => name),
+  here,
+  problem,
+  warning,
+});
+
+/** The args are untrusted: invalid ones must not break the list of apps. */
+function argsIn(encoded: Uint8Array | undefined): unknown {
+  try {
+    return encoded && decodeValue(encoded);
+  } catch {
+    return undefined;
+  }
+}
+
+async function encodedCall(value: unknown): Promise<Uint8Array> {
+  try {
+    return await encodeWithFiles(value, callBytesMax);
+  } catch (error) {
+    throw badInput(
+      `The call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+    );
+  }
+}

@@ -1,0 +1,197 @@
+// Validates an app's options, stores its code and files, and builds its manifest. Throws LullError.
+import { appSettings, hostOptions, restartOptions } from '../../api/app-spec.ts';
+import { optionsError } from '../../api/option.ts';
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
+import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { appArgsBytesMax, type AppManifest } from '../../../kernel/protocol/app-schemas.ts';
+import { linkedAppCode } from './serialize-app-code.ts';
+import type {
+  AppSettings,
+  AppSource,
+  HostOptions,
+  RestartOptions,
+  UpgradeOptions,
+} from '../../api/app-types.ts';
+import { checkedExpiry, checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { badInput } from '../errors.ts';
+import { listSharedFiles, isObjectRef } from '../inputs/list-shared-files.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import {
+  fetchObjectBytes,
+  objectIdOf,
+  fetchObjectManifest,
+  putObject,
+} from '../storage/put-get-objects.ts';
+import { checkPrograms } from '../runtimes/program-check.ts';
+import { looseObjects } from '../inputs/pack-shared-files.ts';
+import { adoptObject } from '../storage/adopt-object.ts';
+import { storeSharedFiles } from '../inputs/store-shared-files.ts';
+import { checkValue } from '../submit/validate-spec.ts';
+import {
+  withStoppablePrograms,
+  type ProgramRewriter,
+} from '../runtimes/make-programs-stoppable.ts';
+import type { ObjectRef } from '../../api/types.ts';
+import type { Preflight } from '../functions/preflight.ts';
+import { accessNames } from '../option-names.ts';
+
+const defaults = { replicas: 3, callMs: 10_000 };
+
+export async function createAppManifest(
+  host: KernelHost,
+  preflight: Preflight,
+  code: AppSource,
+  options: HostOptions,
+): Promise<AppManifest> {
+  const settings = checkedAppSettings(options, [...Object.keys(hostOptions), 'onStatus']);
+  const runtime = options.programs === undefined ? 'js' : 'wasi';
+  const name =
+    settings.name ??
+    (
+      (typeof code === 'function' ? code.name : Object.keys(options.programs ?? {})[0]) || 'app'
+    ).slice(0, 200);
+  const createdAt = host.clock.wall();
+  const expires = checkedExpiry(options, createdAt);
+  await host.started;
+  const image = await storeAppVersion(host, preflight, { name, runtime, expires }, code, options);
+  const { network, identity: owner } = host.bus().self;
+  return {
+    v: 2,
+    network,
+    owner,
+    nonce: hexOf(host.random.bytes(16)),
+    createdAt,
+    expires,
+    runtime,
+    ...defaults,
+    ...settings,
+    name,
+    ...image,
+  };
+}
+
+/** Validates the options of `app.restart()`. */
+export function checkedRestartOptions(options: RestartOptions = {}): RestartOptions {
+  checkOptions(options);
+  const error = optionsError(restartOptions, options);
+  if (error !== undefined) throw badInput(error);
+  if (options.fromSnapshot === true && options.history !== undefined)
+    throw badInput('A restart takes "fromSnapshot" or "history", not both.');
+  return options;
+}
+
+/** `others` are the options that the caller takes besides the settings. */
+export function checkedAppSettings(
+  raw: AppSettings = {},
+  others: readonly string[] = [],
+): Partial<Pick<AppManifest, keyof AppSettings>> {
+  checkOptions(raw);
+  // Under any name, this value asks for a restriction.
+  const inviting = Object.keys(raw).filter((name) => Reflect.get(raw, name) === 'invited');
+  noticeUnknown(raw, {
+    known: [...new Set([...Object.keys(appSettings), ...others])],
+    protective: raw.access === undefined ? [...accessNames, ...inviting] : [],
+  });
+  for (const [setting, option] of Object.entries(appSettings)) {
+    const value: unknown = Reflect.get(raw, setting);
+    if (value !== undefined) checkValue(setting, option, value);
+  }
+  const { name = '', replicas, callMs, memoryMiB, args, access } = raw;
+  return {
+    ...(name.trim() !== '' && { name: name.trim().slice(0, 200) }),
+    ...(replicas !== undefined && { replicas }),
+    ...(callMs !== undefined && { callMs }),
+    ...(memoryMiB !== undefined && { memoryMiB }),
+    ...(args !== undefined && { args: encodedArgs(args) }),
+    ...(access !== undefined && { access }),
+  };
+}
+
+function encodedArgs(args: unknown): Uint8Array {
+  try {
+    const encoded = encodeValue(args);
+    if (encoded.length <= appArgsBytesMax) return encoded;
+  } catch (error) {
+    throw badInput(
+      `"args" cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+    );
+  }
+  throw badInput(
+    `"args" must be at most ${appArgsBytesMax / 1024} KiB. Pass larger data as a shared file.`,
+  );
+}
+
+/**
+ * Stores a version's code, programs and files. Programs or files that the options omit are carried
+ * over from `app`.
+ */
+export async function storeAppVersion(
+  host: KernelHost,
+  preflight: Preflight,
+  app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared'>,
+  code: AppSource,
+  { programs, shared, onStatus = () => undefined }: UpgradeOptions,
+): Promise<Pick<AppManifest, 'code' | 'codeHash' | 'shared'>> {
+  const isCompiled = app.runtime === 'wasi';
+  const retained = (app.shared ?? []).filter(
+    ({ role }) => (role === 'data' ? shared : programs) === undefined,
+  );
+  const sharedFiles = listSharedFiles({ programs: programs ?? {}, shared: shared ?? {} });
+  const retainedPrograms = retained
+    .filter(({ role }) => role !== 'data')
+    .map(({ path, object }) => [path, { object } as ObjectRef] as const);
+  if (isCompiled) await checkCommand(code, programs ?? Object.fromEntries(retainedPrograms));
+  else if (programs !== undefined)
+    throw badInput(
+      'A JavaScript app cannot be upgraded to a compiled program. Host the program as a new app.',
+    );
+  const source = await linkedAppCode(preflight, code);
+
+  const { signal } = new AbortController();
+  const read = (ref: ObjectRef) => fetchObjectBytes(host.bus(), objectIdOf(ref));
+  // A job can do without the stoppable form. An app cannot: only that form can wait for the next
+  // call.
+  const rewrite: ProgramRewriter = async (...args) => {
+    const rewritten = await host.rewrite?.(...args);
+    if (rewritten?.ok) return rewritten;
+    throw badInput(
+      `The program ${rewritten?.error ?? 'cannot be prepared here.'} It cannot run as an app.`,
+    );
+  };
+  const prepared = await withStoppablePrograms(
+    sharedFiles,
+    { checkpoints: true },
+    { rewrite, read, onStatus, signal },
+  );
+
+  const sharedObjects = looseObjects(prepared);
+
+  const bus = host.bus();
+  const expiresAt = new Date(app.expires);
+  const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
+  const name = `${app.name.slice(0, 190)}.${extension}`;
+  const storage = { bus, expires: app.expires, signal };
+  const { object } = await (isObjectRef(source)
+    ? adoptObject(storage, source)
+    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }));
+  const { segments } = await fetchObjectManifest(bus, object);
+  const files = await storeSharedFiles(storage, sharedObjects);
+  return { code: object, codeHash: segments[0]!.hash, shared: [...retained, ...files] };
+}
+
+async function checkCommand(
+  code: AppSource,
+  programs: NonNullable<UpgradeOptions['programs']>,
+): Promise<void> {
+  if (typeof code !== 'string')
+    throw badInput(
+      'The code of a compiled app must be a command line, such as "sqlite3 notes.db".',
+    );
+  await checkPrograms({ code, programs });
+  const { takesItem, from, to } = parseCommandLine(code);
+  if (takesItem || from || to)
+    throw badInput(
+      'An app reads calls from stdin and responds on stdout, so its command line cannot use {}, < or >.',
+    );
+}

@@ -1,0 +1,89 @@
+// Checks of arguments that need no schema library, so that /sdk.js can use them and stay small.
+import { jobLifeMsDefault, jobLifeMsMax } from '../../kernel/limits.ts';
+import { badInput } from './errors.ts';
+import type { JobSpec } from '../api/types.ts';
+import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
+
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+
+/** From any realm, because a frame has an AbortSignal of its own. */
+const isSignal = (value: unknown): value is AbortSignal =>
+  isObject(value) &&
+  'aborted' in value &&
+  'addEventListener' in value &&
+  typeof value.addEventListener === 'function';
+
+/** @throws LullError 'bad-input' for any unknown option */
+export function refuseUnknown(options: unknown, known: readonly string[]): void {
+  const [unknown] = isObject(options) ? unknownNamesIn(options, { known }) : [];
+  if (unknown !== undefined) throw badInput(unknown.message);
+}
+
+const warned = new Set<string>();
+
+/**
+ * Warns once of each unknown option, where earlier releases ignored them.
+ * @throws LullError 'bad-input' if ignoring one would expose something
+ */
+export function noticeUnknown(
+  options: unknown,
+  rules: NameRules,
+  warn = (message: string) => console.warn(`Lull: ${message}`),
+): void {
+  for (const { message, exposes } of isObject(options) ? unknownNamesIn(options, rules) : []) {
+    if (exposes) throw badInput(message);
+    if (!warned.has(message)) warn(message);
+    warned.add(message);
+  }
+}
+
+/** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
+export function checkOptions(value: unknown): void {
+  if (value === undefined) return;
+  if (!isObject(value)) throw badInput('Options must be an object.');
+  const { signal, expiresAt } = value as {
+    readonly signal?: unknown;
+    readonly expiresAt?: unknown;
+  };
+  if (signal !== undefined && signal !== null && !isSignal(signal))
+    throw badInput('"signal" must be an AbortSignal.');
+  if (expiresAt !== undefined && Object.prototype.toString.call(expiresAt) !== '[object Date]')
+    throw badInput('"expiresAt" must be a Date.');
+}
+
+/** When the job expires, in ms since 1970. @throws LullError 'bad-input' */
+export function checkedExpiry(spec: Pick<JobSpec, 'expiresAt'>, now: number): number {
+  const expires = spec.expiresAt?.getTime() ?? now + jobLifeMsDefault;
+  if (!(expires > now)) throw badInput('"expiresAt" must be in the future.');
+  if (expires > now + jobLifeMsMax)
+    throw badInput(`"expiresAt" must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
+  return expires;
+}
+
+/** Validates the arguments of `peek` and `inputs`. @throws LullError 'bad-input' */
+export function checkItemRange(from: number, max: number): void {
+  if ([from, max].every((value) => Number.isSafeInteger(value) && value >= 0)) return;
+  throw badInput('"from" and "max" must be non-negative integers.');
+}
+
+/** @throws LullError 'bad-input' unless `indices` is undefined or a list of item indices */
+export function checkIndices(indices: readonly number[] | undefined): void {
+  if (
+    indices === undefined ||
+    (Array.isArray(indices) && indices.every((index) => Number.isSafeInteger(index) && index >= 0))
+  )
+    return;
+  throw badInput('Item indices must be a list of non-negative integers, such as [0, 7].');
+}
+
+/** @throws LullError 'bad-input' unless `ranges` is a list of ranges of a job's items */
+export function checkRanges(ranges: unknown, items: number): void {
+  const isRange = (range: unknown) => {
+    if (!Array.isArray(range) || range.length !== 2 || !range.every(Number.isSafeInteger))
+      return false;
+    const [first, end] = range as [number, number];
+    return first >= 0 && first < end && end <= items;
+  };
+  if (!Array.isArray(ranges) || !ranges.every(isRange))
+    throw badInput(`Ranges must be a list of [first, end] within the job's ${items} items.`);
+}

@@ -1,0 +1,49 @@
+// The errors that the public API throws. The message is for users, the code for programs.
+import { unwrap, type FaultCode, type Outcome } from '../../kernel/lib/outcome.ts';
+import type { ItemFailure } from '../api/types.ts';
+
+export type LullErrorCode = FaultCode | 'bad-input' | 'aborted' | 'job-ended';
+
+export class LullError extends Error {
+  override readonly name = 'LullError';
+  constructor(
+    readonly code: LullErrorCode,
+    message: string,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(message, options);
+  }
+}
+
+export const badInput = (message: string, options?: ErrorOptions): LullError =>
+  new LullError('bad-input', message, options);
+
+/**
+ * A permanently failed item. The message names the item, the stack comes from the donor, and the
+ * cause is the original failure.
+ */
+export class ItemError extends Error {
+  override readonly name = 'ItemError';
+  declare readonly cause: ItemFailure;
+  constructor(
+    readonly index: number,
+    failure: ItemFailure,
+  ) {
+    super(`Item ${index}: ${failure.message}`, { cause: failure });
+    this.stack = failure.stack;
+  }
+}
+
+/**
+ * Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message.
+ */
+export function valueOf<T>(outcome: Outcome<T>, context: string): T {
+  if (outcome.ok) return unwrap(outcome);
+  throw new LullError(outcome.fault.code, `${context}: ${outcome.fault.message}`);
+}
+
+export const abortedError = (): LullError => new LullError('aborted', 'The operation was aborted.');
+
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted) throw abortedError();
+}

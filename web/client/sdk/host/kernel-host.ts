@@ -1,0 +1,28 @@
+// What the SDK needs from its environment, in a page, an embedded frame or Node.
+import type { Cancel, Clock, Random, Signer } from '../../../kernel/platform.ts';
+import type { Rates } from '../../../kernel/protocol/operator/price-schema.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import type { InputCodec } from '../inputs/upload-inputs.ts';
+import type { ProgramRewriter } from '../runtimes/make-programs-stoppable.ts';
+
+/** Gives access to the current kernel, which may be replaced by a restart. */
+export interface KernelHost {
+  readonly started: Promise<void>;
+  /** Resolves if the site is upgraded to a version whose tabs do not meet this one. */
+  readonly outdated?: Promise<void>;
+  bus(): Bus;
+  /** Calls the listener immediately, and again after each restart. */
+  onKernel(listener: (bus: Bus) => void): Cancel;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly codec: InputCodec;
+  /** False if there is no sandbox, as in an embedded page. */
+  readonly runsCode?: boolean;
+  readonly rewrite?: ProgramRewriter;
+  /** Requests a path of the site. Default: the page's `fetch`. */
+  readonly fetch?: (path: string) => Promise<Response>;
+  /** Derives a key pair from a secret of 32 bytes, for app credentials. */
+  readonly signerOf?: (seed: Uint8Array<ArrayBuffer>) => Promise<Signer>;
+  /** The site's prices, known once the kernel has started. */
+  readonly rates?: Rates | null;
+}

@@ -1,0 +1,133 @@
+// Starts and restarts this page's kernel. When this tab becomes the leader tab, the kernel restarts
+// with the profile's store. Starting is fast, and restarts mean that no service has to swap its
+// storage while running.
+//
+// The same path handles a store that opens late, an imported identity, a newly joined network and a
+// page restored by the back button. Requests wait for the new kernel, and unanswered ones are
+// resent.
+import type { Kernel } from '../../../kernel/kernel.ts';
+import { failure, success, type Fault, type Outcome } from '../../../kernel/lib/outcome.ts';
+import type { Cancel, Clock, Random } from '../../../kernel/platform.ts';
+import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts';
+import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { deferred } from '../lib/deferred.ts';
+import { LullError } from '../errors.ts';
+import type { InputCodec } from '../inputs/upload-inputs.ts';
+import { followRemoteGroupJobs } from '../jobs/remote-group-jobs.ts';
+import { restartableBus } from './restartable-bus.ts';
+import { wakingBus } from './waking-bus.ts';
+import type { KernelHost } from './kernel-host.ts';
+
+/** How long to wait for a group before the page counts as alone. It still joins one later. */
+const joinMsMax = 4_000;
+/** Throttles `stayOnline`, which a script may cause in a tight loop. */
+const attendEveryMs = 1_000;
+
+export class PageKernel implements KernelHost {
+  readonly #started = deferred<void>();
+  readonly #listeners = new Set<(bus: Bus) => void>();
+  #kernel: Pick<Kernel, 'bus' | 'stop'> | undefined;
+  /** The running kernel, or the next one: during a restart, callers wait instead of failing. */
+  #running = deferred<Outcome<Bus>>();
+  readonly #bus = restartableBus({
+    last: () => this.#kernel!.bus,
+    running: () => this.#running.promise,
+    onKernel: (listener) => this.onKernel(listener),
+  });
+  #attendedAt = -Infinity;
+  /** Serialises starts and stops. */
+  #queue: Promise<unknown> = Promise.resolve();
+  readonly started = this.#started.promise;
+  readonly #outdated = deferred<void>();
+  readonly outdated = this.#outdated.promise;
+  readonly markOutdated = (): void => this.#outdated.resolve();
+
+  constructor(
+    readonly clock: Clock,
+    readonly random: Random,
+    readonly codec: InputCodec,
+    /** Called with a user-facing message when a kernel fails to start. */
+    private readonly onError: (message: string) => void,
+  ) {
+    this.started.catch(() => undefined);
+  }
+
+  bus(): Bus {
+    if (this.#kernel === undefined)
+      throw new LullError('overloaded', 'The kernel is still starting: await lull.ready first.');
+    return this.#bus;
+  }
+
+  onKernel(listener: (bus: Bus) => void): Cancel {
+    this.#listeners.add(listener);
+    if (this.#kernel !== undefined) listener(this.#kernel.bus);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /**
+   * Stops the current kernel, if any, and starts the next.
+   * @returns true once it is running and all listeners have been notified
+   */
+  run(start: () => Promise<Outcome<Kernel>>): Promise<boolean> {
+    const started = this.#queue.then(async () => {
+      this.#running = deferred<Outcome<Bus>>();
+      await this.#kernel?.stop();
+      let outcome = await attempt(start);
+      // On a very busy machine a service may miss its start deadline, and meet it on a retry.
+      for (let tries = 1; tries < 4 && !outcome.ok && outcome.fault.code === 'too-late'; tries++)
+        outcome = await attempt(start);
+      if (!outcome.ok) {
+        this.#running.resolve(outcome);
+        this.failed(outcome.fault);
+        return false;
+      }
+      const kernel = outcome.value;
+      const bus = wakingBus(kernel.bus, this.clock);
+      this.#kernel = { bus, stop: () => kernel.stop() };
+      this.clock.after(joinMsMax, () => this.#started.resolve());
+      bus.watch(membershipContract, 'view', (view) => {
+        if (view.signaling !== 'down') this.#started.resolve();
+      });
+      // Background work must not keep the tab online.
+      followRemoteGroupJobs(kernel.bus, this.clock);
+      for (const listener of this.#listeners) listener(bus);
+      this.#running.resolve(success(bus));
+      return true;
+    });
+    this.#queue = started;
+    return started;
+  }
+
+  /** Counts as input: the tab rejoins if it is dormant, and stays online for a while. */
+  stayOnline(): void {
+    if (this.#kernel === undefined || this.clock.now() - this.#attendedAt < attendEveryMs) return;
+    this.#attendedAt = this.clock.now();
+    const { bus } = this.#kernel;
+    bus.tell(dormancyContract, 'lease', 'update', { kind: 'attention' }, bus.self.peer);
+  }
+
+  /** Reports that no kernel can be started, and rejects `lull.ready`. */
+  failed({ code, message }: Fault): void {
+    this.onError(message);
+    this.#started.reject(new LullError(code, message));
+  }
+
+  /** Stops the kernel, which leaves the group gracefully. */
+  async stop(): Promise<void> {
+    await this.#queue;
+    await this.#kernel?.stop();
+  }
+}
+
+/**
+ * Turns an adapter's exception into a fault, so that it is reported and does not block the next
+ * start.
+ */
+const attempt = (start: () => Promise<Outcome<Kernel>>): Promise<Outcome<Kernel>> =>
+  start().catch((error: unknown) =>
+    failure(
+      'internal',
+      `Lull could not start: ${error instanceof Error ? error.message : String(error)}`,
+    ),
+  );

@@ -1,0 +1,88 @@
+// Hides dormancy from the API and the pages. A request brings this tab online and keeps it there,
+// and wakes the other tabs that it depends on.
+import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
+import type { Clock } from '../../../kernel/platform.ts';
+import { dormancyClient } from '../../../kernel/clients/dormancy.ts';
+import { leaseMs, workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
+import {
+  membershipContract,
+  storesForOthers,
+} from '../../../kernel/protocol/contracts/membership.ts';
+import { Timer } from '../../../kernel/runtime/timer.ts';
+import type { Bus } from '../../../kernel/service.ts';
+
+const renewEveryMs = leaseMs.request / 3;
+const wakeOptions = { timeoutMs: 15_000 };
+const retryMs = 500;
+const retriesMax = 30;
+const recentJobsMax = 8;
+
+const uploads = new Set(['blocks objects insert', 'blocks puts create']);
+const reads = new Set([
+  'blocks objects get',
+  'blocks segments get',
+  'ledger finds lookup',
+  'ledger decisions query',
+]);
+
+export function wakingBus(bus: Bus, clock: Clock): Bus {
+  let pending = 0;
+  let renewedAt = -Infinity;
+  let online: Promise<unknown> | undefined;
+  let hasStores = false;
+  /** Results are not announced, so their holders are woken by the keys of their jobs. */
+  const recentJobs = new Set<string>();
+  bus.watch(membershipContract, 'view', ({ members }) => {
+    hasStores = members.slice(1).some(storesForOthers);
+  });
+
+  const renewal = new Timer(clock, () => pending > 0 && renew());
+  function renew(): void {
+    renewedAt = clock.now();
+    renewal.restart(renewEveryMs);
+    online = dormancyClient.renewLease(bus, { kind: 'request' }, wakeOptions);
+  }
+
+  const ask: Bus['ask'] = async (contract, resource, verb, request, options) => {
+    const operation = `${contract.name} ${resource} ${verb}`;
+    if (operation === 'apps apps create' || (uploads.has(operation) && !hasStores))
+      await wakeTabs(bus, [workKey]);
+    // A release that no store has heard of would end with this peer.
+    if (operation === 'blocks releases update' && !hasStores) {
+      const { job, subject } = request as Partial<Record<'job' | 'subject', string>>;
+      await wakeTabs(bus, [job === undefined ? `object ${subject}` : `job ${job}`]);
+    }
+    if (!reads.has(operation)) return bus.ask(contract, resource, verb, request, options);
+
+    const { job, id, object = id } = request as Partial<Record<'job' | 'id' | 'object', string>>;
+    if (job !== undefined) evictOldest(recentJobs.add(`job ${job}`), recentJobsMax);
+    for (let retries = 0; ; retries++) {
+      const reply = await bus.ask(contract, resource, verb, request, options);
+      if (reply.ok || !['not-found', 'unreachable'].includes(reply.fault.code)) return reply;
+      const keys = job === undefined ? [`object ${object}`, ...recentJobs] : [`job ${job}`];
+      if (retries === retriesMax || !(await wakeTabs(bus, keys))) return reply;
+      await new Promise<void>((resolve) => void clock.after(retryMs, resolve));
+    }
+  };
+
+  return {
+    self: bus.self,
+    tell: (...args) => bus.tell(...args),
+    watch: (...args) => bus.watch(...args),
+    ask: async (...args) => {
+      // A page repeats this for as long as it shows finished jobs.
+      if (args[0].name === 'ledger' && args[1] === 'archive') return bus.ask(...args);
+      if (clock.now() - renewedAt >= renewEveryMs) renew();
+      pending++;
+      // A donor's "stop" or new limit must not wait for the network.
+      if (args[0].name !== 'resources') await online;
+      return ask(...args).finally(() => pending--);
+    },
+  };
+}
+
+/** Wakes the dormant tabs that announce one of these tracker keys. Returns whether any are waking. */
+export async function wakeTabs(bus: Bus, keys: string[]): Promise<boolean> {
+  const reply = await dormancyClient.wakeTabs(bus, { keys }, wakeOptions);
+  return reply.ok && reply.value.body.isWaking;
+}

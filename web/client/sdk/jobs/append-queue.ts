@@ -1,0 +1,275 @@
+// Appends input to an open job. Lists passed in the same tick, or while another append is in
+// flight, are batched, because a job accepts a limited number of appends. If two tabs of one
+// identity append concurrently, only one append counts (services/ledger/fold/append-chain.ts); the
+// other tab detects this and appends its input again.
+import type { EventId, JobId } from '../../../kernel/lib/ids.ts';
+import type { FaultCode } from '../../../kernel/lib/outcome.ts';
+import { appendsPerJobMax } from '../../../kernel/limits.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { LullError, valueOf } from '../errors.ts';
+import type { UploadedInput } from '../inputs/upload-inputs.ts';
+import type { Inputs } from '../../api/types.ts';
+import { bisectOnError } from '../lib/bisect-on-error.ts';
+
+/**
+ * How many races against other tabs this one may lose before it gives up. Each retry follows the
+ * append that won.
+ */
+const triesMax = 32;
+/** The limit on items in a batch that combines several lists. */
+const batchItemsMax = 65_536;
+
+type Setting = Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>;
+
+interface OwnAppend {
+  readonly input: JobInput;
+  /** Null until the first append event is written. */
+  event: EventId | null;
+  /** The index of its first item. */
+  first: number;
+}
+
+interface AppendRequest {
+  readonly inputs: Inputs;
+  done(first: number): void;
+  failed(error: unknown): void;
+}
+
+interface AppendBatch {
+  readonly requests: AppendRequest[];
+  items: number;
+}
+
+export class AppendQueue {
+  /** This tab's appends, in order. They are tracked for the life of the page. */
+  readonly #own: OwnAppend[] = [];
+  /** Serialises operations in call order. */
+  #lastOperation: Promise<unknown> = Promise.resolve();
+  #wantsClosed = false;
+  #checking = false;
+  #needsCheck = false;
+
+  /** The batch that has not started yet, and still accepts lists. */
+  #openBatch: AppendBatch | undefined;
+
+  constructor(
+    private readonly bus: () => Bus,
+    private readonly job: () => JobId,
+    /** Uploads the input if it needs storing. @throws LullError */
+    private readonly upload: (inputs: Inputs) => Promise<UploadedInput>,
+    /**
+     * Called when an acknowledged append of this tab was displaced and the job has closed since.
+     */
+    private readonly onTooLate: () => void,
+    /** Called when no other store has acknowledged the appended input. */
+    private readonly onUnreplicated: () => void,
+  ) {}
+
+  /** One past the last item that this tab has appended. */
+  get end(): number {
+    const last = this.#own.findLast(({ event }) => event !== null);
+    return last === undefined ? 0 : last.first + last.input.items;
+  }
+
+  /**
+   * Resolves with the index of the first item once the append is acknowledged and counts.
+   * @throws LullError 'job-ended' if the job is closed
+   */
+  append(inputs: Inputs): Promise<number> {
+    return new Promise((done, failed) => {
+      const request: AppendRequest = { inputs, done, failed };
+      const items = listOf(inputs)?.length ?? 0;
+      if (
+        items > 0 &&
+        this.#openBatch !== undefined &&
+        this.#openBatch.items + items <= batchItemsMax
+      ) {
+        this.#openBatch.requests.push(request);
+        this.#openBatch.items += items;
+        return;
+      }
+      const batch: AppendBatch = { requests: [request], items };
+      this.#openBatch = items > 0 ? batch : undefined;
+      void this.#serialise(async () => {
+        if (this.#openBatch === batch) this.#openBatch = undefined;
+        await bisectOnError(
+          batch.requests,
+          (some) => this.#append(some),
+          ({ failed }, error) => failed(error),
+        );
+      });
+    });
+  }
+
+  async #append(requests: readonly AppendRequest[]): Promise<void> {
+    const inputs =
+      requests.length === 1
+        ? requests[0]!.inputs
+        : { items: requests.flatMap((each) => listOf(each.inputs)!) };
+    let first = await this.#commit(await this.upload(inputs));
+    for (const { inputs: own, done } of requests) {
+      done(first);
+      first += listOf(own)?.length ?? 0;
+    }
+  }
+
+  async #commit({ input, copies }: UploadedInput): Promise<number> {
+    const one: OwnAppend = { input, event: null, first: 0 };
+    this.#own.push(one);
+    try {
+      await this.#writePending();
+    } catch (error) {
+      // The caller may retry after this error, so the failed attempt must never be appended later.
+      if (this.#own.includes(one)) this.#own.splice(this.#own.indexOf(one), 1);
+      throw error;
+    }
+    if (copies === 0) this.onUnreplicated();
+    await this.#queueParts();
+    return one.first;
+  }
+
+  /** Resolves once the job is closed, even if it was closed before. */
+  async close(): Promise<void> {
+    this.#wantsClosed = true;
+    // Later appends must not join a batch that precedes the close.
+    this.#openBatch = undefined;
+    await this.#serialise(() => this.#close());
+  }
+
+  /** Call when the job's batches have changed. Appends this tab's displaced input again. */
+  async check(open: boolean): Promise<void> {
+    if (this.#own.length === 0 && !(this.#wantsClosed && open)) return;
+    this.#needsCheck = true;
+    if (this.#checking) return;
+    this.#checking = true;
+    try {
+      while (this.#needsCheck) {
+        this.#needsCheck = false;
+        await this.#serialise(() => this.#repair());
+      }
+    } catch {
+      // The next change triggers a retry.
+    } finally {
+      this.#checking = false;
+    }
+  }
+
+  #serialise<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#lastOperation.then(work);
+    this.#lastOperation = done.catch(() => undefined);
+    return done;
+  }
+
+  async #repair(): Promise<void> {
+    if (await this.#writePending()) await this.#queueParts();
+    if (this.#wantsClosed) await this.#close();
+  }
+
+  /**
+   * Writes all unwritten or displaced appends, in their original order. Returns whether there were
+   * any.
+   */
+  async #writePending(): Promise<boolean> {
+    let hasWritten = false;
+    for (let lostRaces = 0; lostRaces < triesMax;) {
+      // Read the tail first, so that the append is refused if the tail changes in between.
+      const { open, tail, items } = await this.#detail();
+      const next = (await this.#pendingAppends())[0];
+      if (next === undefined) return hasWritten;
+      if (!open) {
+        await this.#dropPending();
+        throw new LullError('job-ended', 'The job is closed.');
+      }
+      const written = await this.#writeSetting({
+        append: { after: tail, first: items, input: next.input },
+      });
+      if (!written.ok) {
+        lostRaces++;
+        if (await this.#lostRace(written.fault.code, tail)) continue;
+        valueOf(written, 'The input could not be appended');
+        continue;
+      }
+      if (next.event !== null) lostRaces++;
+      next.event = written.value.body.event;
+      next.first = items;
+      hasWritten = true;
+    }
+    throw new LullError(
+      'conflict',
+      'The input could not be appended, because other tabs keep appending to the job. Try again.',
+    );
+  }
+
+  /** This tab's appends that are unwritten or displaced, in order. */
+  async #pendingAppends(): Promise<OwnAppend[]> {
+    const own = this.#own.slice(-appendsPerJobMax);
+    const events = own.flatMap(({ event }) => (event === null ? [] : [event]));
+    // Each append follows the earlier ones, so if the last one counts, all do.
+    const lost = events.length > 0 && (await this.#countingOf(events.slice(-1))).size === 0;
+    const counting = lost ? await this.#countingOf(events) : new Set(events);
+    return own.filter(({ event }) => event === null || !counting.has(event));
+  }
+
+  async #countingOf(batches: EventId[]): Promise<ReadonlySet<EventId>> {
+    const reply = await ledgerClient.listEffectiveAppends(this.bus(), {
+      job: this.job(),
+      batches,
+    });
+    return new Set(valueOf(reply, 'The ledger did not respond').body.counting);
+  }
+
+  /** Drops the pending appends of a closed job. */
+  async #dropPending(): Promise<void> {
+    const lost = await this.#pendingAppends();
+    for (const one of lost) this.#own.splice(this.#own.indexOf(one), 1);
+    if (lost.some(({ event }) => event !== null)) this.onTooLate();
+  }
+
+  async #close(): Promise<void> {
+    for (let tries = 1; ; tries++) {
+      const { open, tail } = await this.#detail();
+      if (!open) return;
+      const written = await this.#writeSetting({ close: { after: tail } });
+      if (!written.ok && !(await this.#lostRace(written.fault.code, tail)))
+        valueOf(written, 'The job could not be closed');
+      if (tries >= triesMax)
+        throw new LullError(
+          'conflict',
+          'The job could not be closed, because other tabs keep appending to it. Try again.',
+        );
+    }
+  }
+
+  /** Whether the event was refused because another tab appended or closed first. */
+  async #lostRace(code: FaultCode, tail: EventId | null): Promise<boolean> {
+    if (code !== 'refused') return false;
+    const now = await this.#detail();
+    return now.tail !== tail || !now.open;
+  }
+
+  /** Queues the first parts immediately, so that donors need not wait for the steward to do it. */
+  async #queueParts(): Promise<void> {
+    await schedulerClient.queueFirstParts(this.bus(), { job: this.job() }, { timeoutMs: 30_000 });
+  }
+
+  async #detail() {
+    return valueOf(
+      await ledgerClient.getFold(this.bus(), { job: this.job() }),
+      'The ledger did not respond',
+    ).body;
+  }
+
+  #writeSetting(change: Setting) {
+    const body: EventBody = { kind: 'setting', version: 1, ...change };
+    return ledgerClient.createEvent(this.bus(), { job: this.job(), body });
+  }
+}
+
+export const listOf = (inputs: Inputs): readonly unknown[] | undefined =>
+  typeof inputs === 'object' && inputs !== null && 'items' in inputs && Array.isArray(inputs.items)
+    ? inputs.items
+    : undefined;

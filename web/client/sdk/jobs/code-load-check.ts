@@ -1,0 +1,69 @@
+// Confirms a donor's report that an own job's code cannot be loaded, by loading it in this tab. One
+// donor's report does not fail a job, and a lone donor would never get a second. A page that cannot
+// run code accepts the report after `itemAttemptsMax` attempts.
+import { itemAttemptsMax } from '../../../kernel/limits.ts';
+import { executorClient } from '../../../kernel/clients/executor.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { fetchObjectBytes } from '../storage/put-get-objects.ts';
+import { ownProgram } from '../inputs/store-shared-files.ts';
+
+/**
+ * How long the trial may run the code. Only loading is of interest, and that has a time limit of
+ * its own in the sandbox.
+ */
+const confirmMs = 100;
+/** The prefix of a trial's message if the code could not be loaded (executor/trial-run.ts). */
+const cannotLoad = 'The code cannot be loaded. ';
+
+export class CodeLoadCheck {
+  /** Stays true after a conclusive check, because a second attempt would have the same outcome. */
+  #confirming = false;
+
+  async confirm(bus: Bus, summary: JobSummary, runsCode: boolean): Promise<void> {
+    if (
+      this.#confirming ||
+      summary.state !== 'queued' ||
+      summary.manifest.submitter !== bus.self.identity
+    )
+      return;
+    const detail = await ledgerClient.getFold(bus, { job: summary.id });
+    if (!detail.ok || detail.value.body.unloadable === 0 || this.#confirming) return;
+    if (!runsCode && detail.value.body.unloadable < itemAttemptsMax) return;
+    this.#confirming = true;
+    // If the check or the report fails, for example because other trials are running, a later call
+    // retries.
+    this.#confirming = await (
+      runsCode ? loadOrReport(bus, summary) : report(bus, summary, detail.value.body.loadError)
+    ).catch(() => false);
+  }
+}
+
+async function report(bus: Bus, { id }: JobSummary, message: string): Promise<boolean> {
+  return (
+    await ledgerClient.createEvent(bus, {
+      job: id,
+      body: { kind: 'unloadable', message },
+    })
+  ).ok;
+}
+
+/** True if the code loads here, or this tab has reported that it does not. */
+async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
+  const { id, manifest } = summary;
+  const code = new TextDecoder().decode(await fetchObjectBytes(bus, manifest.code));
+  const request = {
+    ...ownProgram(manifest, code),
+    semantics: semanticsOf(id, manifest),
+    values: [],
+    itemMs: confirmMs,
+  };
+  const tried = await executorClient.evaluate(bus, request, {
+    timeoutMs: 60_000,
+  });
+  if (!tried.ok) return false;
+  const { message } = tried.value.body;
+  return !message.startsWith(cannotLoad) || report(bus, summary, message.slice(cannotLoad.length));
+}

@@ -1,0 +1,91 @@
+// Finds a job by its id, in any group, and loads its manifest and events into this tab's ledger.
+import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
+import type { Clock } from '../../../kernel/platform.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { catchUpJob } from './catch-up.ts';
+import { LullError, valueOf } from '../errors.ts';
+import { deletedReason, goneReason } from '../release/removal.ts';
+
+const findTimeoutMs = 60_000;
+const retryMs = 300;
+/** A link may be opened before its job has been announced. */
+const announceMs = 1_000;
+
+export interface FindJobDeps {
+  bus(): Bus;
+  readonly clock: Clock;
+  /** The other members that are alive. */
+  others(): PeerId[];
+  /** Whether the page has just loaded, and may still meet members that know the job. */
+  isNew(): boolean;
+}
+
+/** @throws LullError 'not-found' */
+export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary> {
+  const lookUp = async () =>
+    valueOf(await ledgerClient.listJobs(host.bus(), { job }), 'The ledger did not respond').body
+      .jobs[0];
+  const findInRemoteGroups = async () =>
+    (await ledgerClient.findJob(host.bus(), { job }, { timeoutMs: findTimeoutMs })).ok;
+  const until = host.clock.now() + announceMs;
+  let source: PeerId | undefined;
+  let summary = await lookUp();
+  if (summary?.state === 'done' && !summary.away && !host.isNew()) return summary;
+  let isFollowed = false;
+  while (summary === undefined) {
+    const remote = findInRemoteGroups().then((found) =>
+      found ? void (isFollowed = true) : Promise.reject(new Error('not found')),
+    );
+    source = await Promise.any([
+      remote,
+      ...host.others().map((peer) => fetchFrom(host.bus(), job, peer)),
+    ]).catch(() => undefined);
+    summary = await lookUp();
+    if (summary !== undefined) break;
+    if (!host.isNew() && host.clock.now() >= until)
+      throw new LullError(
+        'not-found',
+        absenceReason(await releasesOf(host.bus(), job), host.clock.wall()),
+      );
+    await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
+  }
+  // The ledger applies what this finds.
+  const releases = releasesOf(host.bus(), job);
+  if (summary.away && !isFollowed) await findInRemoteGroups();
+  // The first peer may have just left, so fall back to the others.
+  for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
+    if ((await catchUpJob(host.bus(), job, peer)) !== 'no answer') break;
+  const { submitter, nonce } = summary.manifest;
+  const release = (await releases).find(
+    ({ owner, subject }) => owner === submitter && subject === nonce,
+  );
+  if (release?.state === 'deleted') throw new LullError('not-found', deletedReason);
+  return { ...(release && { release }), ...((await lookUp()) ?? summary) };
+}
+
+async function releasesOf(bus: Bus, job: JobId): Promise<Release[]> {
+  const reply = await blocksClient.findReleases(bus, { id: job });
+  return reply.ok ? reply.value.body.releases : [];
+}
+
+/** Without the manifest, a release's owner cannot be checked. So it only selects the message. */
+function absenceReason(releases: readonly Release[], wallMs: number): string {
+  const reasons = releases.map((release) => goneReason(release, wallMs));
+  return reasons.find((reason) => reason !== '') ?? 'Job not found: no online peer has it.';
+}
+
+/** Resolves with `peer` if it had the job's manifest. */
+async function fetchFrom(bus: Bus, job: JobId, peer: PeerId): Promise<PeerId> {
+  const signed = valueOf(
+    await ledgerClient.fetchJob(bus, { job }, { peer }),
+    'The member does not have the job',
+  ).body;
+  const inserted = valueOf(await ledgerClient.storeJob(bus, signed), 'The job was refused').body;
+  if (inserted.job !== job)
+    throw new LullError('not-found', 'A peer answered the lookup with a different job. Try again.');
+  return peer;
+}

@@ -1,0 +1,28 @@
+// What a job's handle needs from its page.
+import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import type { UploadedInput } from '../inputs/upload-inputs.ts';
+import type { Inputs, Job } from '../../api/types.ts';
+import type { TrackTransfer } from '../storage/transfers.ts';
+
+export interface JobHost {
+  bus(): Bus;
+  now(): number;
+  wall(): number;
+  /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
+  nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
+  /** Called whenever the job's snapshot may have changed. */
+  changed(job: Job): void;
+  identityOf(peer: string): IdentityId | '';
+  /** Uploads the input if it needs storing, to be retained as long as the job. @throws LullError */
+  upload(
+    inputs: Inputs,
+    manifest: JobSummary['manifest'],
+    track: TrackTransfer,
+    items?: Range,
+  ): Promise<UploadedInput>;
+  /** False if this page has no sandbox. */
+  readonly runsCode: boolean;
+}

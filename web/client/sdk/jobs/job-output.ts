@@ -1,0 +1,125 @@
+// Reads a job's results for its handle, and reports what keeps its readers waiting.
+import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { countItems } from '../../../kernel/lib/collections/range-list.ts';
+import { decodeForPython } from '../../../data/values/decode-value.ts';
+import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
+import { isEvictable } from '../../../kernel/protocol/objects/release.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { throwIfFailedEmpty } from '../results/collect.ts';
+import { recomputeInvalid } from '../results/invalid-results.ts';
+import { LostResults } from '../results/lost-result-detector.ts';
+import { ResultReader } from '../results/result-reader.ts';
+import { ResultStreams } from '../results/result-streams.ts';
+import { checkItemRange, noticeUnknown } from '../argument-checks.ts';
+import type { Job, Result, StreamOptions } from '../../api/types.ts';
+import type { AutoRelease } from '../release/auto-release.ts';
+import { throwIfRemoved } from '../release/removal.ts';
+import { StorageDeadline } from '../status/storage-deadline.ts';
+import { ResultDownload } from '../results/result-download.ts';
+import type { JobHost } from './job-host.ts';
+import type { JobLifecycle } from './job-lifecycle.ts';
+import { optionNames } from '../option-names.ts';
+
+const refetchAfterMs = 1_000;
+
+export class JobOutput {
+  readonly streams = new ResultStreams({
+    snapshot: async () => {
+      const { items, committed, failed } = await this.job.loaded();
+      return {
+        items,
+        decided: committed + failed,
+        open: this.job.open,
+        isStopped: wasStopped(this.job),
+      };
+    },
+    reader: () => this.reader,
+    nextChange: (sooner) => {
+      this.#storageDeadline.check(this.job.summary!, this.host.now());
+      return this.host.nextChange(refetchAfterMs, sooner);
+    },
+    ended: () => this.job.waitUntil(() => hasEnded(this.job)),
+  });
+  readonly #lost = new LostResults(
+    () => this.host.bus(),
+    () => this.host.now(),
+  );
+  readonly #storageDeadline = new StorageDeadline();
+  #reader: ResultReader | undefined;
+  #download: ResultDownload | undefined;
+
+  constructor(
+    private readonly host: JobHost,
+    private readonly job: JobLifecycle,
+    private readonly autoRelease: AutoRelease,
+  ) {}
+
+  /** Only once the job is loaded. */
+  get reader(): ResultReader {
+    const { host, job } = this;
+    return (this.#reader ??= new ResultReader(
+      () => host.bus(),
+      job.summary!.id,
+      job.summary!.manifest,
+      () => hasEnded(job.summary!),
+      (unreadable) => this.#afterRead(unreadable),
+      (invalid) => recomputeInvalid(host.bus(), job.summary!, invalid),
+      (fetch) => this.#currentDownload().track(fetch),
+    ));
+  }
+
+  async *stream(
+    handle: Job,
+    { order, encoded, ...others }: StreamOptions = {},
+  ): AsyncGenerator<Result, void> {
+    noticeUnknown(others, optionNames.stream);
+    if (!this.streams.isActive) this.#download = undefined;
+    const decode = encoded ? decodeForPython : undefined;
+    const results =
+      order === 'completed'
+        ? this.streams.inCompletionOrder(this.autoRelease.received, decode)
+        : this.streams.inOrder(decode);
+    try {
+      yield* throwIfFailedEmpty(handle, results);
+    } catch (error) {
+      await this.job.checkRemoved();
+      this.job.throwIfRemoved();
+      throw error;
+    }
+  }
+
+  async peek(from: number, max: number): Promise<Result[]> {
+    checkItemRange(from, max);
+    const summary = await this.job.loaded();
+    const range: Range = [from, Math.min(summary.items, from + max)];
+    const { results, missing } = await this.reader.read(...range);
+    if (missing !== null && results.length === 0)
+      await throwIfRemoved(this.host.bus(), summary, [range], this.host.wall());
+    return results;
+  }
+
+  /** A stream is one download of all results. Other reads count only what they have asked for. */
+  #currentDownload(): ResultDownload {
+    if (this.#download && (this.streams.isActive || !this.#download.transfers.isIdle))
+      return this.#download;
+    const skipped = countItems(this.autoRelease.received);
+    return (this.#download = new ResultDownload(
+      this.host,
+      () => (this.streams.isActive ? this.job.summary!.committed - skipped : 0),
+      (download) => this.job.report('download', download),
+    ));
+  }
+
+  async #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
+    const missing = unreadable.map(({ range }) => range);
+    // A lease may have lapsed while this machine slept, but its caller still wants the results.
+    const wallMs = this.autoRelease.isLeased ? 0 : this.host.wall();
+    await throwIfRemoved(this.host.bus(), this.job.summary!, missing, wallMs, () =>
+      this.#lost.areGone(unreadable),
+    );
+    // The holders of an evictable job may be online, and have dropped it.
+    const mayBeEvicted = isEvictable(this.job.summary!.release, wallMs);
+    this.job.report('areResultsOffline', unreadable.length > 0 && !mayBeEvicted);
+    return this.#lost.recompute(this.job.summary!, unreadable);
+  }
+}

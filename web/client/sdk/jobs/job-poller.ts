@@ -1,0 +1,110 @@
+// Polls for what the kernel does not publish about a job: its claims, its copies, and whether its
+// code loads.
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { countItems, union } from '../../../kernel/lib/collections/range-list.ts';
+import { slowTransferMsMax } from '../../../kernel/limits.ts';
+import { durabilityClient } from '../../../kernel/clients/durability.ts';
+import { queueClient } from '../../../kernel/clients/queue.ts';
+import { CodeLoadCheck } from './code-load-check.ts';
+import { leasedRanges } from '../status/overview.ts';
+import type { JobHost } from './job-host.ts';
+import type { JobLifecycle } from './job-lifecycle.ts';
+
+const unwatchedCountMs = 3_000;
+
+export class JobPoller {
+  #claimed = 0;
+  #countAt = 0;
+  /** Whether `claimed` has been read since the queue was last polled. */
+  #wasRead = false;
+  #closable = false;
+  #isCheckingClosable = false;
+  /** Whether the members have changed since the last replication check. */
+  #closableIsStale = true;
+  readonly #loadCheck = new CodeLoadCheck();
+
+  constructor(
+    private readonly host: JobHost,
+    private readonly job: JobLifecycle,
+    private readonly hasSubscribers: () => boolean,
+  ) {}
+
+  get claimed(): number {
+    this.#wasRead = true;
+    return this.#claimed;
+  }
+
+  get closable(): boolean {
+    return this.#closable;
+  }
+
+  /**
+   * Counts the items in claimed parts and open leases, less often while the progress is not being
+   * read. Called periodically.
+   */
+  async refreshClaimed(): Promise<void> {
+    const { summary } = this.job;
+    if (
+      summary === undefined ||
+      !(this.#wasRead || this.hasSubscribers() || this.host.now() >= this.#countAt) ||
+      hasEnded(this.job)
+    )
+      return;
+    this.#countAt = this.host.now() + unwatchedCountMs;
+    this.#wasRead = false;
+    const outcome = await queueClient.listRecords(this.host.bus(), { job: summary.id });
+    if (!outcome.ok) return;
+    const parts = outcome.value.body.records
+      .filter(({ state }) => state === 'claimed')
+      .map(({ range }) => range);
+    const claimed = countItems(
+      union([...parts, ...(await leasedRanges(this.host.bus(), summary))]),
+    );
+    if (claimed === this.#claimed) return;
+    this.#claimed = claimed;
+    this.job.notify();
+  }
+
+  async confirmUnloadable(): Promise<void> {
+    if (this.job.summary !== undefined)
+      await this.#loadCheck.confirm(this.host.bus(), this.job.summary, this.host.runsCode);
+  }
+
+  /** The job's holders may have left, so `closable` is checked again. */
+  membersChanged(): void {
+    this.#closableIsStale = true;
+    void this.checkClosable();
+  }
+
+  /**
+   * The tab may be closed as long as other stores have the job's ledger, code and input. Returns
+   * whether missing copies are worth waiting for.
+   */
+  async checkClosable(isSubmitting = false): Promise<boolean> {
+    const summary = this.job.summary;
+    if (
+      this.#isCheckingClosable ||
+      (this.#closable && !this.#closableIsStale) ||
+      summary === undefined ||
+      (!isSubmitting && (this.job.phase !== 'submitted' || hasEnded(this.job)))
+    )
+      return true;
+    const bus = this.host.bus();
+    const { id, manifest } = summary;
+    const options = { timeoutMs: slowTransferMsMax };
+    this.#isCheckingClosable = true;
+    this.#closableIsStale = false;
+    const status = await (manifest.submitter === bus.self.identity
+      ? durabilityClient.ensureCopies(bus, { kind: 'job', id }, options)
+      : durabilityClient.getJobStatus(bus, { job: id }, options));
+    this.#isCheckingClosable = false;
+    this.#setClosable(status.ok && status.value.body.level !== 'local');
+    return !status.ok || status.value.body.isPending === true;
+  }
+
+  #setClosable(closable: boolean): void {
+    if (this.#closable === closable) return;
+    this.#closable = closable;
+    this.job.notify();
+  }
+}

@@ -1,0 +1,214 @@
+// Assembles the public API, `globalThis.lull`. It survives kernel restarts, such as when this tab
+// becomes the leader tab.
+import { isHex64, jobId } from '../../kernel/lib/ids.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { membershipClient } from '../../kernel/clients/membership.ts';
+import { resourcesClient } from '../../kernel/clients/resources.ts';
+import { limitsSchema } from '../../kernel/protocol/contracts/resources.ts';
+import { makeUri } from '../../kernel/protocol/transport/uri.ts';
+import { slowTransferMsMax } from '../../kernel/limits.ts';
+import { durabilityClient } from '../../kernel/clients/durability.ts';
+import { createApps } from './apps/apps-api.ts';
+import { loadHistory } from '../../kernel/load-history.ts';
+import { badInput, valueOf } from './errors.ts';
+import { findJob } from './jobs/find-job.ts';
+import { groupInfos } from './host/group-info.ts';
+import type { KernelHost } from './host/kernel-host.ts';
+import { KernelMonitor } from './host/kernel-monitor.ts';
+import { wakeTabs } from './host/waking-bus.ts';
+import { JobRegistry } from './jobs/job-registry.ts';
+import { jobStarters, submitSpec } from './submit/spec-from-arguments.ts';
+import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
+import { discardCancelledJobs } from './release/discard-cancelled.ts';
+import { deleteFile, explainMissingFile } from './storage/delete-file.ts';
+import { storageUseOf } from './storage/inventory.ts';
+import { getObject, objectIdOf } from './storage/put-get-objects.ts';
+import { uploadFile } from './storage/upload-file.ts';
+import { checkSpec } from './submit/validate-spec.ts';
+import { JobSubmitter } from './submit/job-submitter.ts';
+import { callSemaphore } from './lib/call-semaphore.ts';
+import type { Job, Lull } from '../api/types.ts';
+import { wrap } from './submit/wrap.ts';
+import type { Analyzer } from './functions/analysis-types.ts';
+import { Preflight } from './functions/preflight.ts';
+import { refuseUnknown, noticeUnknown } from './argument-checks.ts';
+import { optionNames } from './option-names.ts';
+import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
+
+const searchTimeoutMs = 30_000;
+/** A setting is written to disk before the reply, which takes a while on a busy machine. */
+const settingOptions = { timeoutMs: 60_000 };
+const ledgerLoadMsMax = 300_000;
+const ledgerLoadPollMs = 200;
+/** How long a call waits to meet the members of a group that this tab has just joined. */
+const membersWaitMsMax = 4_000;
+/** For how long after loading a page expects to meet members that may know a job. */
+const newPageMs = 6_000;
+/** Further calls queue here, because the services accept only so many requests. */
+const concurrentTransfersMax = 16;
+const concurrentFindsMax = 32;
+
+/** @param analyze needed only if callers pass functions, which those behind a port cannot */
+export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
+  const bus = () => host.bus();
+  const createdAt = host.clock.now();
+  const isNewPage = () => host.clock.now() - createdAt <= newPageMs;
+  const puts = callSemaphore(concurrentTransfersMax);
+  const gets = callSemaphore(concurrentTransfersMax);
+  const finds = callSemaphore(concurrentFindsMax);
+  const kernel = new KernelMonitor();
+  const jobs = new JobRegistry(host, kernel);
+  const preflight = new Preflight(analyze);
+  const submitter = new JobSubmitter(host, kernel, jobs, preflight);
+  let apps: readonly AppView[] = [];
+
+  host.onKernel((current) => {
+    current.watch(appsContract, 'apps', (view) => void (apps = view.apps));
+    discardCancelledJobs(current);
+    jobs.watch(current);
+    kernel.watch(current, () => jobs.membersChanged());
+  });
+  jobs.poll();
+
+  /** Precedes each search, because members that this tab has not met yet may have the data. */
+  const waitForMembers = async (): Promise<void> => {
+    await host.started;
+    await membershipClient.awaitContacts(bus(), {}, { timeoutMs: membersWaitMsMax });
+  };
+  const ready = waitForMembers();
+  // Callers need not handle this rejection.
+  ready.catch(() => undefined);
+
+  const find = async (id: string): Promise<Job> => {
+    await waitForMembers();
+    if (!isHex64(id)) throw badInput('A job id must be 64 hex digits.');
+    // The job may be in the local store, which takes a while to load if it has very many jobs.
+    while (!jobs.isLoaded && host.clock.now() - createdAt < ledgerLoadMsMax)
+      await jobs.nextChange(ledgerLoadPollMs);
+    const others = () =>
+      kernel.members.flatMap(({ peer, status }) =>
+        peer !== bus().self.peer && status === 'alive' ? [peer] : [],
+      );
+    const summary = await findJob({ bus, clock: host.clock, others, isNew: isNewPage }, jobId(id));
+    // The ledger publishes the job only after a delay.
+    jobs.addSummary(summary);
+    return jobs.handleOf(summary);
+  };
+
+  const lull: LocalLull = {
+    [jobFeed]: jobs,
+    ...createApps(host, preflight),
+    ready,
+    get self() {
+      const { peer, identity } = bus().self;
+      return {
+        peer,
+        identity,
+        name: nameOf(identity),
+        group: bus().self.group(),
+        uri: makeUri(bus().self.group(), peer, 'kernel'),
+      };
+    },
+    async donate(on, limits, options) {
+      noticeUnknown(options, optionNames.donate);
+      refuseUnknown(limits, Object.keys(limitsSchema.entries));
+      await host.started;
+      if (limits !== undefined)
+        valueOf(
+          await resourcesClient.setLimits(bus(), limits, settingOptions),
+          'The limits could not be set',
+        );
+      valueOf(
+        await resourcesClient.setConsent(
+          bus(),
+          { donating: on, ...(options?.finish === true && { finish: true }) },
+          settingOptions,
+        ),
+        on ? 'Donating could not start' : 'Donating could not stop',
+      );
+    },
+    ...jobStarters((spec, fn) => submitter.start(spec, fn)),
+    wrap: ((fn, options) =>
+      wrap(lull.map, preflight, host.clock, fn as () => unknown, options)) as Lull['wrap'],
+    async submit(options) {
+      const spec = submitSpec(options);
+      checkSpec(spec);
+      const handle = submitter.start(spec);
+      await handle.ready;
+      return handle;
+    },
+    jobs: () =>
+      jobs
+        .ownSummaries()
+        .map((summary) => jobs.handleOf(summary))
+        .filter(({ isRemoved }) => !isRemoved),
+    async findJobs() {
+      await waitForMembers();
+      const request = { submitter: bus().self.identity };
+      await wakeTabs(bus(), [`jobs ${request.submitter}`]);
+      await Promise.all([
+        loadHistory(bus(), request),
+        ledgerClient.findJobs(bus(), request, { timeoutMs: searchTimeoutMs }),
+      ]);
+      // The ledger publishes the jobs only after a delay.
+      jobs.replaceSummaries(
+        valueOf(await ledgerClient.listJobs(bus()), 'The jobs could not be listed').body.jobs,
+      );
+      return lull.jobs();
+    },
+    job(id) {
+      const job = isHex64(id) ? jobs.get(jobId(id)) : undefined;
+      return job?.isRemoved ? undefined : job;
+    },
+    find: (id) => finds.run(() => find(id)),
+    async put(data, options) {
+      noticeUnknown(options, optionNames.put);
+      await host.started;
+      return puts.run(async () => {
+        const stored = await kernel.retryOnRestart(() => uploadFile(host, data, options));
+        const status = await durabilityClient.ensureCopies(
+          bus(),
+          { kind: 'file', id: stored.object, size: stored.size },
+          { timeoutMs: slowTransferMsMax },
+        );
+        const isCopied = status.ok && status.value.body.level !== 'local';
+        return isCopied && stored.copies === 0 ? { ...stored, copies: 1 } : stored;
+      });
+    },
+    async get(ref, options) {
+      noticeUnknown(options, optionNames.get);
+      await waitForMembers();
+      return gets.run(() =>
+        kernel
+          .retryOnRestart(() => getObject(bus(), ref, options))
+          .catch((error: unknown) => explainMissingFile(bus(), ref, error)),
+      );
+    },
+    async deleteFile(ref) {
+      const id = objectIdOf(ref);
+      const [running] = await Promise.all([lull.findApps(), lull.findJobs()]);
+      const isRunning = (app: AppView) => running.some((other) => other.id === app.id);
+      await deleteFile(bus(), id, apps.filter(isRunning));
+    },
+    async storage() {
+      await waitForMembers();
+      return storageUseOf(bus(), jobs.ownSummaries());
+    },
+    async usage(options = {}) {
+      const isNew = isNewPage();
+      await waitForMembers();
+      if (isNew) await loadHistory(bus(), { unfinished: true });
+      return (await import('./status/usage.ts')).usageOf(bus(), host.rates ?? null, options);
+    },
+    peers: () =>
+      kernel.members.map((member) => ({
+        ...member,
+        name: nameOf(member.identity),
+        self: member.peer === bus().self.peer,
+      })),
+    groups: () => (kernel.group === undefined ? [] : groupInfos(kernel.group, kernel.groups)),
+    metrics: () => kernel.metrics(),
+  };
+  return lull;
+}

@@ -1,0 +1,39 @@
+// The names of the options that have no table in web/client/api. /sdk.js includes them.
+import type { AppCode } from '../api/app-types.ts';
+import type { ConnectOptions } from './remote/net.ts';
+import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
+
+/** The compiler keeps the names in step with the type. */
+export const namesOf = <Options>(names: Record<keyof Options, true>): string[] =>
+  Object.keys(names);
+
+/** The option that restricts an app's callers, and what users may guess that it is called. */
+export const accessNames = ['access', 'invited', 'private', 'public', 'visibility', 'password'];
+
+export const optionNames = {
+  app: { known: ['credential'] },
+  appCode: {
+    known: namesOf<AppCode>({ onCall: true, save: true, restore: true }),
+    protective: ['access'],
+    noun: 'app function',
+  },
+  connect: {
+    known: namesOf<ConnectOptions>({ identity: true, signal: true, timeoutMs: true }),
+    // A private network is named by the URL. With these, jobs would go to the public one.
+    protective: ['invite', 'network', 'networkKey'],
+  },
+  donate: { known: ['finish'] },
+  get: { known: namesOf<GetOptions>({ signal: true, onProgress: true }) },
+  inputs: { known: ['items', 'range', 'lines', 'chunks', 'bytes', 'files', 'table'] },
+  put: {
+    known: namesOf<PutOptions>({
+      name: true,
+      type: true,
+      expiresAt: true,
+      signal: true,
+      onProgress: true,
+    }),
+  },
+  reduced: { known: namesOf<ReduceOptions>({ acknowledge: true, onProgress: true }) },
+  stream: { known: namesOf<StreamOptions>({ order: true, encoded: true }) },
+};

@@ -1,0 +1,196 @@
+// Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
+import { parseInvite } from '../../../kernel/lib/identity/invite-link.ts';
+import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import type { Lull } from '../../api/types.ts';
+import type { ConnectOptions, Net } from './net.ts';
+import { portVersion, type WindowMessage } from './port-protocol.ts';
+import { runReduce } from './reduce-worker.ts';
+import { createPortConnection } from './remote-net.ts';
+import { unreachableHint } from './unreachable-hint.ts';
+import { optionNames } from '../option-names.ts';
+
+const timeoutMsDefault = 20_000;
+const secretForm = /^[0-9a-f]{64}$/;
+
+/**
+ * Cached by site, identity and network, so that rerunning a notebook cell reuses the connection.
+ */
+const open = new Map<string, Promise<Net>>();
+
+/**
+ * Connects this page to the network of the site at `url` (default: the site that served this
+ * module). On another origin, the browser stores a separate identity for the embedding site, unless
+ * `options.identity` supplies one. On the site itself, this uses `globalThis.lull`. An invite link
+ * connects to its private network.
+ * @throws LullError 'bad-input' for an invalid URL; 'unreachable' if the site does not respond in
+ * time; 'refused' if the browser lacks a required feature
+ */
+export async function connect(url?: string | URL, options?: ConnectOptions): Promise<Net> {
+  if (typeof document === 'undefined')
+    throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
+  const { site, network } = addressOf(url);
+  checkOptions(options);
+  noticeUnknown(options, optionNames.connect);
+  const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};
+  if (!(timeoutMs > 0)) throw badInput('"timeoutMs" must be a positive number.');
+  if (identity !== null && !secretForm.test(identity))
+    throw badInput('"identity" must be 64 hex digits.');
+  throwIfAborted(signal);
+  if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
+    return connectLocally((globalThis as unknown as { lull: Lull }).lull);
+  const key = `${site} ${identity ?? ''} ${network ?? ''}`;
+  let connecting = open.get(key);
+  if (connecting === undefined) {
+    const evict = () => {
+      if (open.get(key) === connecting) open.delete(key);
+    };
+    connecting = connectThroughFrame({ site, identity, network, signal, timeoutMs }, evict);
+    open.set(key, connecting);
+    connecting.catch(evict);
+  }
+  return connecting;
+}
+
+interface Address {
+  readonly site: string;
+  /** The key of a private network, 64 hex digits. */
+  readonly network: string | null;
+}
+
+function addressOf(url: string | URL | undefined): Address {
+  let parsed: URL | undefined;
+  try {
+    // Only absolute paths get a base URL; otherwise "lull.example" would resolve to a page of this
+    // site.
+    parsed = new URL(
+      url ?? import.meta.url,
+      typeof url === 'string' && url.startsWith('/') ? document.baseURI : undefined,
+    );
+  } catch {
+    // Reported below.
+  }
+  if (parsed === undefined || (parsed.protocol !== 'https:' && parsed.protocol !== 'http:')) {
+    const given = url === undefined ? '' : ` "${String(url).slice(0, 200)}" is not an HTTP(S) URL.`;
+    throw badInput(`Pass the site URL: connect("https://...").${given}`);
+  }
+  const invite = parseInvite(parsed.hash);
+  if (invite === 'damaged') throw badInput('This invite link is damaged: its key is incomplete.');
+  return { site: parsed.origin, network: invite?.key ?? null };
+}
+
+/**
+ * On the site's own pages, the connection is the page's `lull`, with the user's identity and full
+ * rights.
+ */
+async function connectLocally(lull: Lull): Promise<Net> {
+  await lull.ready;
+  const more = {
+    site: location.origin,
+    encodedValues: true,
+    kept: true,
+    exportIdentity: () =>
+      Promise.reject(
+        new LullError('refused', "The site's own identity is exported on its Settings page."),
+      ),
+    close: () => undefined,
+  };
+  return Object.assign(Object.create(lull) as Lull, more);
+}
+
+interface FrameOptions extends Address {
+  readonly identity: string | null;
+  readonly signal: AbortSignal | undefined;
+  readonly timeoutMs: number;
+}
+
+function connectThroughFrame(
+  { site, identity, network, signal, timeoutMs }: FrameOptions,
+  onEnd: () => void,
+): Promise<Net> {
+  return new Promise((resolve, reject) => {
+    const frame = hiddenFrame(`${site}/embed`);
+    const stopListening = new AbortController();
+    const settled = () => {
+      clearTimeout(timer);
+      stopListening.abort();
+    };
+    const fail = (error: LullError) => {
+      settled();
+      frame.remove();
+      onEnd();
+      reject(error);
+    };
+    let end: ((error: LullError) => void) | undefined;
+    const giveUp = (error: LullError) => (end === undefined ? fail(error) : end(error));
+    const timer = setTimeout(() => {
+      const answered = end !== undefined;
+      const error = answered ? 'did not join a network in time' : 'did not respond';
+      const hint = answered ? '' : ` ${unreachableHint(site, location.hostname)}`;
+      giveUp(new LullError('unreachable', `${site} ${error}.${hint}`));
+    }, timeoutMs);
+    signal?.addEventListener('abort', () => giveUp(abortedError()), {
+      signal: stopListening.signal,
+    });
+    window.addEventListener(
+      'message',
+      ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
+        if (
+          end !== undefined ||
+          source === null ||
+          source !== frame.contentWindow ||
+          origin !== site ||
+          data?.lull !== 'up'
+        )
+          return;
+        if (data.version !== portVersion) {
+          fail(
+            new LullError(
+              'unreachable',
+              `${site} runs a different version of Lull: import ${site}/sdk.js.`,
+            ),
+          );
+          return;
+        }
+        const { port1, port2 } = new MessageChannel();
+        const connection = createPortConnection(port1, site, {
+          onClose: onEnd,
+          runReduce,
+          onEnd: () => {
+            frame.remove();
+            onEnd();
+          },
+        });
+        end = connection.end;
+        frame.contentWindow?.postMessage(
+          { lull: 'open', version: portVersion, identity, network } satisfies WindowMessage,
+          site,
+          [port2],
+        );
+        connection.up.finally(settled).then(() => resolve(connection.net), reject);
+      },
+      { signal: stopListening.signal },
+    );
+    (document.body ?? document.documentElement).append(frame);
+  });
+}
+
+function hiddenFrame(url: string): HTMLIFrameElement {
+  const frame = document.createElement('iframe');
+  frame.setAttribute('aria-hidden', 'true');
+  frame.tabIndex = -1;
+  frame.title = 'Lull';
+  // In the viewport but invisible, because browsers throttle frames that are not rendered.
+  Object.assign(frame.style, {
+    position: 'fixed',
+    left: '0',
+    bottom: '0',
+    width: '1px',
+    height: '1px',
+    border: '0',
+    opacity: '0',
+    pointerEvents: 'none',
+  });
+  frame.src = url;
+  return frame;
+}

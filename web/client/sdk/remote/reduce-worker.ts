@@ -1,0 +1,74 @@
+// Runs a reduce step in a Worker of the embedding page: it is that page's own code, and must not
+// block its thread.
+import { itemRandom } from '../../../../worker/item/random.ts';
+import { seedGlobals } from '../../../../worker/item/seeded-globals.ts';
+import { pinLocaleAndTimeZone } from '../../../data/values/pin-locale.ts';
+import { badInput, LullError } from '../errors.ts';
+import type { Job } from '../../api/types.ts';
+
+/** The same limit as on the site itself. */
+export const reduceMsMax = 10 * 60_000;
+
+export const reduceWorkerScript = `(${pinLocaleAndTimeZone.toString()})(globalThis);
+onmessage = async ({ data: { code, values, args, seed } }) => {
+  try {
+    const stream = (index, name) => (seed ? (${itemRandom.toString()})(seed, index, undefined, name) : Math.random);
+    let random = stream(-1, 'globals');
+    if (seed) (${seedGlobals.toString()})(globalThis, () => random());
+    const { default: reduce } = await import(code);
+    random = stream(0, 'globals');
+    if (typeof reduce !== 'function') throw new Error('it must have \`export default (values, task) => ...\`');
+    postMessage({ ok: true, value: await reduce(values, { index: 0, args, log: console.log, random: stream(0) }) });
+  } catch (error) {
+    postMessage({ ok: false, message: error instanceof Error ? error.name + ': ' + error.message : String(error) });
+  }
+};`;
+
+const urlOf = (script: string) =>
+  URL.createObjectURL(new Blob([script], { type: 'text/javascript' }));
+
+/**
+ * @throws LullError 'bad-input' if the step fails, 'refused' if the page may not start a Worker,
+ * 'too-late' after ten minutes
+ */
+export async function runReduce(
+  { args }: Pick<Job, 'args'>,
+  code: string,
+  values: readonly unknown[],
+  seed?: string,
+): Promise<unknown> {
+  const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
+  let running: Worker | undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  try {
+    return await new Promise((resolve, reject) => {
+      const refused = () =>
+        reject(
+          new LullError(
+            'refused',
+            "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial).",
+          ),
+        );
+      try {
+        running = new Worker(urls[0], { type: 'module', name: 'lull-reduce' });
+      } catch {
+        return refused();
+      }
+      timer = setTimeout(
+        () => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')),
+        reduceMsMax,
+      );
+      running.onerror = refused;
+      running.onmessageerror = () => reject(badInput('The reduced value cannot be cloned.'));
+      running.onmessage = ({
+        data,
+      }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
+        data.ok ? resolve(data.value) : reject(badInput(`The reduce step failed: ${data.message}`));
+      running.postMessage({ code: urls[1], values, args, seed });
+    });
+  } finally {
+    clearTimeout(timer);
+    running?.terminate();
+    for (const url of urls) URL.revokeObjectURL(url);
+  }
+}

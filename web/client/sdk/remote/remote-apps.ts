@@ -1,0 +1,99 @@
+// The apps API over a port. Functions are serialised here; the site's frame validates and does
+// everything else.
+import { appMethods, type AppMethod, type AppMethods } from '../../api/app-methods.ts';
+import { isHex64 } from '../../../kernel/lib/ids.ts';
+import { linkedAppCode } from '../apps/serialize-app-code.ts';
+import { pipelineCalls } from '../apps/pipeline-calls.ts';
+import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
+import { badInput } from '../errors.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import type { PortCalls } from './port-calls.ts';
+import type { Preflight } from '../functions/preflight.ts';
+import { optionNames } from '../option-names.ts';
+
+/** `take` receives the list of apps from each state update. */
+export function remoteApps(
+  calls: PortCalls,
+  preflight: Preflight,
+): {
+  readonly apps: Apps;
+  take(told: readonly AppInfo[]): void;
+} {
+  let infos: readonly AppInfo[] = [];
+  const listeners = new Set<(apps: AppInfo[]) => void>();
+  const alive = () => infos.filter(({ ended }) => !ended);
+
+  const app: Apps['app'] = (id, options) => {
+    if (!isHex64(id)) throw badInput('An app id must be 64 hex digits.');
+    checkOptions(options);
+    noticeUnknown(options, optionNames.app);
+    const target = { id, credential: options?.credential };
+    const request = (
+      method: AppMethod,
+      args: readonly unknown[],
+      onStatus?: HostOptions['onStatus'],
+    ) => {
+      if (method === 'call') preflight.checkValues(args[0]);
+      return calls.call('app', [target, method, args], { onStatus });
+    };
+    const forwarded = Object.fromEntries(
+      (Object.keys(appMethods) as AppMethod[]).map((method) => {
+        const { arity: length = 0 } = appMethods[method];
+        return [
+          method,
+          (...args: unknown[]) =>
+            request(
+              method,
+              Array.from({ length }, (_, at) => args[at]),
+            ),
+        ];
+      }),
+    ) as unknown as AppMethods;
+    return {
+      ...forwarded,
+      id,
+      get info() {
+        return infos.find((each) => each.id === id);
+      },
+      stream: (values) => pipelineCalls(forwarded.call, values),
+      upgrade: async (code, raw) =>
+        request('upgrade', await sendable(preflight, code, raw), raw?.onStatus) as ReturnType<
+          App['upgrade']
+        >,
+    };
+  };
+
+  return {
+    apps: {
+      host: async (code, raw) =>
+        app(
+          (await calls.call('host', await sendable(preflight, code, raw), {
+            onStatus: raw?.onStatus,
+          })) as string,
+        ),
+      app,
+      apps: alive,
+      findApps: async () =>
+        calls.supports('findApps') ? (calls.call('findApps', []) as Promise<AppInfo[]>) : alive(),
+      onApps(listener) {
+        listener(alive());
+        listeners.add(listener);
+        return () => void listeners.delete(listener);
+      },
+    },
+    take(told) {
+      infos = told;
+      for (const listener of listeners) listener(alive());
+    },
+  };
+}
+
+async function sendable(
+  preflight: Preflight,
+  code: AppSource,
+  raw: HostOptions | undefined,
+): Promise<unknown[]> {
+  checkOptions(raw);
+  const { onStatus: _, ...options } = raw ?? {};
+  return [await linkedAppCode(preflight, code), options];
+}

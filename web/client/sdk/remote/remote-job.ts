@@ -1,0 +1,259 @@
+// `Job` over a port: properties come from snapshots that the site's frame sends, and methods are
+// forwarded to it.
+import { jobMethods, type JobMethod, type JobMethods } from '../../api/job-methods.ts';
+import { descriptorOf } from '../../api/runtimes.ts';
+import { badInput, LullError } from '../errors.ts';
+import { allValues } from '../results/collect.ts';
+import { JobResults } from '../results/job-results.ts';
+import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type {
+  Inputs,
+  Job,
+  JobActivity,
+  JobState,
+  Progress,
+  ReduceOptions,
+  Result,
+  StreamOptions,
+} from '../../api/types.ts';
+import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts';
+import { Listeners } from '../lib/listeners.ts';
+import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
+import type { PortCalls } from './port-calls.ts';
+import { noticeUnknown } from '../argument-checks.ts';
+import { optionNames } from '../option-names.ts';
+import { JobPromises } from '../jobs/job-promises.ts';
+
+/**
+ * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
+ */
+export type SentInputs = Exclude<Inputs, { items: unknown } | { files: unknown }> | SentList;
+
+/** Runs the reduce step of `job` on the caller's side. */
+export type ReduceRunner = (
+  job: Job,
+  code: string,
+  values: readonly unknown[],
+  seed: string | undefined,
+) => Promise<unknown>;
+
+export interface RemoteJobHost {
+  readonly calls: PortCalls;
+  readonly runReduce: ReduceRunner;
+  /**
+   * Sends a list of items ahead in batches, then makes the call that refers to it. Limits how many
+   * lists are in flight.
+   */
+  withInputs<T>(inputs: Inputs, call: (sent: SentInputs) => Promise<T>): Promise<T>;
+}
+
+/** A program may exit without waiting for these, which must still free its job. */
+const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
+
+/** An older site sends only a message. Its audits would never start unless Node recognised them. */
+const legacyActivityOf = (message: string): JobActivity =>
+  message.startsWith('The results are waiting for their audit')
+    ? { kind: 'waiting', cause: 'audit' }
+    : { kind: 'unknown', message };
+
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
+export interface RemoteJob extends Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
+
+export class RemoteJob extends JobResults implements Job {
+  static {
+    for (const method of Object.keys(jobMethods) as JobMethod[]) {
+      if (method in this.prototype) continue;
+      const forward = function (this: RemoteJob, ...args: unknown[]) {
+        // Surplus arguments, such as the event that a listener gets, may be impossible to send.
+        return this.#call(
+          method,
+          ...args.slice(0, jobMethods[method].arity ?? 0).filter((arg) => arg !== undefined),
+        );
+      };
+      Object.defineProperty(this.prototype, method, {
+        value: forward,
+        writable: true,
+        configurable: true,
+      });
+    }
+  }
+
+  #snapshot: SentJob;
+  readonly args: unknown;
+  /** Whether results in input order leave Python values encoded by default. */
+  isEncoded = false;
+  /** Sees appended items before they are sent. */
+  checkItems: ((items: unknown) => void) | undefined;
+  readonly #listeners = new Listeners();
+  #watched = false;
+  readonly #promises = new JobPromises();
+  readonly ready = this.#promises.ready.promise;
+
+  constructor(
+    private readonly host: RemoteJobHost,
+    snapshot: SentJob,
+  ) {
+    super();
+    this.#snapshot = snapshot;
+    this.args = snapshot.args;
+    // A job that this connection did not start has already been submitted.
+    if (snapshot.key === null) this.#promises.ready.resolve();
+    this.update(snapshot);
+  }
+
+  get id(): string {
+    return this.#snapshot.id;
+  }
+  get name(): string {
+    return this.#snapshot.name;
+  }
+  get state(): JobState {
+    return this.#snapshot.state;
+  }
+  get done(): Promise<JobState> {
+    return this.#promises.done.promise;
+  }
+  get activity(): JobActivity {
+    return this.#snapshot.activity ?? legacyActivityOf(this.reason);
+  }
+  get reason(): string {
+    return this.#snapshot.reason;
+  }
+  get open(): boolean {
+    return this.#snapshot.open;
+  }
+  get progress(): Progress {
+    return this.#snapshot.progress;
+  }
+  get closable(): boolean {
+    return this.#snapshot.closable;
+  }
+  get notes(): readonly string[] {
+    return this.#snapshot.notes ?? [];
+  }
+  get hasReduce(): boolean {
+    return this.#snapshot.hasReduce;
+  }
+  get createdAt(): number {
+    return this.#snapshot.createdAt;
+  }
+  get submitter(): IdentityId {
+    return this.#snapshot.submitter;
+  }
+
+  get key(): JobKey {
+    return this.#snapshot.key ?? this.#snapshot.id;
+  }
+
+  update(snapshot: SentJob): void {
+    this.#snapshot = { ...snapshot, key: this.#snapshot.key ?? snapshot.key };
+    this.#promises.follow(snapshot.state);
+    this.#listeners.notify();
+  }
+
+  markSubmitted(): void {
+    this.#promises.ready.resolve();
+  }
+
+  failSubmission(error: LullError): void {
+    this.#promises.ready.reject(error);
+    const { message } = error;
+    const activity = { kind: 'failed', cause: 'submission', message } as const;
+    this.update({ ...this.#snapshot, state: 'failed', activity, reason: message });
+  }
+
+  /** The job goes on in the network, so it keeps its state. A pending submission fails instead. */
+  async disconnect({ message }: LullError): Promise<void> {
+    await this.ready.catch(() => undefined);
+    if (hasEnded(this)) return;
+    this.update({ ...this.#snapshot, activity: { kind: 'unknown', message }, reason: message });
+    this.#promises.done.resolve(this.state);
+  }
+
+  stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
+    noticeUnknown(others, optionNames.stream);
+    if (encoded) {
+      // An older site has only input order.
+      const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');
+      return this.#results(asCompleted ? 'encoded-completed' : 'encoded');
+    }
+    if (order === 'completed') return this.#results(order);
+    const results = this.#results(this.isEncoded ? 'encoded' : 'input');
+    return isLegacyTerminal() ? withoutGaps(results) : results;
+  }
+
+  async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
+    if (!this.#isAnnounced) await this.ready;
+    yield* this.host.calls.results(this.key, order);
+  }
+
+  /** An older site keeps everything, and an older command line reads ahead of its output. */
+  async acknowledge(): Promise<void> {
+    if (this.host.calls.supports('acknowledge') && !isLegacyTerminal())
+      await this.#call('acknowledge');
+  }
+
+  async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
+    if (this.host.calls.supports('release')) await this.#call('release', ranges);
+  }
+
+  /** The step runs on the caller's side, because the site's frame runs nothing. */
+  protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
+    await this.ready;
+    const { runtime, reduce, reduceSeed } = await this.source();
+    if (reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
+    if (descriptorOf(runtime).reducesIn !== 'js')
+      throw badInput(
+        'A Python reduce step runs only on the site. Open the job there, or use reduce(step, initial).',
+      );
+    const values = await allValues(this, options.onProgress, this.stream());
+    return this.host.runReduce(this, reduce, values, reduceSeed);
+  }
+
+  async append(inputs: Inputs | readonly unknown[]): Promise<number> {
+    const raw = Array.isArray(inputs)
+      ? { items: inputs as readonly unknown[] }
+      : (inputs as Inputs);
+    this.checkItems?.((raw as { items?: unknown } | undefined)?.items);
+    // Waiting lists would otherwise take every slot, and leave none for the job's own input.
+    if (!this.#isAnnounced) await this.ready;
+    return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    this.#watch();
+    return () => {
+      this.#listeners.delete(listener);
+      this.#watch();
+    };
+  }
+
+  /**
+   * Reports to the site's frame whether the job has subscribers. Waits for submission, because
+   * until then the frame does not know the job.
+   */
+  #watch(): void {
+    const report = () => {
+      const isWatched = this.#listeners.size > 0;
+      if (isWatched === this.#watched) return;
+      this.#watched = isWatched;
+      this.host.calls.watch(this.key, isWatched);
+    };
+    this.ready.then(report, () => undefined);
+  }
+
+  /** A job that runs during its upload can be used before it is ready. */
+  get #isAnnounced(): boolean {
+    return this.id !== '' && this.state !== 'failed';
+  }
+
+  async #call(method: JobMethod, ...args: unknown[]): Promise<unknown> {
+    if (!this.#isAnnounced) await this.ready;
+    return this.host.calls.call(method, args, {
+      job: this.key,
+      lingers: freeingMethods.has(method),
+    });
+  }
+}

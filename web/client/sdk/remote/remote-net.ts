@@ -1,0 +1,329 @@
+// The public API over a port. Synchronous members read state that the site's frame sends; the rest
+// are calls to it.
+import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
+import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
+import { deferred } from '../lib/deferred.ts';
+import { badInput, LullError, throwIfAborted } from '../errors.ts';
+import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
+import { JobQuota } from '../submit/job-quota.ts';
+import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { filesAsItems } from '../inputs/files-input.ts';
+import { callSemaphore } from '../lib/call-semaphore.ts';
+import { unsendableItem } from '../inputs/unsendable-item.ts';
+import type {
+  GroupInfo,
+  Inputs,
+  Job,
+  JobSpec,
+  Lull,
+  Metrics,
+  ObjectRef,
+  PeerInfo,
+  StorageUse,
+} from '../../api/types.ts';
+import { wrap } from '../submit/wrap.ts';
+import { legacyOptions } from './legacy-terminal.ts';
+import type { Net } from './net.ts';
+import { PortCalls, type Port } from './port-calls.ts';
+import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
+import { remoteApps } from './remote-apps.ts';
+import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
+import type { Usage } from '../../api/usage-types.ts';
+import type { Analysis } from '../functions/analysis-types.ts';
+import { Preflight, type OuterNames } from '../functions/preflight.ts';
+import { optionNames } from '../option-names.ts';
+import { noProgress } from '../jobs/job-snapshot.ts';
+import type { IdentityId } from '../../../kernel/lib/ids.ts';
+
+/** How many lists the site's frame may buffer while it waits for the calls that use them. */
+const concurrentListsMax = 32;
+
+const pageClock = {
+  wall: () => Date.now(),
+  after(ms: number, run: () => void) {
+    const timer = setTimeout(run, ms);
+    return () => clearTimeout(timer);
+  },
+};
+
+export interface Connection {
+  readonly net: Net;
+  /** Resolves when the site's frame has joined a group, or found that it is alone. */
+  readonly up: Promise<void>;
+  end(error: LullError): void;
+}
+
+/** What differs between a page and Node. */
+export interface ConnectionHooks {
+  /** Called once when either side has ended the connection. */
+  readonly onEnd: () => void;
+  /** Called by `close`, after which the connection may take a moment to end. */
+  readonly onClose?: () => void;
+  readonly runReduce: ReduceRunner;
+  readonly outerNamesOf?: OuterNames;
+  /** Awaited before a job is sent. */
+  readonly beforeStart?: (spec: JobSpec) => Promise<void>;
+}
+
+export function createPortConnection(port: Port, site: string, hooks: ConnectionHooks): Connection {
+  const byKey = new Map<number, RemoteJob>();
+  const byId = new Map<string, RemoteJob>();
+  let ids = new Set<string>();
+  const listed = () => [...ids].flatMap((id): Job | [] => byId.get(id) ?? []);
+  let self: Lull['self'] | undefined;
+  let peers: readonly PeerInfo[] = [];
+  let groups: readonly GroupInfo[] = [];
+  let metrics: Metrics | undefined;
+  let persistent = false;
+  let nextKey = 1;
+  let nextList = 1;
+  const lists = callSemaphore(concurrentListsMax);
+  const quota = new JobQuota(() => listed().map(({ state }) => state));
+  const { promise: up, resolve, reject } = deferred<void>();
+  up.catch(() => undefined);
+
+  const calls = new PortCalls(port, {
+    up: (isPersistent) => {
+      persistent = isPersistent;
+      resolve();
+    },
+    state: (state) => take(state),
+    ended: (error) => {
+      reject(error);
+      for (const job of byId.values()) void job.disconnect(error);
+      hooks.onEnd();
+    },
+  });
+
+  const preflight = new Preflight(
+    async (request) =>
+      calls.supports('analyze')
+        ? (calls.call('analyze', [request]) as Promise<Analysis>)
+        : undefined,
+    hooks.outerNamesOf,
+  );
+  const { apps, take: takeApps } = remoteApps(calls, preflight);
+
+  function take(state: StateUpdate): void {
+    self = state.self ?? self;
+    peers = state.peers ?? peers;
+    groups = state.groups ?? groups;
+    metrics = state.metrics ?? metrics;
+    for (const snapshot of state.jobs ?? []) jobOf(snapshot);
+    if (state.ids !== undefined) ids = new Set(state.ids);
+    if (state.apps !== undefined) takeApps(state.apps);
+  }
+
+  function jobOf(snapshot: SentJob): RemoteJob {
+    const existing =
+      (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
+    if (snapshot.isListed === true) ids.add(snapshot.id);
+    if (snapshot.isListed === false) ids.delete(snapshot.id);
+    existing?.update(snapshot);
+    const job = existing ?? new RemoteJob(host, snapshot);
+    if (snapshot.id !== '') byId.set(snapshot.id, job);
+    return job;
+  }
+
+  const host = {
+    calls,
+    runReduce: hooks.runReduce,
+    withInputs: <T>(inputs: Inputs, call: (sendInputs: SentInputs) => Promise<T>) =>
+      lists.run(async () => call(await sendInputs(inputs))),
+  };
+
+  async function sendInputs(inputs: Inputs): Promise<SentInputs> {
+    const raw: unknown = inputs;
+    if (typeof raw === 'object' && raw !== null && 'files' in inputs)
+      return sendInputs({ items: filesAsItems(inputs.files) });
+    // The frame rejects invalid inputs, with the proper message.
+    if (
+      typeof raw !== 'object' ||
+      raw === null ||
+      !('items' in inputs) ||
+      !Array.isArray(inputs.items)
+    )
+      return inputs as SentInputs;
+    noticeUnknown(inputs, optionNames.inputs);
+    const list = nextList++;
+    const { items } = inputs;
+    let at = 0;
+    do {
+      const last = at + valuesPerMessageMax >= items.length;
+      const run = items.slice(at, at + valuesPerMessageMax);
+      await calls.call('values', [list, run, last]).catch((error: unknown) => {
+        throw error instanceof LullError && error.cause instanceof Error
+          ? badInput(unsendableItem(run, at, error.cause))
+          : error;
+      });
+      at += valuesPerMessageMax;
+    } while (at < items.length);
+    return { list };
+  }
+
+  function begin(spec: JobSpec, fn?: object): RemoteJob {
+    const { signal, inputs, ...plain } = spec;
+    const key = nextKey++;
+    const job = new RemoteJob(host, {
+      key,
+      id: '',
+      name: String(spec.name),
+      state: 'uploading',
+      activity: { kind: 'preparing', message: '' },
+      reason: '',
+      open: spec.open === true,
+      progress: noProgress,
+      closable: false,
+      hasReduce: spec.reduce !== undefined,
+      createdAt: Date.now(),
+      submitter: self?.identity ?? ('' as IdentityId),
+      args: spec.args,
+    });
+    byKey.set(key, job);
+    const start = async () => {
+      checkOptions(spec);
+      if ((spec.runtime ?? 'js') === 'js') {
+        preflight.checkJob(spec);
+        job.checkItems = (items) => preflight.checkValues(items);
+      }
+      await up;
+      // An older site would refuse the option, and its jobs are merely slower.
+      if (!calls.supports('transient')) delete plain.transient;
+      if (!calls.supports('release')) delete plain.autoRelease;
+      if (fn !== undefined) plain.code = await preflight.link(spec.code as string, [fn], 1);
+      await hooks.beforeStart?.(spec);
+      throwIfAborted(signal);
+      await quota
+        .take(() =>
+          host.withInputs(inputs, (raw) =>
+            calls.call('start', [key, { ...plain, inputs: raw }], { signal }),
+          ),
+        )
+        .catch((error: unknown) => {
+          throw error instanceof LullError && error.cause instanceof Error
+            ? (unsendableOption(plain) ?? error)
+            : error;
+        });
+      job.markSubmitted();
+      // From here on, the signal cancels the job.
+      const cancel = () => void job.cancel().catch(() => undefined);
+      if (isAborted(signal)) cancel();
+      else signal?.addEventListener('abort', cancel, { once: true });
+    };
+    start().catch((error: unknown) => {
+      job.failSubmission(
+        error instanceof LullError ? error : new LullError('internal', String(error)),
+      );
+      byKey.delete(key);
+    });
+    return job;
+  }
+
+  const end = (error: LullError) => calls.end(error);
+  const net: Net = {
+    ...apps,
+    site,
+    get encodedValues() {
+      return calls.supports('encodedInputs');
+    },
+    ready: up,
+    get kept() {
+      return persistent;
+    },
+    get self() {
+      if (self === undefined) throw notUp();
+      return self;
+    },
+    donate: () =>
+      Promise.reject(
+        new LullError(
+          'refused',
+          `A page that embeds Lull cannot donate. Donate on ${site} itself.`,
+        ),
+      ),
+    ...jobStarters(begin),
+    wrap: ((fn, options) =>
+      wrap(net.map, preflight, pageClock, fn as () => unknown, options)) as Lull['wrap'],
+    async submit(raw) {
+      const { spec, encodedResults } = legacyOptions(submitSpec(raw));
+      const job = begin(spec);
+      if (encodedResults) job.isEncoded = true;
+      await job.ready;
+      return job;
+    },
+    jobs: () => listed().toSorted((a, b) => b.createdAt - a.createdAt),
+    async findJobs() {
+      await up;
+      // An older frame catches up with its group before it makes a statement of usage.
+      await (calls.supports('findJobs') ? calls.call('findJobs', []) : calls.call('usage', [{}]));
+      return net.jobs();
+    },
+    job(id) {
+      const job = byId.get(id);
+      // An own job that is no longer listed may have been deleted.
+      return job?.submitter !== self?.identity || ids.has(id) ? job : undefined;
+    },
+    async find(id) {
+      await up;
+      return jobOf((await calls.call('find', [id])) as SentJob);
+    },
+    async put(data, raw) {
+      checkOptions(raw);
+      const { signal, onProgress, ...options } = raw ?? {};
+      await up;
+      // Copy the bytes, because cloning a view would send its entire underlying buffer.
+      const bytes = bytesIn(data)?.slice() ?? data;
+      return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
+    },
+    async get(ref, raw) {
+      noticeUnknown(raw, optionNames.get);
+      checkOptions(raw);
+      const { signal, onProgress } = raw ?? {};
+      await up;
+      return (await calls.call('get', [ref], { signal, onProgress })) as Blob;
+    },
+    async deleteFile(ref) {
+      await up;
+      await calls.call('deleteFile', [ref]);
+    },
+    async storage() {
+      await up;
+      return (await calls.call('storage', [])) as StorageUse;
+    },
+    async usage(options = {}) {
+      await up;
+      return (await calls.call('usage', [options])) as Usage;
+    },
+    peers: () => [...peers],
+    groups: () => [...groups],
+    metrics: () => {
+      if (metrics === undefined) throw notUp();
+      return metrics;
+    },
+    async exportIdentity() {
+      await up;
+      return (await calls.call('exportIdentity', [])) as string;
+    },
+    close() {
+      hooks.onClose?.();
+      calls.close(
+        new LullError('aborted', 'The connection was closed by close(). Call connect() again.'),
+      );
+    },
+  };
+  return { net, up, end };
+}
+
+function unsendableOption(options: object): LullError | undefined {
+  for (const [name, value] of Object.entries(options)) {
+    const reason = unsendable(value);
+    if (reason !== undefined)
+      return badInput(
+        `${name === 'args' ? 'The arguments' : `"${name}"`} cannot be sent: ${reason}.`,
+      );
+  }
+  return undefined;
+}
+
+const notUp = () => new LullError('overloaded', 'Not connected yet: await ready first.');
+const isAborted = (signal: AbortSignal | undefined) => signal?.aborted === true;

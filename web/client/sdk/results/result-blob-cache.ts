@@ -1,0 +1,113 @@
+// Fetches a job's result blobs ahead of its readers, within a bounded amount of memory.
+import { decodeResultBlob } from '../../../kernel/formats/result-blob-codec.ts';
+import { resultBlobBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
+import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
+import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
+import { slowTransferMsMax, smallBytesMax } from '../../../kernel/limits.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import { fetchObjectManifest } from '../storage/put-get-objects.ts';
+import { untracked } from '../storage/transfers.ts';
+import type { TrackDownload } from './result-download.ts';
+
+const bytesAhead = 24 * 1024 * 1024;
+const cachedBytesMax = 2 * bytesAhead;
+const cachedBlobsMax = 32;
+
+interface Entry {
+  readonly id: ObjectId;
+  readonly manifest: Promise<ObjectManifest>;
+  blob?: Promise<ResultBlob | undefined>;
+  /** 0 until the blob is being fetched. */
+  bytes: number;
+}
+
+export class ResultBlobCache {
+  readonly #entries = new Map<ObjectId, Entry>();
+
+  constructor(
+    private readonly bus: () => Bus,
+    private readonly job: JobManifest,
+    private readonly track: TrackDownload = untracked,
+  ) {}
+
+  /** Undefined if the object is not a result blob. @throws LullError */
+  get(id: ObjectId): Promise<ResultBlob | undefined> {
+    return this.#blobOf(this.#entryOf(id));
+  }
+
+  /** Starts to fetch the first `bytesAhead` of these blobs. Never rejects. */
+  async prefetch(ids: readonly ObjectId[]): Promise<void> {
+    let bytes = 0;
+    for (const entry of new Set(ids.map((id) => this.#entryOf(id)))) {
+      if (bytes >= bytesAhead) return;
+      void this.#blobOf(entry);
+      bytes += (await entry.manifest.catch(() => undefined))?.size ?? 0;
+    }
+  }
+
+  /** Frees a large blob that was read to its end: a job's handle outlives its streams. */
+  release(id: ObjectId): void {
+    if ((this.#entries.get(id)?.bytes ?? 0) > smallBytesMax) this.#entries.delete(id);
+  }
+
+  #entryOf(id: ObjectId): Entry {
+    const existing = this.#entries.get(id);
+    if (existing !== undefined) return existing;
+    const entry = { id, manifest: fetchObjectManifest(this.bus(), id), bytes: 0 };
+    entry.manifest.catch(() => this.#entries.delete(id));
+    evictOldest(this.#entries.set(id, entry), cachedBlobsMax);
+    return entry;
+  }
+
+  #blobOf(entry: Entry): Promise<ResultBlob | undefined> {
+    if (entry.blob === undefined) {
+      entry.blob = this.#fetch(entry);
+      entry.blob.catch(() => this.#entries.delete(entry.id));
+    }
+    return entry.blob;
+  }
+
+  async #fetch(entry: Entry): Promise<ResultBlob | undefined> {
+    const { size, segments } = await entry.manifest;
+    if (size > resultBlobBytesMaxOf(this.job)) return undefined;
+    this.#makeRoomFor(size);
+    entry.bytes = size;
+    return this.track(async (report) => {
+      const chunks: Uint8Array[] = [];
+      report(0, size);
+      for (const segment of segments.keys()) {
+        chunks.push(...(await this.#fetchSegment(entry.id, segment)));
+        const doneBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+        report(doneBytes, size);
+      }
+      return decodeResultBlob(concatBytes(chunks));
+    });
+  }
+
+  async #fetchSegment(object: ObjectId, segment: number): Promise<readonly Uint8Array[]> {
+    const bus = this.bus();
+    // Pin results in the submitter's browser, quota permitting, because all donors may leave
+    // afterwards.
+    const pin = bus.self.identity === this.job.submitter;
+    const reply = await blocksClient.readSegment(
+      bus,
+      { object, segment, pin, borrowed: true },
+      { timeoutMs: slowTransferMsMax },
+    );
+    return valueOf(reply, 'A result could not be fetched').buffers;
+  }
+
+  #makeRoomFor(size: number): void {
+    let total = size;
+    for (const { id, bytes } of [...this.#entries.values()].toReversed()) {
+      total += bytes;
+      if (bytes > 0 && total > cachedBytesMax) this.#entries.delete(id);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+// Streams a job's results while it runs, in input order or in completion order.
+import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { DecisionBuffer } from './decision-buffer.ts';
+import type { ResultReader } from './result-reader.ts';
+import type { Result } from '../../api/types.ts';
+
+const resultsPerRead = 2_000;
+
+export interface StreamedJob {
+  /**
+   * The last published state. `isStopped`: the job failed or was cancelled, so missing results will
+   * not arrive.
+   */
+  snapshot(): Promise<{
+    readonly items: number;
+    readonly decided: number;
+    readonly open: boolean;
+    readonly isStopped: boolean;
+  }>;
+  reader(): ResultReader;
+  /** Resolves on the next change to the job, when `sooner` resolves, or after a timeout. */
+  nextChange(sooner: Promise<void>): Promise<void>;
+  /** Resolves once the end of the job is published, or after a timeout. */
+  ended(): Promise<void>;
+}
+
+export class ResultStreams {
+  /** One buffer for each active stream. */
+  readonly #buffers = new Set<DecisionBuffer>();
+  /**
+   * A lower bound on the item count, because the ledger publishes decisions before it publishes the
+   * new count.
+   */
+  #itemsMin = 0;
+
+  constructor(private readonly job: StreamedJob) {}
+
+  get isActive(): boolean {
+    return this.#buffers.size > 0;
+  }
+
+  /** Call when these items have been decided. */
+  decided(ranges: readonly Range[]): void {
+    for (const [, end] of ranges) this.#itemsMin = Math.max(this.#itemsMin, end);
+    for (const decisions of this.#buffers) decisions.add(ranges);
+  }
+
+  async *inOrder(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
+    const { job } = this;
+    const decisions = new DecisionBuffer(this.#buffers);
+    try {
+      for (let at = 0; ;) {
+        // Read the state first, so that items decided or appended during the read are not missed.
+        const { items, open, isStopped } = await this.#snapshot();
+        decisions.take();
+        if (at >= items) {
+          if (!open) return await job.ended();
+          await job.nextChange(decisions.waitFor(at));
+          continue;
+        }
+        const { results, end } = await job
+          .reader()
+          .readBatch(at, Math.min(items, at + resultsPerRead), decode);
+        for (const result of results) {
+          if (result.index !== at) break;
+          at++;
+          yield result;
+        }
+        if (at === end) continue;
+        if (isStopped) {
+          // Missing results will never arrive, so skip to the next available one.
+          const next =
+            results.find((result) => result.index > at)?.index ??
+            (await job.reader().spans(end, items))[0]?.range[0];
+          if (next === undefined) return;
+          at = next;
+          continue;
+        }
+        await job.nextChange(decisions.waitFor(at));
+      }
+    } finally {
+      decisions.stop();
+    }
+  }
+
+  async *inCompletionOrder(
+    skipped: readonly Span[],
+    decode?: (bytes: Uint8Array) => unknown,
+  ): AsyncGenerator<Result, void> {
+    const { job } = this;
+    // Tracked by item, because spans are split and merged as they are accepted or as later results
+    // arrive.
+    const yielded = new RangeSet();
+    for (const range of skipped) yielded.add(...range);
+    const decisions = new DecisionBuffer(this.#buffers);
+    const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
+      for (const range of ranges) {
+        for (const [first, end] of [...yielded.gaps(...range)]) {
+          for (let at = first; at < end;) {
+            const batch = await job
+              .reader()
+              .readBatch(at, Math.min(end, at + resultsPerRead), decode);
+            for (const result of batch.results) {
+              yielded.add(result.index, result.index + 1);
+              yield result;
+            }
+            at = batch.end;
+          }
+        }
+      }
+    };
+    try {
+      for (let begun = false; ; begun = true) {
+        const { items, decided, open, isStopped } = await this.#snapshot();
+        if (yielded.size >= items && !open) return await job.ended();
+        const before = yielded.size;
+        yield* fresh(decisions.take());
+        // Catch up on items that were decided before this stream began or under another kernel, or
+        // that could not be fetched when announced.
+        if (!begun || isStopped || yielded.size < decided) {
+          const spans = await job.reader().spans(0, items);
+          yield* fresh(
+            spans
+              .filter(({ checked, accepted }) => accepted || !checked?.provisional)
+              .map(({ range }) => range),
+          );
+        }
+        if (isStopped && yielded.size === before) return;
+        if (yielded.size < items || open) await job.nextChange(decisions.waitForAny());
+      }
+    } finally {
+      decisions.stop();
+    }
+  }
+
+  async #snapshot() {
+    const snapshot = await this.job.snapshot();
+    return { ...snapshot, items: Math.max(snapshot.items, this.#itemsMin) };
+  }
+}

@@ -1,0 +1,227 @@
+// States that are too large for frequent uploads are saved in the donor's own store, and used when
+// that donor returns.
+import { describe, expect, test } from 'vitest';
+import { objectId } from '../../../kernel/lib/ids.ts';
+import { failure, success, unwrap } from '../../../kernel/lib/outcome.ts';
+import type { Sandbox, Storage, WriteOp } from '../../../kernel/platform.ts';
+import { isLocalState } from '../../../kernel/protocol/checkpoints/checkpoint.ts';
+import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
+import { networkContract } from '../../../kernel/protocol/contracts/network.ts';
+import { resourcesContract, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
+import { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { chainResultOf, scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
+import { TestNetwork, type Tab } from '../testing/test-network.ts';
+
+const chain = { steps: 60, stepMs: 1_000, seed: 7 };
+const stateBytes = 2 ** 20;
+/** After the first upload, at 10 s, the next is minutes away. */
+const uploadMiBPerDay = 200;
+const program = {
+  role: 'stoppable',
+  path: 'a.wasm',
+  object: objectId('7'.repeat(64)),
+  bytes: 1,
+} as const;
+const stoppable = { shared: [program] };
+
+function pad<Chunk extends { readonly state: Uint8Array }>(chunk: Chunk): Chunk {
+  const state = new Uint8Array(stateBytes);
+  state.set([chunk.state.length, ...chunk.state]);
+  return { ...chunk, state };
+}
+const unpad = (state: Uint8Array) => state.slice(1, 1 + state[0]!);
+
+const withLargeStates = (sandbox: Sandbox): Sandbox => ({
+  warm: () => undefined,
+  async open(job, host) {
+    const opened = await sandbox.open(job, {
+      event: (event) => host.event(event.type === 'checkpoint' ? pad(event) : event),
+    });
+    if (!opened.ok) return opened;
+    const instance = opened.value;
+    return success({
+      ...instance,
+      run: (span) =>
+        instance.run({ ...span, ...(span.restored && { restored: span.restored.map(unpad) }) }),
+      save: (...how) => instance.save(...how).then((chunk) => chunk && pad(chunk)),
+    });
+  },
+});
+
+/** A job of one-minute items, the first of which the donor 'first' has run for 15 s. */
+async function begin(manifest: Partial<JobManifest> = stoppable, items = 1) {
+  const net = await TestNetwork.open('local states', { groups: 0, size: 24 });
+  /** The steps of item 0, by donor. */
+  const steps: Record<string, number> = {};
+  const disk = { refuses: (_op: WriteOp) => false };
+  const storage = (real: Storage): Storage => ({
+    ...real,
+    write: async (ops, options) =>
+      ops.some(disk.refuses) ? failure('storage', 'The disk is full.') : real.write(ops, options),
+  });
+  const join = async (name: string, limits: Partial<Limits> = {}, isPaused = false) => {
+    const onStep = () => void (steps[name] = (steps[name] ?? 0) + 1);
+    const script = (item: number) => (item === 0 ? { ...chain, onStep } : chain);
+    const sandbox = withLargeStates(scriptedSandbox(net.clock, script));
+    const tab = await net.join(name, false, { sandbox, storage });
+    await net.setLimits([tab], { uploadMiBPerDay, ...limits });
+    const ms = isPaused ? 3_600_000 : 0;
+    await Promise.all([
+      net.donate(tab),
+      tab.kernel.bus.ask(resourcesContract, 'pause', 'replace', { ms }),
+    ]);
+    return tab;
+  };
+  const user = await net.join('user', false);
+  const first = await join('first');
+  await net.joined([user, first], 1);
+  const parts = Array.from({ length: items }, (_, item): [number, number] => [item, item + 1]);
+  const id = await net.submit(user, items, parts, true, { v: 2, itemMs: 600_000, ...manifest });
+  const job = await net.settle(user.lull.find(id));
+  const reach = (step: number) => net.eventually(() => steps['first'] === step);
+  const finish = async () =>
+    expect(await net.settle(job.results())).toMatchObject(
+      parts.map(() => ({ value: chainResultOf(chain) })),
+    );
+  await reach(15);
+  return { net, user, first, job, steps, disk, join, reach, finish };
+}
+
+async function localStatesOf({ kernel }: Tab) {
+  const listed = await kernel.bus.ask(blocksContract, 'objects', 'query', {
+    of: 'all',
+    max: 1_000,
+  });
+  return unwrap(listed).body.objects.filter(isLocalState);
+}
+
+async function statesSentBy({ kernel }: Tab): Promise<number> {
+  const { links } = unwrap(await kernel.bus.ask(networkContract, 'links', 'query', {})).body;
+  return Math.floor(links.reduce((sum, { bytesOut }) => sum + bytesOut, 0) / stateBytes);
+}
+
+describe.each([
+  ['a stoppable program', stoppable],
+  ['code that saves its state', { checkpoints: true } as const],
+])('%s', (_, manifest) => {
+  test('continues after a reload from a state that was never uploaded', async () => {
+    const { net, first, job, steps, join, reach, finish } = await begin(manifest);
+    await reach(45);
+    expect(await statesSentBy(first)).toBe(1);
+    expect(await localStatesOf(first)).toHaveLength(1);
+    await net.kill([first]);
+    const back = await join('first');
+    await reach(47);
+    // Others still have only the first ten seconds.
+    const { histories } = await net.settle(job.status());
+    expect(histories?.[0]?.now?.unsavedMs).toBeGreaterThan(30_000);
+    await finish();
+    expect(steps['first']).toBeLessThan(65);
+    await net.eventually(async () => (await localStatesOf(back)).length === 0, 5_000);
+    expect(unwrap(await back.storage.keys('meta', 'checkpoint/'))).toEqual([]);
+  });
+
+  test('is handed over before its tab closes, in one increment, and keeps running', async () => {
+    const { net, first, steps, join, reach, finish } = await begin(manifest);
+    const told: boolean[] = [];
+    first.kernel.bus.watch(schedulerContract, 'unsent', ({ isMuch }) => void told.push(isMuch));
+    await reach(45);
+    expect(told).toEqual([true]);
+    await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+    await reach(47);
+    expect(told).toEqual([true, false]);
+    expect(await statesSentBy(first)).toBe(2);
+    await net.kill([first]);
+    await join('second');
+    await finish();
+    expect(steps['second']).toBe(15);
+  });
+});
+
+test.each([
+  // The item has two records by then, so the other may run a copy until the next checkpoint.
+  ['gets its item back', {}, false, [2, 12]],
+  ['and is paused lets another fetch its state', {}, true, [15, 25]],
+  ['offers no state beyond its upload allowance', { uploadMiBPerDay: 4 }, true, [50, 52]],
+] as const)('a donor that returns %s', async (_, limits, isPaused, [min, max]) => {
+  const { net, first, steps, join, reach, finish } = await begin();
+  const second = await join('second');
+  await reach(45);
+  await net.kill([first]);
+  await net.eventually(() => steps['second'] === 2);
+  await join('first', limits, isPaused);
+  await finish();
+  expect(steps['first']).toBeLessThan(65);
+  expect(steps['second']).toBeGreaterThanOrEqual(min);
+  expect(steps['second']).toBeLessThanOrEqual(max);
+  await net.eventually(async () => (await localStatesOf(second)).length === 0, 5_000);
+});
+
+test('the state is also used when other parts are waiting', async () => {
+  const { net, first, steps, join, reach, finish } = await begin(stoppable, 5);
+  await join('second');
+  await reach(45);
+  await net.kill([first]);
+  await join('first');
+  await finish();
+  expect(steps['first']! + (steps['second'] ?? 0)).toBeLessThan(65);
+});
+
+test('in a checked job, a local state serves only its own lane', async () => {
+  const { net, first, steps, join, reach, finish } = await begin({
+    ...stoppable,
+    v: 4,
+    redundancy: 2,
+  });
+  await reach(45);
+  await net.kill([first]);
+  await join('first');
+  await join('second');
+  await finish();
+  expect(steps['first']).toBeLessThan(65);
+  expect(steps['second']).toBe(60);
+});
+
+test.each(['slices', 'objects', 'meta'])(
+  'a failed write to %s leaves the previous state intact',
+  async (table) => {
+    const { net, first, steps, disk, join, reach, finish } = await begin();
+    await reach(39);
+    disk.refuses = (op) => op.table === table && 'value' in op;
+    await reach(45);
+    expect(await localStatesOf(first)).toHaveLength(1);
+    await net.kill([first]);
+    disk.refuses = () => false;
+    await join('first');
+    await finish();
+    expect(steps['first']).toBeGreaterThan(70);
+    expect(steps['first']).toBeLessThan(75);
+  },
+);
+
+test('a full store evicts a local state for other data', async () => {
+  const { net, first, steps, join, reach, finish } = await begin();
+  await reach(45);
+  await net.setLimits([first], { storageMiB: 3 });
+  const request = { usedBytes: 0, wantedBytes: 1.5 * stateBytes };
+  const reply = await net.settle(
+    first.kernel.bus.ask(blocksContract, 'reservation', 'replace', request),
+  );
+  expect(unwrap(reply).body.grantedBytes).toBe(request.wantedBytes);
+  await net.kill([first]);
+  await join('first');
+  await finish();
+  expect(steps['first']).toBeGreaterThanOrEqual(95);
+  expect(steps['first']).toBeLessThan(100);
+});
+
+test('a state is deleted if its job was cancelled while the donor was away', async () => {
+  const { net, first, job, join, reach } = await begin();
+  await reach(25);
+  expect(await localStatesOf(first)).toHaveLength(1);
+  await net.kill([first]);
+  await net.settle(job.cancel());
+  const back = await join('first');
+  await net.eventually(async () => (await localStatesOf(back)).length === 0, 70_000);
+});

@@ -1,0 +1,111 @@
+// Implements job.status(): queries every member of this page's group for what it is doing for the
+// job.
+import type { JobId } from '../../../kernel/lib/ids.ts';
+import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { jobItemsMax } from '../../../kernel/limits.ts';
+import type { ReplyOf } from '../../../kernel/protocol/contract.ts';
+import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
+import { queueClient } from '../../../kernel/clients/queue.ts';
+import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import type { schedulerContract } from '../../../kernel/protocol/contracts/scheduler.ts';
+import {
+  constraintsOf,
+  formatConstraints,
+  exclusionMessage,
+  type ExclusionCode,
+} from '../../../kernel/protocol/donors/job-exclusions.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import { itemHistoriesOf } from './item-history.ts';
+import type { ItemHistory, Metrics, MemberStatus, JobStatus } from '../../api/types.ts';
+
+type MemberReply = ReplyOf<typeof schedulerContract, 'standings', 'query'>['members'][number];
+const silent: ExclusionCode = 'silent';
+
+export async function queryJobStatus(bus: Bus, job: JobId): Promise<JobStatus> {
+  const { members, waiting, claimed, lentItems } = valueOf(
+    await schedulerClient.collectJobStatus(bus, { job }),
+    'The members could not be queried',
+  ).body;
+  const saved = await queueClient.listCheckpoints(bus, {
+    job,
+    range: [0, jobItemsMax],
+  });
+  const histories = await withLiveProgress(
+    bus,
+    job,
+    itemHistoriesOf(saved.ok ? saved.value.body.checkpoints : []),
+    members,
+  );
+  const constraints = constraintsOf(members.map(({ standing }) => standing?.excludedBy ?? silent));
+  return {
+    members: members.map((member) => toMemberStatus(member, bus.self.peer)),
+    constraints,
+    message: formatConstraints(constraints),
+    waiting,
+    claimed,
+    leasedItems: lentItems,
+    ...(histories.length > 0 && { histories }),
+  };
+}
+
+/** Adds live progress from the donors that are computing these items. */
+async function withLiveProgress(
+  bus: Bus,
+  job: JobId,
+  histories: readonly ItemHistory[],
+  members: readonly MemberReply[],
+): Promise<ItemHistory[]> {
+  const present = new Map<number, ItemHistory['now']>();
+  const working =
+    histories.length === 0
+      ? []
+      : members.filter(({ standing }) => standing !== null && standing.runs.length > 0);
+  await Promise.all(
+    working.map(async ({ peer, identity }) => {
+      const reply = await schedulerClient.listRunningItems(
+        bus,
+        { job },
+        { peer, timeoutMs: 2_000 },
+      );
+      for (const { item, ...now } of reply.ok ? reply.value.body.items : [])
+        present.set(item, { name: nameOf(identity), ...now });
+    }),
+  );
+  return histories.map((history) => {
+    const now = present.get(history.item);
+    return { ...history, ...(now && { now }) };
+  });
+}
+
+/** What keeps members from working at all, according to their offers. */
+export function groupConstraintsOf(
+  members: readonly Member[],
+): Pick<Metrics, 'constraints' | 'message'> {
+  const constraints = constraintsOf(members.map(codeOf));
+  return { constraints, message: formatConstraints(constraints) };
+}
+
+function codeOf({ status, offer }: Member): string {
+  const starting: ExclusionCode = 'starting';
+  if (status !== 'alive') return silent;
+  if (offer !== null && offer.sandbox.workersAllowed > 0) return '';
+  return offer === null || offer.reason === '' ? starting : offer.reason;
+}
+
+function toMemberStatus({ peer, identity, standing }: MemberReply, self: string): MemberStatus {
+  return {
+    peer,
+    identity,
+    name: nameOf(identity),
+    self: peer === self,
+    answered: standing !== null,
+    allocated: standing?.allocated ?? null,
+    claimed: standing?.claimed ?? 0,
+    runs:
+      standing?.runs
+        .filter(({ phase }) => phase === 'running' || phase === 'stopping')
+        .map(({ range, items, finished }) => ({ range, items, finished })) ?? [],
+    reason: exclusionMessage(standing?.excludedBy ?? silent),
+  };
+}

@@ -1,0 +1,149 @@
+// Implements job.overview(): decided ranges from the ledger, and claimed ranges from the queue.
+import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { Findings } from '../../../kernel/protocol/jobs/votes.ts';
+import { queueClient } from '../../../kernel/clients/queue.ts';
+import { usageClient } from '../../../kernel/clients/usage.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import type { ResultReader } from '../results/result-reader.ts';
+import type { Overview, Span } from '../../api/types.ts';
+
+export const overviewSpansMax = 10_000;
+/** How long one call may read bundles. A caller that watches a running job polls again soon. */
+const bundleWaitMs = { running: 200, ended: 3_000 };
+
+/**
+ * Items that a group has leased and not yet delivered. A paused job's leases stay open for a while,
+ * but nobody starts their items.
+ */
+export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): Promise<RangeList> {
+  if (summary?.sharding === undefined || hasEnded(summary) || summary.state === 'paused') return [];
+  const reply = await ledgerClient.listLeases(bus, { job: summary.id });
+  return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
+}
+
+const stateOf = (outcome: 'ok' | 'failed'): Span['state'] =>
+  outcome === 'ok' ? 'committed' : 'failed';
+
+export async function overviewOf(
+  bus: Bus,
+  summary: JobSummary,
+  reader: ResultReader,
+  identityOf: (peer: string) => IdentityId | '',
+): Promise<Overview> {
+  const { id: job, items } = summary;
+  const waitMs = hasEnded(summary) ? bundleWaitMs.ended : bundleWaitMs.running;
+  const reply = await usageClient.getContributions(bus, { job, waitMs }, { timeoutMs: 60_000 });
+  const { contributors, authors, convicted, checks, unread } = valueOf(
+    reply,
+    'The ledger did not respond',
+  ).body;
+  const decided = overlaySpans(
+    authors.map(({ range, outcome, by }) => ({ range, state: stateOf(outcome), by })),
+    // A delivery is signed by the coordinator, who did not compute it.
+    (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({
+      range,
+      state: stateOf(outcome),
+      by: shard ? '' : by,
+    })),
+  );
+  const records = valueOf(await queueClient.listRecords(bus, { job }), 'The queue did not respond')
+    .body.records;
+  const claimed: Span[] = records
+    .filter((record) => record.state === 'claimed')
+    .toSorted((a, b) => a.range[0] - b.range[0])
+    .map((record) => ({
+      range: record.range,
+      state: 'claimed',
+      by: record.owner === null ? '' : identityOf(record.owner),
+    }));
+  const leased = (await leasedRanges(bus, summary)).map((range): Span => ({
+    range,
+    state: 'claimed',
+    by: '',
+  }));
+  return {
+    ...(convicted.length > 0 && {
+      caught: convicted.map(({ identity, again }) => ({
+        identity,
+        name: nameOf(identity),
+        items: again,
+      })),
+    }),
+    ...(checks && checkFields(checks)),
+    ...(unread > 0 && { unattributed: unread }),
+    spans: mergeAdjacentSpans(overlaySpans(overlaySpans(decided, claimed), leased)),
+    contributors: contributors
+      .map((contributor) => ({ ...contributor, name: nameOf(contributor.identity) }))
+      .toSorted((a, b) => b.items - a.items),
+  };
+}
+
+const checkFields = ({
+  nearly,
+  ...checks
+}: Findings): Pick<Overview, 'checks' | 'nearlyEqual'> => ({
+  checks,
+  ...(nearly > 0 && { nearlyEqual: nearly }),
+});
+
+/**
+ * Returns `upper` plus the parts of `lower` that it does not cover. Both are in ascending order,
+ * and so is the result.
+ */
+export function overlaySpans(upper: readonly Span[], lower: readonly Span[]): Span[] {
+  const spans: Span[] = [];
+  let reached = 0;
+  let next = 0;
+  const fill = (until: number) => {
+    while (next < lower.length && lower[next]!.range[0] < until) {
+      const { range, state, by } = lower[next]!;
+      const first = Math.max(range[0], reached);
+      const end = Math.min(range[1], until);
+      if (first < end) {
+        spans.push({ range: [first, end], state, by });
+        reached = end;
+      }
+      if (range[1] > until) return;
+      next++;
+    }
+  };
+  for (const span of upper) {
+    fill(span.range[0]);
+    spans.push(span);
+    reached = Math.max(reached, span.range[1]);
+  }
+  fill(Infinity);
+  return spans;
+}
+
+/**
+ * Merges adjacent spans with the same state and author. If too many remain, merges those with the
+ * same state.
+ */
+export function mergeAdjacentSpans(spans: readonly Span[]): Span[] {
+  const joined = mergeWhere(spans, (a, b) => a.by === b.by && a.state === b.state);
+  return joined.length <= overviewSpansMax
+    ? joined
+    : mergeWhere(joined, (a, b) => a.state === b.state).slice(0, overviewSpansMax);
+}
+
+function mergeWhere(spans: readonly Span[], alike: (a: Span, b: Span) => boolean): Span[] {
+  const joined: Span[] = [];
+  for (const span of spans) {
+    const last = joined.at(-1);
+    if (last !== undefined && last.range[1] === span.range[0] && alike(last, span)) {
+      joined[joined.length - 1] = {
+        range: [last.range[0], span.range[1]],
+        state: span.state,
+        by: last.by === span.by ? span.by : '',
+      };
+    } else joined.push(span);
+  }
+  return joined;
+}

@@ -1,0 +1,163 @@
+// Finds out why a job is stalled. Only the donors know why they do not run it, so the groups that
+// it depends on are probed.
+import { GroupCaller } from '../../../kernel/group-caller.ts';
+import type { GroupId, JobId } from '../../../kernel/lib/ids.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import type { ExclusionCode } from '../../../kernel/protocol/donors/job-exclusions.ts';
+import { quorumOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { stallCause } from './stall-cause.ts';
+import {
+  isWaitingFor,
+  type JobActivity,
+  type WaitCause,
+} from '../../../kernel/lib/jobs/activity.ts';
+
+const probeEveryMs = 5_000;
+/** Long enough for other groups to be invited and to start. */
+const stallMs = 10_000;
+const probeTimeoutMs = 12_000;
+/** How many current leaseholders are probed, and likewise how many recent ones. */
+const sampledGroupsMax = 3;
+const recentEventsMax = 100;
+const running: JobActivity = { kind: 'running' };
+const silent: ExclusionCode = 'silent';
+
+const decidedOf = ({ committed, failed }: JobSummary) => committed + failed;
+const hasWork = (job: JobSummary) =>
+  (job.state === 'queued' || job.state === 'running') &&
+  (decidedOf(job) < job.items || isWaitingFor(job, 'audit'));
+
+interface Stall {
+  readonly decided: number;
+  probeAt: number;
+  /** What the last probe found. */
+  activity: JobActivity;
+}
+
+export class StallMonitor {
+  #stalls = new Map<JobId, Stall>();
+  #nextProbeAt = 0;
+  #isProbing = false;
+  #isOutdated = false;
+
+  constructor(
+    private readonly bus: () => Bus,
+    private readonly onChange: () => void,
+  ) {}
+
+  markOutdated(): void {
+    this.#isOutdated = true;
+    this.onChange();
+  }
+
+  /**
+   * A cause that the ledger reports is more specific, except that nothing else matters while
+   * results cannot be stored.
+   */
+  explain(job: JobSummary): JobSummary {
+    const stall = this.#stalls.get(job.id);
+    if (stall?.decided !== decidedOf(job) || !hasWork(job)) return job;
+    const { activity } = stall;
+    const isUnexplained = job.activity.kind === 'running';
+    if (this.#isOutdated && !(isUnexplained && activity.kind === 'running'))
+      return { ...job, activity: { kind: 'waiting', cause: 'site-upgraded' } };
+    const applies = isWaitingFor(job, 'audit')
+      ? activity.kind === 'auditing'
+      : activity.kind === 'waiting' && (isUnexplained || activity.cause === 'no-storage');
+    return applies ? { ...job, activity } : job;
+  }
+
+  /** Probes one stalled job at a time, round robin. */
+  async refresh(jobs: readonly JobSummary[], now: number): Promise<void> {
+    const waiting = jobs.filter(hasWork).map((job) => {
+      const [stall, decided] = [this.#stalls.get(job.id), decidedOf(job)];
+      return {
+        job,
+        stall:
+          stall?.decided === decided
+            ? stall
+            : { decided, probeAt: now + stallMs, activity: running },
+      };
+    });
+    this.#stalls = new Map(waiting.map(({ job, stall }) => [job.id, stall]));
+    const [next] = waiting.toSorted((a, b) => a.stall.probeAt - b.stall.probeAt);
+    if (
+      next === undefined ||
+      this.#isProbing ||
+      now < Math.max(this.#nextProbeAt, next.stall.probeAt)
+    )
+      return;
+    this.#nextProbeAt = next.stall.probeAt = now + probeEveryMs;
+    this.#isProbing = true;
+    const ask = isWaitingFor(next.job, 'audit') ? probeAudit : probe;
+    next.stall.activity = await ask(this.bus(), next.job).finally(() => (this.#isProbing = false));
+    this.onChange();
+  }
+}
+
+async function probeAudit(bus: Bus, { id: job, manifest }: JobSummary): Promise<JobActivity> {
+  const reply = await schedulerClient.collectJobStatus(bus, { job }, { timeoutMs: probeTimeoutMs });
+  const own = reply.ok
+    ? reply.value.body.members.filter(({ identity }) => identity === manifest.submitter)
+    : [];
+  return own.some(({ standing }) => (standing?.runs.length ?? 0) > 0)
+    ? { kind: 'auditing' }
+    : running;
+}
+
+const activityOf = (cause: WaitCause | undefined): JobActivity =>
+  cause ? { kind: 'waiting', ...cause } : running;
+
+async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
+  const caller = new GroupCaller(bus);
+  const home = job.away ? job.home : bus.self.group();
+  const { current, recent } = await leaseholders(bus, job);
+  const facts = {
+    quorum: quorumOf(job.manifest),
+    exclusions: [] as string[],
+    silentHome: undefined as GroupId | undefined,
+    silentLeaseholder: undefined as GroupId | undefined,
+    census: null,
+  };
+  for (const group of new Set([home, ...current, ...recent])) {
+    const reply = await caller.call(group, (peer) =>
+      schedulerClient.collectJobStatus(bus, { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
+    );
+    if (reply.ok)
+      facts.exclusions.push(
+        ...reply.value.body.members.map(({ standing }) => standing?.excludedBy ?? silent),
+      );
+    else if (group === home && job.away) facts.silentHome = home;
+    else if (current.includes(group)) facts.silentLeaseholder ??= group;
+    if (facts.exclusions.includes('')) return activityOf(stallCause(facts));
+  }
+  const tracker = await trackerClient.getCensus(bus);
+  return activityOf(
+    stallCause({ ...facts, census: tracker.ok ? tracker.value.body.census : null }),
+  );
+}
+
+/** Groups that hold shards of the job, and recent holders that may have returned theirs. */
+async function leaseholders(
+  bus: Bus,
+  { id: job, sharding, events }: JobSummary,
+): Promise<Record<'current' | 'recent', GroupId[]>> {
+  if (sharding === undefined) return { current: [], recent: [] };
+  const open = await ledgerClient.listLeases(bus, { job });
+  const history = await ledgerClient.listLeaseChanges(bus, {
+    job,
+    from: Math.max(0, events - recentEventsMax),
+  });
+  const current = open.ok ? open.value.body.leases.map(({ shard }) => shard.to) : [];
+  const recent = history.ok
+    ? history.value.body.changes.flatMap((change) =>
+        change.kind === 'leased' ? [change.group] : [],
+      )
+    : [];
+  const sample = (groups: GroupId[]) => [...new Set(groups)].slice(0, sampledGroupsMax);
+  return { current: sample(current), recent: sample(recent.toReversed()) };
+}

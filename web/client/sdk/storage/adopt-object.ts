@@ -1,0 +1,35 @@
+import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import {
+  fetchObjectManifest,
+  fetchSegment,
+  objectIdOf,
+  putSegments,
+  type PutSource,
+} from './put-get-objects.ts';
+
+export interface Adopter {
+  readonly bus: Bus;
+  readonly expires: number;
+  readonly signal: AbortSignal | undefined;
+  readonly put?: PutSource;
+}
+
+/**
+ * Returns the stored object that a new job or app can rely on. A file is used as it is. Another job's
+ * object is copied, because it would be released with that job.
+ * @throws LullError
+ */
+export async function adoptObject(
+  { bus, expires, signal, put }: Adopter,
+  ref: unknown,
+): Promise<{ object: ObjectId; size: number }> {
+  const object = objectIdOf(ref);
+  const { job, name, type, size, segments } = await fetchObjectManifest(bus, object);
+  if (job === undefined) return { object, size };
+  async function* source(): AsyncGenerator<Uint8Array> {
+    for (const index of segments.keys()) yield await fetchSegment(bus, object, index);
+  }
+  const settings = { name, type, expires, signal, mayBeKnown: true };
+  return put?.(source, settings) ?? putSegments(bus, source(), settings);
+}

@@ -1,0 +1,313 @@
+// Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload
+// never holds a whole file in memory.
+import type { Bus } from '../../../kernel/service.ts';
+import { objectId, type ObjectId } from '../../../kernel/lib/ids.ts';
+import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
+import {
+  slowTransferMsMax,
+  jobLifeMsDefault,
+  objectSegmentsMax,
+  segmentBytes,
+  smallBytesMax,
+} from '../../../kernel/limits.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
+import type { JobTag } from '../../../kernel/protocol/objects/release.ts';
+import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
+import { abortedError, badInput, LullError, throwIfAborted, valueOf } from '../errors.ts';
+import { checkOptions } from '../argument-checks.ts';
+import type { GetOptions, ObjectRef, PutOptions } from '../../api/types.ts';
+
+export const objectBytesMax = objectSegmentsMax * segmentBytes;
+/**
+ * How many segments are in flight: enough to keep a link busy while the latest one is verified.
+ * This also bounds the memory used.
+ */
+export const putWindow = 4;
+export const getWindow = 8;
+/**
+ * How many segments make one Blob. Making a Blob waits for the browser's main process: for 64 MiB
+ * it takes 0.15 CPU seconds in Blobs of 8 segments, 0.12 in Blobs of 16, and 0.10 in Blobs of 32.
+ * But a Blob is made in one go, so it should not be much larger than this.
+ */
+export const segmentsPerBlob = 16;
+
+export interface StoredObject extends ObjectRef {
+  /** How many other stores have acknowledged the complete object. */
+  readonly copies: number;
+}
+
+export interface PutSettings {
+  readonly name: string;
+  readonly type: string;
+  readonly expires: number;
+  readonly signal?: AbortSignal | undefined;
+  readonly onSegment?: ((bytes: number) => void) | undefined;
+  /** Sets the object apart from another upload of the same data, which may be deleted by itself. */
+  readonly nonce?: Uint8Array;
+  readonly staged?: true;
+  /** Stores may have the same data from an earlier job, so they are asked before it is sent. */
+  readonly mayBeKnown?: boolean;
+  /** The job with which the object is released. */
+  readonly job?: JobTag | undefined;
+  /** A small object may be acknowledged before it is on disk. */
+  readonly transient?: true | undefined;
+}
+
+export type SegmentSource = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type PutSource = (source: SegmentSource, settings: PutSettings) => Promise<StoredObject>;
+
+/**
+ * Stores segments as they are produced, a few concurrently. `segments` may be an async generator,
+ * so that nothing is read before it is needed.
+ * @throws LullError; the signal's reason
+ */
+export async function putSegments(
+  bus: Bus,
+  segments: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  settings: PutSettings,
+): Promise<StoredObject> {
+  const { name, type, expires, signal, staged, transient, job, nonce } = settings;
+  const described = { name, type, expires, transient, job, metadata: nonce };
+  const rest = chained(segments);
+  const { segments: head, isAll } = await readHead(rest, smallBytesMax);
+  throwIfAborted(signal);
+  if (isAll && head.length === 1) {
+    const size = head[0]!.length;
+    const request = { ...described, segments: [0], coded: true };
+    const placing = blocksClient.putObject(bus, request, {
+      buffers: head,
+      timeoutMs: slowTransferMsMax,
+    });
+    let placed: Awaited<typeof placing> | undefined;
+    const window = new TransferWindow(1, signal);
+    await window.add(placing.then((reply) => void (placed = reply)));
+    await window.end();
+    const { id, copies } = valueOf(placed!, 'The upload could not be completed').body;
+    settings.onSegment?.(size);
+    return { object: id, size, name, type, copies };
+  }
+  const created = valueOf(
+    await blocksClient.beginPut(bus, { ...described, staged }),
+    'The upload could not be started',
+  );
+  const { put } = created.body;
+  try {
+    const insert = async (segment: Uint8Array): Promise<void> => {
+      const size = segment.length;
+      valueOf(
+        await blocksClient.addSegment(
+          bus,
+          { put, data: 0 },
+          { buffers: [segment], timeoutMs: slowTransferMsMax },
+        ),
+        'A segment could not be stored',
+      );
+      settings.onSegment?.(size);
+    };
+    const window = new TransferWindow(putWindow, signal);
+    for await (const segment of chained(head, rest)) {
+      throwIfAborted(signal);
+      // The order of the calls is the order of the segments.
+      await window.add(insert(segment));
+    }
+    await window.end();
+    const stored = valueOf(
+      await blocksClient.finishPut(bus, { put }, { timeoutMs: slowTransferMsMax }),
+      'The upload could not be completed',
+    );
+    return {
+      object: stored.body.id,
+      size: stored.body.size,
+      name,
+      type,
+      copies: stored.body.copies,
+    };
+  } catch (error) {
+    await blocksClient.abortPut(bus, { put });
+    throw error;
+  }
+}
+
+/** Reads segments until they exceed `bytesMax`. `isAll`: the whole object is no larger than that. */
+export async function readHead(
+  source: AsyncIterator<Uint8Array>,
+  bytesMax: number,
+): Promise<{ segments: Uint8Array[]; isAll: boolean }> {
+  const segments: Uint8Array[] = [];
+  while (totalLength(segments) <= bytesMax) {
+    const next = await source.next();
+    if (next.done === true) return { segments, isAll: true };
+    segments.push(next.value);
+  }
+  return { segments, isAll: false };
+}
+
+export async function* chained<T>(...parts: (AsyncIterable<T> | Iterable<T>)[]): AsyncGenerator<T> {
+  for (const part of parts) yield* part;
+}
+
+export async function* segmentsOf(blob: Blob): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < blob.size; at += segmentBytes) {
+    yield new Uint8Array(await blob.slice(at, at + segmentBytes).arrayBuffer());
+  }
+}
+
+/** @throws LullError 'bad-input' if it is neither bytes nor text */
+export function blobOf(data: Uint8Array | Blob | string): Blob {
+  if (data instanceof Blob) return data;
+  if (typeof data !== 'string' && bytesIn(data) === undefined)
+    throw badInput('The data must be bytes, a Blob or a string.');
+  return new Blob([data as BlobPart]);
+}
+
+export async function putObject(
+  bus: Bus,
+  data: Uint8Array | Blob | string,
+  wallMs: number,
+  options: PutOptions = {},
+  put: PutSource = (source, settings) => putSegments(bus, source(), settings),
+): Promise<StoredObject> {
+  checkOptions(options);
+  const blob = blobOf(data);
+  if (blob.size > objectBytesMax)
+    throw new LullError(
+      'too-large',
+      `An object must be at most ${objectBytesMax / 2 ** 30} GiB; this one is ${blob.size} bytes.`,
+    );
+  let done = 0;
+  return put(() => segmentsOf(blob), {
+    name: (options.name ?? (blob instanceof File ? blob.name : '')).slice(0, 200),
+    type: (options.type ?? blob.type).slice(0, 100),
+    expires: options.expiresAt?.getTime() ?? wallMs + jobLifeMsDefault,
+    signal: options.signal,
+    onSegment: (bytes) => options.onProgress?.((done += bytes), blob.size),
+  });
+}
+
+export async function fetchObjectManifest(bus: Bus, id: ObjectId): Promise<ObjectManifest> {
+  const reply = valueOf(
+    await blocksClient.getManifest(bus, { id }, { timeoutMs: slowTransferMsMax }),
+    'The object was not found',
+  );
+  return reply.body.manifest;
+}
+
+export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Promise<Uint8Array> {
+  const reply = await requestSegment(bus, id, segment, false);
+  const bytes = reply.buffers[reply.body.data];
+  if (bytes === undefined)
+    throw new LullError('internal', 'The reply for a segment contained no data.');
+  return bytes;
+}
+
+async function requestSegment(bus: Bus, object: ObjectId, segment: number, borrowed: boolean) {
+  return valueOf(
+    await blocksClient.readSegment(
+      bus,
+      { object, segment, borrowed },
+      { timeoutMs: slowTransferMsMax },
+    ),
+    'A segment of the object could not be fetched',
+  );
+}
+
+/** @throws LullError; the signal's reason */
+export async function getObject(
+  bus: Bus,
+  ref: ObjectRef | string,
+  options: GetOptions = {},
+): Promise<Blob> {
+  checkOptions(options);
+  const id = objectIdOf(ref);
+  throwIfAborted(options.signal);
+  const manifest = await fetchObjectManifest(bus, id);
+  // With one Blob for every few segments, the browser can keep them outside the page's heap.
+  const parts: Blob[] = [];
+  const received = new Map<number, readonly Uint8Array[]>();
+  const take = (part: number): Uint8Array<ArrayBuffer>[] => {
+    const first = part * segmentsPerBlob;
+    const indexes = Array.from({ length: segmentsPerBlob }, (_, i) => first + i);
+    const chunks = indexes.flatMap((index) => received.get(index) ?? []);
+    for (const index of indexes) received.delete(index);
+    return chunks as Uint8Array<ArrayBuffer>[];
+  };
+  const partOf = (index: number) => Math.floor(index / segmentsPerBlob);
+  const left = Array.from({ length: partOf(manifest.segments.length) }, () => segmentsPerBlob);
+  let done = 0;
+  const fetch = async (index: number): Promise<void> => {
+    const { buffers } = await requestSegment(bus, id, index, true);
+    received.set(index, buffers);
+    const part = partOf(index);
+    if (left[part] !== undefined && --left[part] === 0) parts[part] = new Blob(take(part));
+    done += totalLength(buffers);
+    if (options.signal?.aborted !== true) options.onProgress?.(done, manifest.size);
+  };
+  const window = new TransferWindow(getWindow, options.signal);
+  for (let index = 0; index < manifest.segments.length; index++) {
+    throwIfAborted(options.signal);
+    await window.add(fetch(index));
+  }
+  await window.end();
+  // The last segments may not fill a Blob of their own.
+  return new Blob([...parts, ...take(parts.length)], { type: manifest.type });
+}
+
+/** Bounds the number of transfers in flight. The first failure, or the signal, ends it. */
+class TransferWindow {
+  readonly #running = new Set<Promise<void>>();
+  #stopListening!: () => void;
+  readonly #aborted: Promise<never>;
+
+  constructor(
+    private readonly sizeMax: number,
+    signal: AbortSignal | undefined,
+  ) {
+    this.#aborted = new Promise((_, reject) => {
+      const end = () => reject(abortedError());
+      if (signal?.aborted === true) end();
+      signal?.addEventListener('abort', end, { once: true });
+      // Node 20 forgets a listener's own `signal` option at a garbage collection.
+      this.#stopListening = () => signal?.removeEventListener('abort', end);
+    });
+    this.#aborted.catch(() => undefined);
+  }
+
+  /**
+   * Resolves when another transfer may start.
+   * @throws the error of a failed transfer, or LullError 'aborted'
+   */
+  async add(work: Promise<void>): Promise<void> {
+    this.#running.add(work);
+    // Failed work stays in the set, so that the next wait rejects with its error.
+    void work.then(
+      () => this.#running.delete(work),
+      () => undefined,
+    );
+    while (this.#running.size >= this.sizeMax)
+      await Promise.race([...this.#running, this.#aborted]);
+  }
+
+  /** Resolves when all transfers are done. @throws like `add` */
+  async end(): Promise<void> {
+    await Promise.race([Promise.all(this.#running), this.#aborted]);
+    this.#stopListening();
+  }
+}
+
+export async function fetchObjectBytes(bus: Bus, id: ObjectId): Promise<Uint8Array<ArrayBuffer>> {
+  return new Uint8Array(await (await getObject(bus, id)).arrayBuffer());
+}
+
+/** @throws LullError 'bad-input' unless `ref` is an object id or an ObjectRef */
+export function objectIdOf(ref: unknown): ObjectId {
+  const text = typeof ref === 'object' && ref !== null && 'object' in ref ? ref.object : ref;
+  try {
+    if (typeof text === 'string') return objectId(text);
+  } catch {
+    // Reported below.
+  }
+  throw badInput(
+    `Invalid object reference "${String(text).slice(0, 40)}": expected an id of 64 hex digits, or the result of put().`,
+  );
+}

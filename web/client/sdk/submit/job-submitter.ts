@@ -1,0 +1,186 @@
+// Submits a job: validates, prepares, stores, announces and queues it, then waits until other peers
+// hold it. Donors start while large data is still being sent.
+import type { JobId } from '../../../kernel/lib/ids.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { jobsPublishEveryMs } from '../../../kernel/limits.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
+import { isEvictable } from '../../../kernel/protocol/objects/release.ts';
+import { throwIfAborted, valueOf } from '../errors.ts';
+import type { SharedFileInput } from '../inputs/list-shared-files.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import type { KernelMonitor } from '../host/kernel-monitor.ts';
+import type { JobHandle } from '../jobs/job-handle.ts';
+import type { JobRegistry } from '../jobs/job-registry.ts';
+import { withResolvedLayers } from './resolve-layers.ts';
+import { fetchObjectBytes, objectIdOf } from '../storage/put-get-objects.ts';
+import { StagedUploads } from '../storage/staged-uploads.ts';
+import { preparationOf } from '../runtimes/preparation.ts';
+import { JobQuota } from './job-quota.ts';
+import { JobUploads } from './job-uploads.ts';
+import { checkSpec } from './validate-spec.ts';
+import { callSemaphore } from '../lib/call-semaphore.ts';
+import type { JobSpec } from '../../api/types.ts';
+import { uploadJob, type JobUploadDeps } from './upload-job.ts';
+import type { Preflight } from '../functions/preflight.ts';
+
+const announceTimeoutMs = 30_000;
+const closableMsMax = 15_000;
+/** Its caller stays anyway, and stores that are half full leave its input there. */
+const transientClosableMsMax = 2_000;
+/**
+ * Polling is cheap: other peers are queried only once this tab believes that they have the data.
+ */
+const closablePollMs = 100;
+/** Further submissions queue here, because the services accept only so many requests. */
+const concurrentSubmissionsMax = 16;
+
+export class JobSubmitter {
+  readonly #submissions = callSemaphore(concurrentSubmissionsMax);
+  readonly #quota: JobQuota;
+  readonly #uploadDeps: JobUploadDeps;
+
+  constructor(
+    private readonly host: KernelHost,
+    private readonly kernel: KernelMonitor,
+    private readonly jobs: JobRegistry,
+    private readonly preflight: Preflight,
+  ) {
+    this.#quota = new JobQuota(() =>
+      jobs
+        .ownLoaded()
+        .filter(({ release }) => !isEvictable(release, host.clock.wall()))
+        .map(({ state }) => state),
+    );
+    this.#uploadDeps = {
+      host,
+      readObject: (ref) =>
+        kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
+    };
+  }
+
+  /** Returns the job's handle immediately. Its `ready` settles when the submission does. */
+  start(spec: JobSpec, fn?: object): JobHandle {
+    const handle = this.jobs.createHandle(spec.name);
+    void this.#submit(handle, spec, fn).then(
+      () => handle.lifecycle.markSubmitted(),
+      (error: unknown) => handle.lifecycle.failSubmission(error),
+    );
+    return handle;
+  }
+
+  async #submit(handle: JobHandle, spec: JobSpec, fn: object | undefined): Promise<void> {
+    if (fn !== undefined) {
+      this.preflight.checkJob(spec);
+      spec = { ...spec, code: await this.preflight.link(spec.code as string, [fn], 1) };
+    }
+    await this.host.started;
+    const staged = new StagedUploads(this.host, handle.uploads.track);
+    const uploads = new JobUploads(this.host, spec, staged);
+    try {
+      const announce = () => this.#announce(handle, spec, uploads);
+      await this.#quota.take(() => this.#submissions.run(announce));
+      await this.#finishUploads(handle, staged, spec.signal);
+      await this.#waitUntilClosable(
+        handle,
+        spec.transient === true ? transientClosableMsMax : closableMsMax,
+      );
+      throwIfAborted(spec.signal);
+    } catch (error) {
+      // A job that is already announced must not run after the caller has received an error.
+      if (handle.id !== '') await this.#cancel(handle.id);
+      await uploads.release(handle.id);
+      throw error;
+    }
+    spec.signal?.addEventListener('abort', () => void handle.cancel().catch(() => undefined), {
+      once: true,
+    });
+  }
+
+  /** Stores, signs, announces and queues the job. */
+  async #announce(handle: JobHandle, spec: JobSpec, uploads: JobUploads): Promise<void> {
+    const { host, kernel, jobs } = this;
+    throwIfAborted(spec.signal);
+    checkSpec(spec);
+    const resolved = await kernel.retryOnRestart(() => withResolvedLayers(host.bus(), spec));
+    const files = await this.#prepareFiles(resolved, (message) =>
+      handle.lifecycle.report('preparation', message),
+    );
+    const { manifest, notes } = await kernel.retryOnRestart(() =>
+      uploads.staged.abandonOnError(() => uploadJob(this.#uploadDeps, resolved, files, uploads)),
+    );
+    handle.addNotes(notes);
+    throwIfAborted(spec.signal);
+    jobs.submitting.set(manifest.nonce, handle);
+    try {
+      const created = valueOf(
+        await ledgerClient.createJob(host.bus(), { manifest }, { timeoutMs: announceTimeoutMs }),
+        'The job could not be announced',
+      );
+      const { job } = created.body;
+      jobs.register(job, handle);
+      const queued = await schedulerClient.queueFirstParts(
+        host.bus(),
+        { job },
+        { timeoutMs: announceTimeoutMs },
+      );
+      valueOf(queued, 'The job could not be queued');
+      // Wait for the ledger to publish the job, because callers read its state as soon as `ready`
+      // resolves.
+      for (let tries = 0; tries < 3 && jobs.summaryOf(job) === undefined; tries++)
+        await jobs.nextChange(2 * jobsPublishEveryMs);
+      const summary = jobs.summaryOf(job);
+      if (summary !== undefined) jobs.updateHandle(summary);
+    } finally {
+      jobs.submitting.delete(manifest.nonce);
+    }
+  }
+
+  /** A cancelled job's data is not sent. */
+  async #finishUploads(
+    handle: JobHandle,
+    uploads: StagedUploads,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    const { kernel, jobs } = this;
+    const id = handle.id as JobId;
+    const onProgress = async () => {
+      if (jobs.summaryOf(id)?.state === 'cancelled') await uploads.abandon();
+    };
+    await kernel.retryOnRestart(() => uploads.finish(signal, onProgress));
+  }
+
+  /** Takes minutes for a large program, so it is not repeated after a kernel restart. */
+  async #prepareFiles(
+    spec: JobSpec,
+    onStatus: (message: string) => void,
+  ): Promise<readonly SharedFileInput[] | undefined> {
+    const { rewrite } = this.host;
+    const signal = spec.signal ?? new AbortController().signal;
+    return preparationOf(spec).files?.(spec, {
+      rewrite,
+      read: this.#uploadDeps.readObject,
+      onStatus,
+      signal,
+    });
+  }
+
+  /** Waits, for a limited time, until copies reach other stores, unless there are none. */
+  async #waitUntilClosable(handle: JobHandle, waitMs: number): Promise<void> {
+    const { host, kernel, jobs } = this;
+    const deadline = host.clock.now() + waitMs;
+    const isOver = () => hasEnded(jobs.summaryOf(handle.id as JobId) ?? handle);
+    for (;;) {
+      const isPending = (await handle.poller.checkClosable(true)) || kernel.group === undefined;
+      if (handle.closable || !isPending || isOver() || host.clock.now() >= deadline) return;
+      await jobs.nextChange(closablePollMs);
+    }
+  }
+
+  #cancel(job: JobId) {
+    return ledgerClient.createEvent(this.host.bus(), {
+      job,
+      body: { kind: 'setting', version: 1, cancelled: true },
+    });
+  }
+}

@@ -1,0 +1,47 @@
+// The uploads of a job that is being submitted. They are tagged with its nonce, so they can be
+// released even if it never gets an id.
+import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
+import type { JobId } from '../../../kernel/lib/ids.ts';
+import { blocksClient } from '../../../kernel/clients/blocks.ts';
+import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
+import { jobTagOf } from '../../../kernel/protocol/objects/release.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import type { PutSource } from '../storage/put-get-objects.ts';
+import type { StagedUploads } from '../storage/staged-uploads.ts';
+import type { JobSpec } from '../../api/types.ts';
+
+export class JobUploads {
+  readonly nonce: string;
+  /** Undefined until something is stored. */
+  #expires: number | undefined;
+
+  constructor(
+    private readonly host: KernelHost,
+    private readonly spec: JobSpec,
+    readonly staged: StagedUploads,
+  ) {
+    this.nonce = hexOf(host.random.bytes(16));
+  }
+
+  readonly put: PutSource = (source, settings) => {
+    const { inputs, transient } = this.spec;
+    this.#expires = settings.expires;
+    const isCalls = transient === true && settings.type === itemsType && 'items' in inputs;
+    const job = jobTagOf(
+      { submitter: this.host.bus().self.identity, nonce: this.nonce },
+      isCalls ? [0, inputs.items.length] : undefined,
+    );
+    return this.staged.put(source, { ...settings, job, ...(isCalls && { transient: true }) });
+  };
+
+  /** Frees what a failed submission has stored. A `job` that it has announced stays listed. */
+  async release(job: JobId | ''): Promise<void> {
+    await this.staged.abandon();
+    if (this.#expires === undefined) return;
+    await blocksClient.updateRelease(this.host.bus(), {
+      subject: this.nonce,
+      expires: this.#expires,
+      ...(job === '' ? { state: 'deleted' } : { job, state: 'discarded' }),
+    });
+  }
+}

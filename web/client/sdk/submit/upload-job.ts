@@ -1,0 +1,123 @@
+// Uploads a job's code, inputs and shared files, and builds the manifest that refers to them.
+import { encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
+import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
+import { argsBytesMax, codeBytesMax } from '../../../kernel/limits.ts';
+import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
+import { checkedExpiry } from '../argument-checks.ts';
+import { checkingFields } from './checking-manifest-fields.ts';
+import { badInput, LullError } from '../errors.ts';
+import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
+import type { KernelHost } from '../host/kernel-host.ts';
+import { uploadInputs } from '../inputs/upload-inputs.ts';
+import type { ResolvedSpec } from './resolve-layers.ts';
+import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
+import { fetchObjectManifest, putObject, type StoredObject } from '../storage/put-get-objects.ts';
+import { preparationOf } from '../runtimes/preparation.ts';
+import { packedObjects } from '../inputs/pack-shared-files.ts';
+import { storeSharedFiles } from '../inputs/store-shared-files.ts';
+import type { JobUploads } from './job-uploads.ts';
+import { toManifest } from './to-manifest.ts';
+import type { ObjectRef } from '../../api/types.ts';
+
+export interface JobUploadDeps {
+  readonly host: KernelHost;
+  readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
+}
+
+interface UploadedJob {
+  readonly manifest: JobManifest;
+  readonly notes: readonly string[];
+}
+
+/** `preparedFiles` replace the files that the job's options list. @throws LullError */
+export async function uploadJob(
+  { host, readObject }: JobUploadDeps,
+  resolved: ResolvedSpec,
+  preparedFiles: readonly SharedFileInput[] | undefined,
+  { put, nonce }: JobUploads,
+): Promise<UploadedJob> {
+  const bus = () => host.bus();
+  const spec = ((await preparationOf(resolved).complete?.(resolved, {
+    request: host.fetch,
+    read: readObject,
+  })) ?? resolved) as ResolvedSpec;
+  const now = host.clock.wall();
+  const expires = checkedExpiry(spec, now);
+  const name = spec.name.trim();
+  const open = spec.open === true;
+  const memoryMiB = spec.limits?.memoryMiB;
+  // The uploads run concurrently. If one fails, the others are aborted.
+  const storing = new AbortController();
+  const signal =
+    spec.signal === undefined ? storing.signal : AbortSignal.any([spec.signal, storing.signal]);
+  const sharedObjects = packedObjects(
+    preparedFiles ?? listSharedFiles(spec),
+    modulePathsOf(spec.layers),
+  );
+  const storage = { bus: bus(), expires, signal, put };
+  const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
+    uploadCode(host, spec.code, `${name}.mjs`, storage),
+    spec.reduce === undefined || spec.reduce.trim() === ''
+      ? null
+      : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, storage),
+    uploadInputs({ ...storage, codec: host.codec, memoryMiB, mayBeEmpty: open }, spec.inputs),
+    storeSharedFiles(storage, sharedObjects),
+  ]).catch((error: unknown) => {
+    storing.abort();
+    throw error;
+  });
+  if (columns !== undefined) preparationOf(spec).checkColumns?.(spec, columns);
+  const { segments } = await fetchObjectManifest(bus(), code.object);
+  const manifest = toManifest(spec, {
+    network: bus().self.network,
+    submitter: bus().self.identity,
+    home: bus().self.group(),
+    nonce,
+    createdAt: now,
+    expires,
+    code: code.object,
+    codeHash: segments[0]!.hash,
+    reduce: reduce?.object ?? null,
+    args: await encodedArgs(spec.args),
+    input,
+    files,
+    columns,
+    checking: await checkingFields(bus(), spec),
+  });
+  return { manifest, notes };
+}
+
+async function uploadCode(
+  host: KernelHost,
+  code: string | ObjectRef,
+  name: string,
+  storage: Adopter & { readonly signal: AbortSignal },
+): Promise<Pick<StoredObject, 'object'>> {
+  if (typeof code !== 'string') return adoptObject(storage, code);
+  if (code.trim() === '')
+    throw badInput('There is no code. Pass an ES module with a default export.');
+  const bytes = new TextEncoder().encode(code);
+  if (bytes.length > codeBytesMax)
+    throw new LullError('too-large', `The code must be at most ${codeBytesMax / 2 ** 20} MiB.`);
+  const { expires, signal, put } = storage;
+  const options = { name, type: codeType, expiresAt: new Date(expires), signal };
+  return putObject(host.bus(), bytes, host.clock.wall(), options, put);
+}
+
+async function encodedArgs(args: unknown): Promise<Uint8Array> {
+  let bytes: Uint8Array;
+  try {
+    bytes = await encodeWithFiles(args, argsBytesMax);
+  } catch (error) {
+    throw badInput(
+      `The arguments cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
+    );
+  }
+  if (bytes.length > argsBytesMax)
+    throw new LullError(
+      'too-large',
+      'The arguments must be at most 64 KiB. Pass larger data as a shared file.',
+    );
+  return bytes;
+}

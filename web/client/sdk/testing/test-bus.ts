@@ -1,0 +1,43 @@
+// A stub bus with hand-written handlers, for replies that a real kernel would never give.
+import { identityId, makePeerId } from '../../../kernel/lib/ids.ts';
+import { failure, FaultError, success } from '../../../kernel/lib/outcome.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { WithBuffers } from '../../../kernel/service.ts';
+
+export type TestBusHandlers = Record<string, (request: never) => unknown>;
+
+export const testIdentity = identityId('1'.repeat(64));
+
+/**
+ * Handlers are keyed by `<service> <resource> <verb>`; any other request fails with 'not-found'. A
+ * thrown error becomes a fault, 'unreachable' unless it has a code.
+ */
+export function testBus(handlers: TestBusHandlers): Bus {
+  return {
+    self: {
+      peer: makePeerId(testIdentity, new Uint8Array(8)),
+      identity: testIdentity,
+      network: 'test',
+      group: () => '0'.repeat(32) as never,
+    },
+    watch: () => () => undefined,
+    tell: () => undefined,
+    ask: async (contract, resource, verb, request) => {
+      const handler = handlers[`${contract.name} ${resource} ${verb}`];
+      if (handler === undefined) return failure('not-found', 'Nothing answers that here.');
+      try {
+        const reply = await handler(request as never);
+        return success(
+          (reply instanceof WithBuffers
+            ? { body: reply.body, buffers: reply.buffers }
+            : { body: reply, buffers: [] }) as never,
+        );
+      } catch (error) {
+        return failure(
+          error instanceof FaultError ? error.code : 'unreachable',
+          (error as Error).message,
+        );
+      }
+    },
+  };
+}

@@ -1,0 +1,96 @@
+// Reads a program's result as text and files. Results are untrusted, so the shape is validated
+// first.
+import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
+import {
+  fileBytes,
+  filesIn,
+  isFile,
+  makeFile,
+  type FileLike,
+} from '../../kernel/lib/encoding/file-values.ts';
+
+const encoder = new TextEncoder();
+/** Longer output is also offered as a file. */
+const shownCharactersMax = 8_000;
+
+export interface ProgramOutput {
+  /** Bytes if the output is not text. */
+  readonly stdout: string | Uint8Array;
+  /** The files that the program wrote, by path. */
+  readonly files: readonly (readonly [path: string, file: FileLike])[];
+}
+
+/** null if the value is not a program's output. */
+export function programOutput(value: unknown): ProgramOutput | null {
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    !('exitCode' in value) ||
+    !('stdout' in value) ||
+    !('files' in value)
+  )
+    return null;
+  const { stdout, files } = value;
+  if (typeof files !== 'object' || files === null) return null;
+  const printed = typeof stdout === 'string' ? stdout : bytesIn(stdout);
+  return printed === undefined
+    ? null
+    : {
+        stdout: printed,
+        files: Object.entries(files).filter((entry): entry is [string, FileLike] =>
+          isFile(entry[1]),
+        ),
+      };
+}
+
+/**
+ * What to show for a result in limited space. For a program, its output, or else the files it
+ * wrote.
+ */
+export function resultSummaryOf(value: unknown): unknown {
+  const output = programOutput(value);
+  if (output === null) return value;
+  if (output.stdout.length > 0)
+    return typeof output.stdout === 'string' ? output.stdout.trim() : output.stdout;
+  return output.files.length === 1
+    ? output.files[0]![1]
+    : output.files.map(([path]) => path).join(', ') || '(printed nothing)';
+}
+
+/** Every file in a value, with a name to save it under. */
+export function resultFilesOf(
+  value: unknown,
+): readonly (readonly [path: string, file: FileLike])[] {
+  const output = programOutput(value);
+  if (output !== null) {
+    const { stdout, files } = output;
+    const isTruncated = typeof stdout !== 'string' || stdout.length > shownCharactersMax;
+    return isTruncated
+      ? [
+          [
+            'stdout',
+            makeFile(typeof stdout === 'string' ? encoder.encode(stdout) : stdout, 'stdout', {
+              type: '',
+            }),
+          ],
+          ...files,
+        ]
+      : files;
+  }
+  return filesIn(value).map((file, i) => [file.name ?? `file-${i + 1}`, file] as const);
+}
+
+export const blobOf = (file: FileLike): Blob =>
+  new Blob([new Uint8Array(fileBytes(file)!)], { type: file.type });
+
+/** Formats an error. A Python traceback already ends with the name and message. */
+export const errorText = ({
+  name,
+  message,
+  stack,
+}: {
+  readonly name: string;
+  readonly message: string;
+  readonly stack: string;
+}): string =>
+  stack.startsWith('Traceback') ? stack : `${name}: ${message}${stack === '' ? '' : `\n${stack}`}`;

@@ -1,0 +1,52 @@
+/// <reference types="node" />
+// A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
+// names have no hash, because other sites import them.
+import type { Plugin } from 'vite';
+import { sdkTypes } from './bundle-declarations.ts';
+import { bundledModule } from './bundled-module.ts';
+import { sdkExamples } from './sdk-examples.ts';
+import { taskMembers } from './task-members.ts';
+
+const virtualModules: Readonly<Record<string, () => string>> = {
+  'virtual:task-members': () => `export const taskMembers = ${JSON.stringify(taskMembers())};`,
+  'virtual:sdk-examples': () => `export const sdkExamples = ${JSON.stringify(sdkExamples())};`,
+};
+
+export function sdkFiles(): Plugin {
+  let mode = 'production';
+  return {
+    name: 'lull:sdk-files',
+    configResolved(config) {
+      mode = config.mode;
+    },
+    // Virtual modules keep the editor's help for `task` in sync with the types, and the site's
+    // examples with the tested ones.
+    resolveId: (id) => (id in virtualModules ? `\0${id}` : undefined),
+    load: (id) => virtualModules[id.slice(1)]?.(),
+    configureServer(server) {
+      server.middlewares.use((request, response, next) => {
+        const path = (request.url ?? '').split('?', 1)[0];
+        if (path === '/embed') request.url = '/embed.html';
+        if (path !== '/sdk.js' && path !== '/sdk.d.ts') return next();
+        const making = path === '/sdk.js' ? sdkScript(mode) : sdkTypes();
+        making.then((text) => {
+          response.setHeader(
+            'Content-Type',
+            path === '/sdk.js' ? 'text/javascript' : 'application/typescript',
+          );
+          response.setHeader('Access-Control-Allow-Origin', '*');
+          response.end(text);
+        }, next);
+      });
+    },
+    async generateBundle() {
+      const [script, types] = await Promise.all([sdkScript(mode), sdkTypes()]);
+      this.emitFile({ type: 'asset', fileName: 'sdk.js', source: script });
+      this.emitFile({ type: 'asset', fileName: 'sdk.d.ts', source: types });
+    },
+  };
+}
+
+/** /sdk.js. */
+export const sdkScript = (mode?: string): Promise<string> =>
+  bundledModule(new URL('../../client/sdk/remote/sdk.ts', import.meta.url), mode);

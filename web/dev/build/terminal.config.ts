@@ -1,0 +1,66 @@
+import { fileURLToPath } from 'node:url';
+import { defineConfig, type Plugin } from 'vite';
+import manifest from '../../../package.json' with { type: 'json' };
+import { recordPackages } from './bundled-packages.ts';
+import { nodeTypes } from './bundle-declarations.ts';
+import { thirdPartyNotices } from './third-party-notices.ts';
+import { pythonTerminal } from './python-client-plugin.ts';
+import { bundledModule } from './bundled-module.ts';
+
+const inNode = (path: string) =>
+  fileURLToPath(new URL(`../../client/node/${path}`, import.meta.url));
+
+/** The script of the browser fallback's hidden page, as a string for Node to serve. */
+const bridgeScript = (): Plugin => ({
+  name: 'lull:bridge-script',
+  resolveId: (id) => (id === 'virtual:bridge-script' ? `\0${id}` : undefined),
+  async load(id) {
+    if (id !== '\0virtual:bridge-script') return undefined;
+    return `export const bridgeScript = ${JSON.stringify(await bundledModule(new URL('../../client/node/chromium/bridge-page.ts', import.meta.url)))};`;
+  },
+});
+
+const entryTypes = (): Plugin => ({
+  name: 'lull:entry-types',
+  async generateBundle() {
+    this.emitFile({ type: 'asset', fileName: 'index.d.ts', source: await nodeTypes() });
+  },
+});
+
+// valibot is bundled, so that importing the entry loads no other package.
+const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter(
+  (name) => name !== 'valibot',
+);
+
+// Builds the command line and the package's Node entry point. Dependencies stay external;
+// development dependencies are bundled.
+export default defineConfig({
+  root: fileURLToPath(new URL('../../..', import.meta.url)),
+  publicDir: false,
+  plugins: [bridgeScript(), pythonTerminal(), entryTypes(), recordPackages(), thirdPartyNotices()],
+  ssr: { noExternal: true, external },
+  build: {
+    ssr: true,
+    outDir: 'dist/terminal',
+    emptyOutDir: true,
+    target: 'node20',
+    minify: false,
+    rollupOptions: {
+      input: {
+        main: 'web/terminal/main.ts',
+        index: inNode('index.ts'),
+        thread: inNode('peer/thread.ts'),
+        'reduce-thread': inNode('reduce-thread.ts'),
+      },
+      transform: {
+        inject: {
+          RTCPeerConnection: [inNode('shims/webrtc.ts'), 'RTCPeerConnection'],
+          RTCSessionDescription: [inNode('shims/webrtc.ts'), 'RTCSessionDescription'],
+          WebSocket: [inNode('shims/web-socket.ts'), 'WebSocket'],
+          ImageData: [inNode('shims/image-data.ts'), 'ImageData'],
+        },
+      },
+      output: { entryFileNames: '[name].js', chunkFileNames: '[name]-[hash].js' },
+    },
+  },
+});

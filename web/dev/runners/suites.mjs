@@ -1,0 +1,77 @@
+// The steps of each test command. Between them, `quick` and `full` run every test once, except
+// those tagged @soak-only; suites.full.test.ts checks that.
+import { availableParallelism } from 'node:os';
+
+/**
+ * @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?:
+ * Readonly<Record<string, string>> }} Step
+ */
+
+const npx = ['npx', '--no-install'];
+export const vitest = [...npx, 'vitest'];
+// The default leaves one core free, which on two is half of the machine.
+const unitTests = [...vitest, 'run', '--maxWorkers', String(availableParallelism())];
+export const playwright = [...npx, 'playwright', 'test', '--config', 'e2e/playwright.config.ts'];
+const simulator = ['node', 'web/dev/runners/run.mjs', '--plain', 'web/sim/main.ts'];
+
+/** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
+export const quick = [
+  { name: 'types', command: [...npx, 'tsc', '-b'] },
+  {
+    name: 'lint',
+    command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'],
+  },
+  { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
+  { name: 'unit', command: [...unitTests, '--project', 'quick'] },
+  { name: 'pages', command: [...unitTests, '--project', 'pages'] },
+  { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
+];
+
+/** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
+export const full = [
+  { name: 'unit', command: [...unitTests, '--project', 'full', '--project', 'isolated'] },
+  {
+    name: 'fixtures',
+    command: ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/build-fixtures.ts'],
+  },
+  { name: 'python', command: ['npm', 'run', 'test:python'] },
+  { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
+  { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
+];
+
+const env = { SOAK: '1' };
+
+/**
+ * `npm run soak`: the same tests at their large size, and repeated to expose flakiness.
+ * @type {readonly Step[]}
+ */
+export const soak = [
+  { name: 'unit', command: [...unitTests], env },
+  { name: 'seeds', command: [...simulator, '--seeds', '300'] },
+  { name: 'transient', command: [...simulator, '--transient', '--seeds', '100'] },
+  { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },
+  { name: 'sharded', command: [...simulator, '--sharded', '--seeds', '100'] },
+  { name: 'checked', command: [...simulator, '--checked', '--seeds', '50'] },
+  {
+    name: 'scale',
+    command: [...simulator, '--peers', '10000', '--groups', '500', '--churn', '0.3'],
+  },
+  { name: 'browser', command: [...playwright, '--workers', '1', '--grep', '@soak'], env },
+  { name: 'field', command: ['node', 'web/dev/runners/run.mjs', 'e2e/field/main.ts'], env },
+  {
+    name: 'browser-repeated',
+    command: [...playwright, '--workers', '1', '--grep-invert', '@soak', '--repeat-each', '3'],
+  },
+];
+
+/**
+ * One spec file, by its name without the extension.
+ * @param {string} name
+ * @param {boolean} large
+ * @returns {Step}
+ */
+export const specStep = (name, large) => ({
+  name,
+  command: [...playwright, '--workers', '1', `/${name}.spec.ts`],
+  ...(large && { env }),
+});

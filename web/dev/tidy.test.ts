@@ -1,0 +1,636 @@
+// Checks the source against the conventions in docs/architecture.md and docs/contributing.md.
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import { wireVersion } from '../kernel/limits.ts';
+import * as directoryProtocol from '../kernel/protocol/signaling/directory.ts';
+import { abuseContract, listsTopic } from '../kernel/protocol/contracts/abuse.ts';
+import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
+import { executorContract } from '../kernel/protocol/contracts/executor.ts';
+import { groupsContract } from '../kernel/protocol/contracts/groups.ts';
+import { shardsContract } from '../kernel/protocol/contracts/shards.ts';
+import { ledgerContract } from '../kernel/protocol/contracts/ledger.ts';
+import { membershipContract } from '../kernel/protocol/contracts/membership.ts';
+import { appsContract } from '../kernel/protocol/contracts/apps.ts';
+import { namesContract, namesTopic } from '../kernel/protocol/contracts/names.ts';
+import { networkContract } from '../kernel/protocol/contracts/network.ts';
+import { queueContract } from '../kernel/protocol/contracts/queue.ts';
+import { resourcesContract } from '../kernel/protocol/contracts/resources.ts';
+import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
+import { trackerContract } from '../kernel/protocol/contracts/tracker.ts';
+import { finalStatementsTopic, usageContract } from '../kernel/protocol/contracts/usage.ts';
+import type { Contract } from '../kernel/protocol/contract.ts';
+import * as denyList from '../kernel/protocol/operator/deny-list.ts';
+import * as event from '../kernel/protocol/jobs/ledger-event.ts';
+import * as frame from '../kernel/protocol/transport/frame.ts';
+import * as hello from '../kernel/protocol/transport/hello.ts';
+import * as manifest from '../kernel/protocol/jobs/job-manifest.ts';
+import * as object from '../kernel/protocol/objects/object-manifest.ts';
+import * as record from '../kernel/protocol/jobs/queue-record.ts';
+import { serviceCatalogue, serviceDependencies } from '../kernel/service-catalogue.ts';
+import * as trackerProtocol from '../kernel/protocol/signaling/tracker.ts';
+
+const root = path.resolve(import.meta.dirname, '../..');
+
+const skipped = new Set([
+  'node_modules',
+  'dist',
+  '.git',
+  'test-results',
+  'playwright-report',
+  'demo-output',
+]);
+function filesUnder(folder: string): string[] {
+  return readdirSync(path.join(root, folder)).flatMap((name) => {
+    if (skipped.has(name)) return [];
+    const file = path.posix.join(folder, name);
+    return statSync(path.join(root, file)).isDirectory() ? filesUnder(file) : [file];
+  });
+}
+const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
+
+const everything = filesUnder('.');
+const code = everything.filter((file) =>
+  /^(web|worker|signaling|e2e)\/.*\.(ts|tsx|mjs)$/.test(file),
+);
+const isTest = (file: string) => /\.(test|spec)\.tsx?$|\/testing\//.test(file);
+/** Comments may mention what the code must not use. */
+const withoutComments = (text: string) =>
+  text.replaceAll(/(?<=^|[\s({])\/\*[\s\S]*?\*\/|(?<=^|\s)\/\/.*$/gm, '');
+
+interface Import {
+  readonly from: string;
+  /** The imported file, or the package's name. */
+  readonly to: string;
+  readonly typeOnly: boolean;
+}
+
+function importsOf(file: string): Import[] {
+  const text = withoutComments(read(file));
+  const statements = text.matchAll(
+    /^\s*(?:import|export)\s+(type\s)?(?:[^;'"]*?\sfrom\s+)?'([^']+)'/gm,
+  );
+  const dynamic = text.matchAll(/(\btypeof )?\b(?:import|createRequire\([\w.]+\))\('([^']+)'\)/g);
+  return [...statements, ...dynamic].map(([, type, target = '']) => ({
+    from: file,
+    to: target.startsWith('.') ? path.posix.join(path.posix.dirname(file), target) : target,
+    typeOnly: type !== undefined,
+  }));
+}
+
+/**
+ * The layers, each with the other layers that it may import. From `types` it may import types only.
+ */
+const layers: readonly {
+  readonly layer: string;
+  readonly files: RegExp;
+  readonly uses: readonly string[];
+  readonly types?: readonly string[];
+}[] = [
+  { layer: 'lib', files: /^web\/kernel\/(lib\/|limits\.ts$)/, uses: [] },
+  { layer: 'runtime', files: /^web\/kernel\/runtime\//, uses: ['lib'], types: ['platform'] },
+  { layer: 'protocol', files: /^web\/kernel\/protocol\//, uses: ['lib'] },
+  { layer: 'formats', files: /^web\/kernel\/formats\//, uses: ['lib', 'protocol'] },
+  {
+    layer: 'platform',
+    files:
+      /^web\/kernel\/(platform|service|clients\/.*|pace|group-caller|find-store-nodes|load-history|call-watchdog)\.ts$/,
+    uses: ['lib', 'runtime', 'protocol'],
+  },
+  {
+    layer: 'gossip',
+    files: /^web\/kernel\/gossip\//,
+    uses: ['lib', 'runtime', 'protocol', 'platform'],
+  },
+  {
+    layer: 'services',
+    files: /^web\/kernel\/services\//,
+    uses: ['lib', 'runtime', 'protocol', 'formats', 'platform', 'gossip'],
+  },
+  {
+    layer: 'managers',
+    files:
+      /^web\/kernel\/(dispatcher|uri-manager|security-manager|boot-loader|network\/.*)(\.ts)?$/,
+    uses: ['lib', 'runtime', 'protocol', 'platform'],
+  },
+  {
+    layer: 'kernel',
+    files:
+      /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind)\.ts$/,
+    uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'managers'],
+  },
+  { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },
+  { layer: 'site data', files: /^web\/adapters\/storage\/site-data\.ts$/, uses: [] },
+  {
+    layer: 'adapters',
+    files: /^web\/adapters\//,
+    uses: ['lib', 'protocol', 'platform', 'kernel', 'worker', 'site data', 'rewriter'],
+  },
+  {
+    layer: 'sim',
+    files: /^web\/sim\//,
+    uses: [
+      'lib',
+      'values',
+      'protocol',
+      'formats',
+      'platform',
+      'services',
+      'managers',
+      'kernel',
+      'signaling',
+      'api',
+      'sdk',
+    ],
+  },
+  {
+    layer: 'dev',
+    files: /^web\/dev\//,
+    uses: ['lib', 'text', 'worker', 'samples', 'node', 'terminal'],
+  },
+  {
+    layer: 'api',
+    files: /^web\/client\/api\//,
+    uses: ['lib', 'values', 'protocol', 'text'],
+  },
+  { layer: 'text', files: /^web\/data\/text\//, uses: ['lib', 'values'] },
+  { layer: 'seeding', files: /^worker\/item\/(random|seeded-globals)\.ts$/, uses: [] },
+  { layer: 'python', files: /^web\/python\//, uses: [] },
+  { layer: 'rewriter', files: /^worker\/rewriter\//, uses: ['lib', 'values'] },
+  {
+    layer: 'sdk',
+    files: /^web\/client\/sdk\//,
+    uses: [
+      'lib',
+      'values',
+      'runtime',
+      'protocol',
+      'formats',
+      'platform',
+      'kernel',
+      'text',
+      'seeding',
+      'api',
+    ],
+  },
+  {
+    layer: 'embed',
+    files: /^web\/client\/embed\//,
+    uses: ['lib', 'protocol', 'platform', 'sdk', 'api'],
+    types: ['runtime'],
+  },
+  {
+    layer: 'node',
+    files: /^web\/client\/node\//,
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'api',
+      'sdk',
+      'embed',
+      'worker',
+      'rewriter',
+      'signaling',
+    ],
+  },
+  {
+    layer: 'terminal',
+    files: /^web\/terminal\//,
+    uses: [
+      'lib',
+      'values',
+      'api',
+      'sdk',
+      'node',
+      'text',
+      'worker',
+      'rewriter',
+      'signaling',
+      'python',
+    ],
+  },
+  { layer: 'samples', files: /^web\/dashboard\/samples\//, uses: [], types: ['api'] },
+  {
+    layer: 'dashboard',
+    files: /^web\/dashboard\//,
+    uses: ['lib', 'values', 'protocol', 'platform', 'samples', 'text', 'site data', 'api'],
+    types: ['sdk'],
+  },
+  {
+    layer: 'main',
+    files: /^web\/(startup\/)?[a-z-]+\.tsx?$/,
+    uses: [
+      'lib',
+      'protocol',
+      'platform',
+      'kernel',
+      'adapters',
+      'site data',
+      'dashboard',
+      'sdk',
+      'embed',
+    ],
+  },
+  {
+    layer: 'worker',
+    files: /^worker\//,
+    uses: ['lib', 'values', 'protocol', 'text', 'seeding'],
+  },
+  { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol'] },
+];
+const layerOf = (file: string) => layers.find(({ files }) => files.test(file));
+
+test('every file of the site, the worker and the server is in a layer', () => {
+  expect(
+    code.filter((file) => !file.startsWith('e2e/') && !isTest(file) && layerOf(file) === undefined),
+  ).toEqual([]);
+});
+
+test('imports point one way', () => {
+  const wrong = code
+    .filter((file) => !isTest(file) && !file.startsWith('e2e/'))
+    .flatMap(importsOf)
+    .filter(({ from, to, typeOnly }) => {
+      if (!/^(web|worker|signaling|e2e)\//.test(to) || /\.(css|svg)$/.test(to)) return false;
+      const here = layerOf(from);
+      const there = layerOf(to);
+      // The simulator uses the tests' in-memory ports, and plants the bugs that its checkers must
+      // catch.
+      if (here?.layer === 'sim' && /^web\/(kernel|client\/sdk|sim)\/testing\//.test(to))
+        return false;
+      if (isTest(to) || there === undefined || here === undefined) return true;
+      return (
+        here !== there &&
+        !here.uses.includes(there.layer) &&
+        !(typeOnly && here.types?.includes(there.layer) === true)
+      );
+    });
+  expect(wrong).toEqual([]);
+});
+
+test('a wildcard in a comment or a path hides no import from these checks', () => {
+  const text = "// a/*.ts\nglob('b/*');\nimport 'c';\n/** d */";
+  expect(withoutComments(text)).toBe("\nglob('b/*');\nimport 'c';\n");
+});
+
+test('imports form no cycle, not even those of types', () => {
+  const unvisited = new Set(code);
+  const cycles: string[][] = [];
+  const visit = (file: string, importers: readonly string[]) => {
+    if (importers.includes(file)) cycles.push(importers.slice(importers.indexOf(file)));
+    if (!unvisited.delete(file)) return;
+    for (const { to } of importsOf(file)) visit(to, [...importers, file]);
+  };
+  for (const file of code) visit(file, []);
+  expect(cycles).toEqual([]);
+});
+
+test("no service imports another service's folder", () => {
+  const folderOf = (file: string) => /^web\/kernel\/services\/([^/]+)\//.exec(file)?.[1];
+  const wrong = code
+    .filter((file) => folderOf(file) !== undefined)
+    .flatMap(importsOf)
+    .filter(({ from, to }) => folderOf(to) !== undefined && folderOf(to) !== folderOf(from));
+  expect(wrong).toEqual([]);
+});
+
+test('each service declares exactly the services that it uses', () => {
+  const usedBy = (service: string) => {
+    const files = new Set(
+      code.filter((file) => file.startsWith(`web/kernel/services/${service}/`) && !isTest(file)),
+    );
+    // Shared helpers call services on its behalf. The set grows while it is iterated.
+    for (const file of files)
+      for (const { to, typeOnly } of importsOf(file))
+        if (!typeOnly && /^web\/kernel\/(?!protocol\/)/.test(to)) files.add(to);
+    const names = [...files].flatMap((file) =>
+      [...withoutComments(read(file)).matchAll(/\b([a-z]+)Contract\b/g)].map(([, name]) => name!),
+    );
+    return [...new Set(names)]
+      .filter((name) => name !== service && serviceCatalogue.has(name))
+      .toSorted();
+  };
+  expect(
+    Object.fromEntries([...serviceCatalogue.keys()].map((service) => [service, usedBy(service)])),
+  ).toEqual(serviceDependencies);
+});
+
+test('services have no cycle: each needs only those declared before it', () => {
+  const order = Object.keys(serviceDependencies);
+  const backward = order.flatMap((service, i) =>
+    serviceDependencies[service]!.filter((need) => order.indexOf(need) >= i),
+  );
+  expect(backward).toEqual([]);
+});
+
+test('the architecture page draws the dependencies of the services, without those that follow from others', () => {
+  const reaches = (from: string, to: string): boolean =>
+    serviceDependencies[from]!.some((need) => need === to || reaches(need, to));
+  const edges = Object.entries(serviceDependencies).flatMap(([service, needs]) =>
+    needs
+      .filter((need) => !needs.some((other) => reaches(other, need)))
+      .map((need) => `${service} --> ${need}`),
+  );
+  expect(
+    read('docs/architecture.md')
+      .match(/(?<=^ {2})\w+ --> \w+$/gm)
+      ?.toSorted(),
+  ).toEqual(edges.toSorted());
+});
+
+test("outside formats/, a manifest's version only picks an engine's semantics", () => {
+  const readers = code
+    .filter((file) => !isTest(file) && !/^(e2e|web\/(sim|kernel\/formats))\//.test(file))
+    .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
+  expect(readers).toEqual([
+    'web/client/sdk/jobs/job-handle.ts',
+    'web/kernel/protocol/jobs/clock-and-seed-semantics.ts',
+  ]);
+});
+
+test('the kernel knows nothing of pandas or NumPy', () => {
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+    .filter((file) => /pandas|numpy/i.test(withoutComments(read(file))));
+  expect(wrong).toEqual([]);
+});
+
+test('the kernel imports only packages without side effects', () => {
+  const pure = new Set([
+    'valibot',
+    '@msgpack/msgpack',
+    'saxes',
+    '@noble/hashes/sha2.js',
+    '@noble/hashes/hmac.js',
+  ]);
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+    .flatMap(importsOf)
+    .filter(({ to }) => !to.startsWith('web/') && !pure.has(to));
+  expect(wrong).toEqual([]);
+});
+
+function packagesImportedBy(...entries: string[]): string[] {
+  const reached = new Set(entries);
+  const packages = new Set<string>();
+  // The set grows while it is iterated.
+  for (const file of reached)
+    for (const { to, typeOnly } of importsOf(file)) {
+      if (typeOnly || /^(node|virtual):|\.json$|\?raw$/.test(to)) continue;
+      if (/^(web|signaling|worker)\//.test(to)) reached.add(to);
+      else packages.add(to.split('/', to.startsWith('@') ? 2 : 1).join('/'));
+    }
+  return [...packages];
+}
+
+test('the dependencies are those that the server or the command line imports', () => {
+  const manifest = JSON.parse(read('package.json')) as Record<
+    'dependencies' | 'optionalDependencies',
+    Record<string, string>
+  >;
+  const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
+  expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
+  // The command line's build bundles the others.
+  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(
+    expect.arrayContaining(installed),
+  );
+});
+
+test('the kernel has no ambient time, randomness, timer, crypto or page', () => {
+  // Other host APIs (fetch, window, crypto.subtle ...) do not compile there, because its tsconfig
+  // includes only the language library.
+  const { lib, types } = (
+    JSON.parse(read('web/kernel/tsconfig.json')) as {
+      compilerOptions: { lib: string[]; types: string[] };
+    }
+  ).compilerOptions;
+  expect({ lib, types }).toEqual({ lib: ['ES2023'], types: [] });
+  const ambient =
+    /\b(Date\.now|new Date\b|Date\(|Math\.random|globalThis|setTimeout|setInterval|queueMicrotask|performance\.now|crypto\.subtle)/;
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/') && !isTest(file))
+    .flatMap((file) =>
+      withoutComments(read(file))
+        .split('\n')
+        .filter((line) => ambient.test(line))
+        .map((line) => `${file}: ${line.trim()}`),
+    );
+  expect(wrong).toEqual([]);
+});
+
+test('services repeat and sleep through the runtime, and not by hand with `after`', () => {
+  // A loop has to store each new timer in the same variable. A one-shot timeout is a constant.
+  const storedTimer = /(?<!\bconst \w+ )=\s+[\w.#]+\.after\(/;
+  const sleep = /\.after\([^;]*, resolve\)/;
+  const wrong = code
+    .filter((file) => file.startsWith('web/kernel/services/') && !isTest(file))
+    .filter((file) => [storedTimer, sleep].some((one) => one.test(withoutComments(read(file)))));
+  // Raft's election and heartbeat share one timer, which is part of the algorithm.
+  expect(wrong).toEqual(['web/kernel/services/apps/raft/raft.ts']);
+});
+
+test('only site-data.ts uses storage APIs that a browser may block', () => {
+  const forbidden =
+    /\b(?:localStorage|sessionStorage|indexedDB|caches)\b(?!:)|\bnew BroadcastChannel\b|\bnavigator\.(?:locks|serviceWorker)\b/;
+  const wrong = code
+    .filter(
+      (file) =>
+        file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts',
+    )
+    .filter((file) => forbidden.test(withoutComments(read(file))));
+  expect(wrong).toEqual([]);
+});
+
+test('no test is skipped or focused', () => {
+  const switchedOff =
+    /\b(?:test|it|describe|suite|bench)(?:\.\w+)*\.(?:skip|only|todo|fails|fixme|skipIf|runIf)\b/;
+  const wrong = code.filter(isTest).flatMap((file) =>
+    read(file)
+      .split('\n')
+      .filter((line) => switchedOff.test(line))
+      .map((line) => `${file}: ${line.trim()}`),
+  );
+  expect(wrong).toEqual([]);
+});
+
+test('no animation runs forever, because each frame costs the donor CPU time', () => {
+  const shown = filesUnder('web').filter(
+    (file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'),
+  );
+  expect(shown.some((file) => file.endsWith('.css'))).toBe(true);
+  const endless =
+    /animation[^;]*\binfinite\b|iteration-count: *infinite|repeatCount|iterations: *Infinity/;
+  expect(shown.filter((file) => endless.test(readFileSync(path.join(root, file), 'utf8')))).toEqual(
+    [],
+  );
+});
+
+test('no file contains a machine-specific path', () => {
+  const places = new RegExp(
+    ['work', 'root', 'home/[a-z]', 'Users/[a-z]']
+      .map((place) => `(?<![\\w.}/])/${place}/`)
+      .join('|'),
+  );
+  const texts = everything.filter(
+    (file) =>
+      /\.(ts|tsx|mjs|js|json|md|xml|html|css|yml|yaml|sh|txt)$/.test(file) ||
+      file.startsWith('.ci/'),
+  );
+  expect(texts.filter((file) => places.test(read(file)))).toEqual([]);
+});
+
+// Open tabs validate messages with their own schemas. A change that they would refuse needs a new
+// `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
+const recorded = {
+  version: 7,
+  hashes: {
+    apps: 'c9d7aa123910b619',
+    abuse: '832e4f19e6a30049',
+    blocks: '43c01e41ad68c902',
+    directory: 'd9f24b4c6192a3e7',
+    executor: '2481257760d17ba8',
+    frame: '8c93e7250dfad2cb',
+    gossip: 'f323161034d9294f',
+    groups: '89aa4b3e49d2ee44',
+    hello: '6a5894b741da523d',
+    ledger: '367e7acf1575ec8e',
+    shards: 'fdad735982e5a5c6',
+    membership: '3b99bcf55cd34bd1',
+    names: '8d30799f801779e3',
+    network: '0c4e870f32bda4cd',
+    queue: 'f71fcbcccb1f819d',
+    tracker: '20558fa1aa140248',
+    resources: 'fc37d774d92a0869',
+    scheduler: '75ac165b3d86d642',
+    signed: '4e2856e67b8d7979',
+    usage: '10470af9394ff89e',
+  },
+};
+
+test('the wire schemas match their recorded hashes', () => {
+  const parts: Record<string, unknown> = {
+    hello: { ...schemasOf(hello) },
+    frame: {
+      ...schemasOf(frame),
+      chunkHeaderBytes: frame.chunkHeaderBytes,
+      pieces: [frame.fragmentMore, frame.fragmentLast],
+    },
+    signed: {
+      ...schemasOf(denyList),
+      ...schemasOf(event),
+      ...schemasOf(manifest),
+      ...schemasOf(object),
+      ...schemasOf(record),
+    },
+    gossip: [listsTopic, namesTopic, finalStatementsTopic],
+    directory: schemasOf(directoryProtocol),
+    tracker: { ...schemasOf(trackerProtocol), ...remoteOf(trackerContract) },
+  };
+  for (const contract of [
+    blocksContract,
+    ledgerContract,
+    membershipContract,
+    networkContract,
+    queueContract,
+  ])
+    parts[contract.name] = remoteOf(contract);
+  for (const contract of [
+    abuseContract,
+    executorContract,
+    groupsContract,
+    shardsContract,
+    namesContract,
+    appsContract,
+    resourcesContract,
+    schedulerContract,
+    usageContract,
+  ])
+    parts[contract.name] = remoteOf(contract);
+  const hashes = Object.fromEntries(
+    Object.entries(parts).map(([name, part]) => [
+      name,
+      createHash('sha256')
+        .update(JSON.stringify(shape(part)))
+        .digest('hex')
+        .slice(0, 16),
+    ]),
+  );
+  expect({ version: wireVersion, hashes }).toEqual(recorded);
+});
+
+test('the protocol page lists the requests that other tabs may send', () => {
+  // The requests of apps have a section of their own.
+  const listed = /^- `membership`: [^]*?\n\n/m
+    .exec(read('docs/protocol.md'))![0]
+    .replaceAll(/\([^)]*\)/g, '')
+    .split(/^- /m)
+    .flatMap((entry) => {
+      const [service, resources = ''] = entry.replaceAll('`', '').split(':');
+      return resources.split(';').flatMap((text) => {
+        const [resource, ...verbs] = text.match(/\w+/g) ?? [];
+        return service === 'apps' ? [] : verbs.map((verb) => `${service} ${resource} ${verb}`);
+      });
+    });
+  const declared = [
+    abuseContract,
+    blocksContract,
+    executorContract,
+    groupsContract,
+    ledgerContract,
+    membershipContract,
+    namesContract,
+    networkContract,
+    queueContract,
+    resourcesContract,
+    schedulerContract,
+    shardsContract,
+    trackerContract,
+    usageContract,
+  ]
+    .map(remoteOf)
+    .flatMap(({ name, resources }) =>
+      Object.entries(resources).flatMap(([resource, operations]) =>
+        Object.keys(operations).map((verb) => `${name} ${resource} ${verb}`),
+      ),
+    );
+  expect(listed.toSorted()).toEqual(declared.toSorted());
+});
+
+const schemasOf = (module: Record<string, unknown>) =>
+  Object.fromEntries(
+    Object.entries(module)
+      .filter(([name]) => name.endsWith('Schema'))
+      .toSorted(([a], [b]) => (a < b ? -1 : 1)),
+  );
+
+/** The operations of a service that other tabs can reach. */
+const remoteOf = ({ name, resources, publishes }: Contract) => ({
+  name,
+  publishes,
+  resources: Object.fromEntries(
+    Object.entries(resources).map(([resource, operations]) => [
+      resource,
+      Object.fromEntries(
+        Object.entries(operations).filter(([, operation]) => operation?.access === 'member'),
+      ),
+    ]),
+  ),
+});
+
+/** A schema as plain data: what it accepts, without the implementation. */
+function shape(part: unknown): unknown {
+  if (part instanceof RegExp) return part.source;
+  if (Array.isArray(part)) return part.map(shape);
+  if (typeof part === 'function' || typeof part === 'undefined') return null;
+  if (typeof part !== 'object' || part === null) return part;
+  const keys = Object.keys(part).filter(
+    (key) => !key.startsWith('~') && typeof (part as Record<string, unknown>)[key] !== 'function',
+  );
+  return Object.fromEntries(
+    keys.toSorted().map((key) => [key, shape((part as Record<string, unknown>)[key])]),
+  );
+}
