@@ -1,7 +1,7 @@
 // What it costs that Python can be paused, and how long a pause takes to begin.
 import { chromium } from 'playwright';
 import { ensureBrowser } from '../../web/client/node/chromium/browser.mjs';
-import type {} from '../attacks/host.ts';
+import type {} from '../fixtures/attacks/host.ts';
 import { startAttackSite } from '../harness/attack-site.ts';
 import { report } from './report.ts';
 import { bootstrapMedian } from './statistics.ts';

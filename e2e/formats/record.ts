@@ -1,5 +1,6 @@
-// `node web/dev/runners/run.mjs e2e/formats/record.ts 7` builds the commit of a storage format, uses its site in a
-// real browser, and saves what was stored. A dump is recorded once, when its format is new.
+// `node web/dev/runners/run.mjs e2e/formats/record.ts 7` builds the commit of a storage format,
+// uses its site in a real browser, and saves what was stored. A dump is recorded once, when its
+// format is new.
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

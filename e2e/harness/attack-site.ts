@@ -36,7 +36,7 @@ onmessage = async ({ data: { url, code, args, engine } }) => {
 };`;
 
 export async function startAttackSite(): Promise<AttackSite> {
-  const root = fileURLToPath(new URL('../attacks/', import.meta.url));
+  const root = fileURLToPath(new URL('../fixtures/attacks/', import.meta.url));
   const outDir = await mkdtemp(join(tmpdir(), 'lull-attacks-'));
   await build({
     configFile: false,

@@ -1,6 +1,6 @@
 // The WASI engine. Runs a command line of WASI preview 1 programs once per item, with fresh
-// processes and files. If all programs are stoppable (worker/rewriter), they run concurrently and an
-// item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
+// processes and files. If all programs are stoppable (worker/rewriter), they run concurrently and
+// an item can migrate at any instant. Otherwise they run in sequence, which they cannot observe.
 import { equalBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { commandError } from '../../web/data/values/wasi/command-line-check.ts';
 import {

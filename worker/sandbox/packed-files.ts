@@ -1,5 +1,5 @@
-// A job's packed files: their names, and a cache of the blocks that were fetched. To the page a pack
-// is one shared file, so the listing is parsed only here, inside the sandbox.
+// A job's packed files: their names, and a cache of the blocks that were fetched. To the page a
+// pack is one shared file, so the listing is parsed only here, inside the sandbox.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import { singleFlight } from '../../web/kernel/lib/async/single-flight.ts';
 import { packBlockBytes } from '../../web/kernel/limits.ts';

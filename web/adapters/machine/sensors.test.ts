@@ -1,4 +1,5 @@
-// Tests the machine sensors against fake browser APIs. e2e/politeness.spec.ts covers the real ones.
+// Tests the machine sensors against fake browser APIs. e2e/specs/donors/politeness.spec.ts covers
+// the real ones.
 import { describe, expect, test, vi } from 'vitest';
 import { calibrateProbe, probe, Prober } from '../../../worker/timing/contention-probe.ts';
 import { batterySensor } from './battery-sensor.ts';

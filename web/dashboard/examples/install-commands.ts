@@ -1,4 +1,5 @@
-// The commands that lead from an empty folder to a first result. e2e/npm-package.spec.ts runs them.
+// The commands that lead from an empty folder to a first result.
+// e2e/specs/clients/npm-package.spec.ts runs them.
 import { version } from '../../../package.json';
 
 export const tarball = `lull-${version}.tgz`;

@@ -1,5 +1,5 @@
-// The dashboard in a simulated DOM, on a tab of a network of full kernels in virtual time. It has no
-// layout, styles, Workers or real sandbox: what needs those is tested in e2e.
+// The dashboard in a simulated DOM, on a tab of a network of full kernels in virtual time. It has
+// no layout, styles, Workers or real sandbox: what needs those is tested in e2e.
 // oxlint-disable vitest/no-standalone-expect -- these methods run inside tests
 import { fireEvent, within, type ByRoleMatcher } from '@testing-library/dom';
 import { expect, onTestFinished, vi } from 'vitest';

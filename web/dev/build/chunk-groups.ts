@@ -1,5 +1,5 @@
-// Groups shared modules into a few chunks. By default the bundler makes a chunk for each combination
-// of importers, which costs dozens of requests before the first render.
+// Groups shared modules into a few chunks. By default the bundler makes a chunk for each
+// combination of importers, which costs dozens of requests before the first render.
 import { fileURLToPath } from 'node:url';
 import { normalizePath, type Rolldown } from 'vite';
 

@@ -32,7 +32,7 @@ export const full = [
   { name: 'unit', command: [...unitTests, '--project', 'full', '--project', 'isolated'] },
   {
     name: 'fixtures',
-    command: ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/build-fixtures.ts'],
+    command: ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/tools/build-fixtures.ts'],
   },
   { name: 'python', command: ['npm', 'run', 'test:python'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },

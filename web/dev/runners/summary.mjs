@@ -1,5 +1,6 @@
 // Records the steps of a test run in test-results/summary, and reports their times, the slowest
-// tests and the failures. `node web/dev/runners/summary.mjs quick full` reports the last run of those suites.
+// tests and the failures. `node web/dev/runners/summary.mjs quick full` reports the last run of
+// those suites.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

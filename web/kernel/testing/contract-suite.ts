@@ -1,5 +1,5 @@
 // The runner interface and assertions of the contract suites, which run in vitest and in a real
-// browser (e2e/adapters.spec.ts).
+// browser (e2e/specs/network/adapters.spec.ts).
 
 export interface SuiteApi {
   /** Registers a test; it fails when `run` rejects. */

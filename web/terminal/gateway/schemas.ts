@@ -1,6 +1,6 @@
 // JSON Schemas of the gateway's requests and responses, for /openapi.json. Request schemas are
-// generated from the tables of web/client/api. Response schemas are checked against the SDK's types, so no
-// property can be missing.
+// generated from the tables of web/client/api. Response schemas are checked against the SDK's
+// types, so no property can be missing.
 import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import {

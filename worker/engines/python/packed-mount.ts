@@ -1,6 +1,7 @@
-// Shows a job's packed files in one interpreter's file system, with names and sizes but no contents.
-// Where the browser can suspend WebAssembly (JSPI), `open` waits for the contents. Any other read of
-// a file that is not there yet fails and is recorded, and program.ts discards the interpreter.
+// Shows a job's packed files in one interpreter's file system, with names and sizes but no
+// contents. Where the browser can suspend WebAssembly (JSPI), `open` waits for the contents. Any
+// other read of a file that is not there yet fails and is recorded, and program.ts discards the
+// interpreter.
 import type { PyodideAPI } from 'pyodide';
 import type { ListedFolder } from '../../../web/data/values/pack-listing.ts';
 import type { PackedFile, PackedFiles } from '../../sandbox/packed-files.ts';

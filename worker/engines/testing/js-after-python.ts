@@ -1,5 +1,5 @@
-// For e2e/attacks: runs JavaScript after Python has started, because `import js` lets Python code
-// reach whatever the engine left behind.
+// For e2e/fixtures/attacks: runs JavaScript after Python has started, because `import js` lets
+// Python code reach whatever the engine left behind.
 import { js } from '../js.ts';
 import python from '../python.ts';
 import type { Engine } from '../engine.ts';

@@ -1,5 +1,5 @@
-// For e2e/attacks: runs JavaScript after a compiled program. The program itself reaches only the
-// functions that it imports.
+// For e2e/fixtures/attacks: runs JavaScript after a compiled program. The program itself reaches
+// only the functions that it imports.
 import { js } from '../js.ts';
 import wasi from '../wasi.ts';
 import type { Engine } from '../engine.ts';

@@ -1,5 +1,5 @@
-// Checks functions and values before they are sent. It runs on the caller's side, where values still
-// have their classes and the user sees the console.
+// Checks functions and values before they are sent. It runs on the caller's side, where values
+// still have their classes and the user sees the console.
 import { badInput, LullError } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../../data/values/altered-values.ts';

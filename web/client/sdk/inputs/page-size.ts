@@ -1,5 +1,5 @@
-// Sizes the pages of a job's input. A donor fetches whole pages, so they are as small as an object's
-// number of segments allows.
+// Sizes the pages of a job's input. A donor fetches whole pages, so they are as small as an
+// object's number of segments allows.
 import { objectSegmentsMax, segmentBytes, segmentBytesMax } from '../../../kernel/limits.ts';
 
 /** For smaller pages, messages and hashes would cost more than they save. */

@@ -8,8 +8,8 @@
 //    |  === 'call', 'open', 'pull', ... ==>     |
 //    |  <== 'answer', 'fault', 'results', 'state', ...
 //
-// Values travel by structured clone. The site does not trust the page: web/client/embed/request-schemas.ts
-// validates every message.
+// Values travel by structured clone. The site does not trust the page:
+// web/client/embed/request-schemas.ts validates every message.
 import type { JobMethod } from '../../api/job-methods.ts';
 import type { AppInfo } from '../../api/app-types.ts';
 import type { LullErrorCode } from '../errors.ts';
@@ -49,8 +49,8 @@ export interface SentList {
 }
 
 /**
- * The methods of jobs and apps are in web/client/api. An app's method is sent as 'app', with the app, the
- * method and its arguments.
+ * The methods of jobs and apps are in web/client/api. An app's method is sent as 'app', with the
+ * app, the method and its arguments.
  */
 export const netMethods = [
   'analyze',

@@ -1,4 +1,5 @@
-// Implements job.standing(): a job's status under the names that earlier clients and the gateway use.
+// Implements job.standing(): a job's status under the names that earlier clients and the gateway
+// use.
 import type { JobStatus, Standing } from '../../api/status-types.ts';
 
 export function toStanding({

@@ -1,5 +1,5 @@
-// Enforces the limit on unfinished jobs, so that an excess job is refused before anything is stored.
-// The limit on all jobs is left to the ledger, which can make room.
+// Enforces the limit on unfinished jobs, so that an excess job is refused before anything is
+// stored. The limit on all jobs is left to the ledger, which can make room.
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { jobsInFlightPerIdentityMax } from '../../../kernel/limits.ts';
 import { tooManyActiveJobsMessage } from '../../../kernel/protocol/jobs/quota-messages.ts';

@@ -1,6 +1,6 @@
-// Parses a command line such as `fasttree -nt {} | tail -c 200 > out/end.txt` into words, as a shell
-// does. Braces enclose placeholders (placeholders.ts), and single quotes make text literal. Syntax
-// that needs a real shell is rejected with a specific message.
+// Parses a command line such as `fasttree -nt {} | tail -c 200 > out/end.txt` into words, as a
+// shell does. Braces enclose placeholders (placeholders.ts), and single quotes make text literal.
+// Syntax that needs a real shell is rejected with a specific message.
 
 interface Placeholder {
   /** The text between the braces; null for `{}`. */

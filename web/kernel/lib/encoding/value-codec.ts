@@ -306,7 +306,8 @@ export function createValueDecoder({
 }
 
 /**
- * Leaves Python values encoded. To convert them, use `decodeValue` (web/data/values/decode-value.ts).
+ * Leaves Python values encoded. To convert them, use `decodeValue`
+ * (web/data/values/decode-value.ts).
  * @throws Error when the bytes are not an encoded value
  */
 export const decodeUnconverted: Decode = (bytes) =>

@@ -1,0 +1,231 @@
+// Replicated apps in real tabs: callers see one history, whatever happens to the keepers.
+import { readFileSync } from 'node:fs';
+import type { Page } from '@playwright/test';
+import { contendersProgram, notesProgram } from '../../../worker/engines/testing/line-programs.ts';
+import {
+  callApp,
+  startAppLoad,
+  appMembersOf,
+  primaryAmong,
+  writeWhileKilling,
+} from '../../harness/app-load.ts';
+import { hostCommandApp } from '../../harness/test-apps.ts';
+import { expect, sharedGroup, test } from '../../harness/cluster.ts';
+import { builtProgram, preparedProgram } from '../../harness/compiled-programs.ts';
+import { donate, waitForMembers } from '../../harness/profile.ts';
+import { sized } from '../../harness/soak-size.ts';
+
+const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+const infoOf = (page: Page, id: string) =>
+  page.evaluate((app) => globalThis.lull.app(app).info, id);
+const hashesOf = (page: Page, id: string) =>
+  page.evaluate(
+    async (app) => (await globalThis.lull.app(app).copies()).map(({ hash }) => hash),
+    id,
+  );
+const keptBy = (page: Page, id: string, count: number) =>
+  expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
+const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
+
+/** Runs the manual's examples as one script, and checks their documented output. */
+async function runExamples(page: Page, compiled: boolean): Promise<void> {
+  const manual = readFileSync(new URL('../../../docs/apps.md', import.meta.url), 'utf8');
+  const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(
+    ([, code]) => code!,
+  );
+  const code = examples.filter((one) => one.includes('programs:') === compiled).join('\n');
+  const script = `(async () => { const said = []; const console = { log: (value) => said.push(JSON.stringify(value)) };\n${code}\nreturn said.join(' '); })()`;
+  expect(code).toContain('→');
+  expect(await page.evaluate(script)).toBe(
+    [...code.matchAll(/→ (.*)$/gm)].map(([, printed]) => printed).join(' '),
+  );
+}
+
+test(
+  "the manual's examples print the documented output",
+  { tag: '@quick' },
+  async ({ cluster }) => {
+    await runExamples((await cluster.donorsAndSubmitter(1)).submitter.page, false);
+  },
+);
+
+test.describe('on three donors', () => {
+  const group = sharedGroup(3);
+
+  test('concurrent calls all succeed, except one that never returns', async () => {
+    const { submitter } = group;
+    const output = await submitter.page.evaluate(async () => {
+      const app = await globalThis.lull.host(
+        (call: number, state: { sum?: number }) => {
+          while (call < 0);
+          return (state.sum = (state.sum ?? 0) + call);
+        },
+        { name: 'A sum', callMs: 1_000 },
+      );
+      const many = await Promise.all(Array.from({ length: 3_000 }, () => app.call(1)));
+      const mixed = await Promise.allSettled([1, 1, -1, 1].map((call) => app.call(call)));
+      await app.end();
+      return {
+        last: many.at(-1),
+        mixed: mixed.map((one) => (one.status === 'fulfilled' ? one.value : String(one.reason))),
+      };
+    });
+    expect(output).toEqual({
+      last: 3_000,
+      mixed: [3_001, 3_002, expect.stringMatching(/long|time/i), 3_003],
+    });
+  });
+
+  test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async () => {
+    const { donors, submitter } = group;
+    const { page } = submitter;
+    const id = await hostCommandApp(
+      page,
+      'notes',
+      { notes: await notesProgram() },
+      { replicas: 1 },
+    );
+    expect(await callApp(page, id, 'first')).toBe('1');
+    await page.evaluate(
+      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }),
+      id,
+    );
+    expect(await callApp(page, id, 'session')).toBe('1');
+
+    const calls = startAppLoad(page, id, (n) => `note ${n}`);
+    expect(
+      await page.evaluate((app) => globalThis.lull.app(app).upgrade('notes --new'), id),
+    ).toEqual({ version: 2, from: 'files' });
+    await calls.more(5);
+    await calls.stop();
+    expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
+
+    const guest = donors[0]!.page;
+    await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);
+    const credential = await page.evaluate((app) => globalThis.lull.app(app).grant('guest'), id);
+    const invited = () =>
+      guest.evaluate(
+        ([app, credential]) => globalThis.lull.app(app, { credential }).call('session'),
+        [id, credential] as const,
+      );
+    expect(Number(await invited())).toBeLessThanOrEqual(calls.answers.length);
+    await page.evaluate((app) => globalThis.lull.app(app).revoke('guest'), id);
+    await expect(invited()).rejects.toThrow(/revoked/);
+    await page.evaluate((app) => globalThis.lull.app(app).end(), id);
+  });
+
+  test('two processes, and threads that contend for a lock, are in the same state on all replicas at 100 points', async () => {
+    const { page } = group.submitter;
+    const id = await hostCommandApp(page, 'notes | contenders', {
+      notes: await notesProgram(),
+      contenders: contendersProgram(),
+    });
+    await keptBy(page, id, 3);
+    const states = new Set<unknown>();
+    for (const n of upTo(100)) {
+      expect(await callApp(page, id, n % 2 === 0 ? 'chance' : `note ${n}`)).toMatch(/^[a-p]{4}$/);
+      const hashes = await hashesOf(page, id);
+      expect(hashes).toEqual([hashes[0], hashes[0], hashes[0]]);
+      states.add(hashes[0]);
+    }
+    expect(states.size).toBe(100);
+  });
+});
+
+test('a 64 MiB program moves under load, and leaves a donor whose user returns', async ({
+  cluster,
+}) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+  const { page } = submitter;
+  const id = await hostCommandApp(
+    page,
+    'notes',
+    { notes: await notesProgram(64) },
+    { replicas: 1 },
+  );
+  const calls = startAppLoad(page, id, (n) => `note ${n}`);
+  await calls.more(20);
+  const [before] = await appMembersOf(page, id);
+  const { to } = await page.evaluate((app) => globalThis.lull.app(app).move(), id);
+  await calls.more(20);
+  await calls.stop();
+  const count = calls.answers.length;
+  expect(to).not.toBe(before);
+  await expect.poll(() => appMembersOf(page, id)).toEqual([to]);
+  expect(calls.answers).toEqual(upTo(count).map(String));
+  console.log(`blackout of the move: ${Math.round(Math.max(...calls.tookMs.slice(10)))} ms`);
+
+  const keeper = await primaryAmong(donors, page, id);
+  await donate(keeper.page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+  await keeper.page.keyboard.press('a');
+  await expect(sandboxesIn(keeper.page)).toHaveCount(0);
+  expect(await callApp(page, id, 'session')).toBe(String(count));
+  await expect
+    .poll(() => infoOf(keeper.page, id))
+    .toMatchObject({ here: false, members: [before] });
+});
+
+test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({
+  cluster,
+}) => {
+  const profile = await cluster.profile();
+  await profile.context.addInitScript(`{
+    globalThis.line = { sent: 0, tampers: false };
+    const { send } = RTCDataChannel.prototype;
+    RTCDataChannel.prototype.send = function (data) {
+      line.sent += data.byteLength;
+      send.call(this, line.tampers && data.byteLength > 8000 ? new Uint8Array(data).with(-1, 255) : data);
+    };
+  }`);
+  const page = await profile.tab(cluster.server.url);
+  // The app's log reserves all of this storage before the file is added, so the keeper has only the
+  // data that it requests.
+  await donate((await cluster.join()).page, { storageMiB: 2 });
+  await waitForMembers(page, 2);
+  const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
+  const id = await page.evaluate(async (text) => (await globalThis.lull.host(text)).id, code);
+  await page.waitForFunction(() =>
+    globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true),
+  );
+  await page.evaluate(
+    ([app, text]) =>
+      globalThis.lull
+        .app(app)
+        .upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
+    [id, code] as const,
+  );
+  expect(await callApp(page, id, 7)).toBe(7);
+  const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
+  console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
+  expect(sentMiB).toBeLessThan(3);
+  await page.evaluate('line.tampers = true');
+  await expect(callApp(page, id, 13)).rejects.toThrow(
+    /atlas cannot be read.*did not match its hash/,
+  );
+  await page.evaluate('line.tampers = false');
+  expect(await callApp(page, id, 13)).toBe(13);
+});
+
+test(
+  'the SQLite shell loses no write of three users when its primary is killed repeatedly',
+  { tag: '@soak' },
+  async ({ cluster }) => {
+    test.setTimeout(20 * 60_000);
+    await writeWhileKilling(cluster, {
+      async host(page) {
+        // Rewriting an unprepared SQLite in the browser takes minutes.
+        const path = await sized({ ci: preparedProgram, soak: builtProgram })('sqlite3');
+        const program = readFileSync(path).toString('base64');
+        await page.evaluate(
+          `void (globalThis.sqlite3 = Uint8Array.from(atob('${program}'), (letter) => letter.charCodeAt(0)))`,
+        );
+        await runExamples(page, true);
+        return page.evaluate(() => globalThis.lull.apps()[0]!.id);
+      },
+      write: (text) => `INSERT INTO notes VALUES ('${text}');`,
+      read: 'SELECT text FROM notes ORDER BY rowid;',
+      rows: (answer) => String(answer).split('\n'),
+      kills: sized({ ci: 1, soak: 10 }),
+    });
+  },
+);

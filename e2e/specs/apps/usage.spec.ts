@@ -1,0 +1,181 @@
+// Usage statements match for donors and submitter, on the pages and the command line. An app's
+// anomalies are reported.
+import { execFile } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { test, type Page } from '@playwright/test';
+import type { Usage, UsageOptions } from '../../../web/client/api/usage-types.ts';
+import {
+  waitForCommitted,
+  expect,
+  openCluster,
+  submitRange,
+  type Cluster,
+} from '../../harness/cluster.ts';
+import { examplesOf, documentedOutputOf } from '../../harness/markdown-examples.ts';
+
+let cluster: Cluster;
+let close: () => Promise<void>;
+let submitterPage: Page;
+let donorPages: Page[];
+
+test.beforeAll(async () => {
+  ({ cluster, close } = await openCluster({ RATES: '{"unit":"credits","thousandCalls":500}' }));
+  const { donors, submitter } = await cluster.donorsAndSubmitter(2);
+  [submitterPage, donorPages] = [submitter.page, donors.map(({ page }) => page)];
+});
+test.afterAll(() => close());
+
+const usageAt = (page: Page, options: UsageOptions): Promise<Usage> =>
+  page.evaluate((arg) => globalThis.lull.usage(arg), options);
+
+test("the manual's examples print the documented output", async () => {
+  const code = examplesOf(new URL('../../../docs/usage.md', import.meta.url))
+    .flatMap((example) => (example.language === 'js' ? example.code : []))
+    .join('\n');
+  const lines = await submitterPage.evaluate(
+    `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
+  );
+  expect(lines).toEqual(documentedOutputOf(code));
+});
+
+test("an app's calls are charged to their callers", async () => {
+  const of = await submitterPage.evaluate(
+    async () =>
+      (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id,
+  );
+  for (const page of [submitterPage, submitterPage, ...donorPages])
+    await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
+  const taken = await usageAt(submitterPage, { of, by: 'submitter' });
+  expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
+  expect(taken.total).toMatchObject({ users: 3, cost: 2 });
+  expect(taken.total.outputBytes).toBeGreaterThanOrEqual(4_000);
+  for (const donor of donorPages)
+    expect(await usageAt(donor, { of, by: 'submitter' })).toEqual(taken);
+  await submitterPage.evaluate((id) => globalThis.lull.app(id).end(), of);
+});
+
+test("an app's page reports when its responses change", async () => {
+  const id = await submitterPage.evaluate(
+    async () =>
+      (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' }))
+        .id,
+  );
+  await submitterPage.goto(`${cluster.server.url}/apps/${id}`);
+  await submitterPage.evaluate(async (of) => {
+    await globalThis.lull.ready;
+    const app = globalThis.lull.app(of);
+    // Each call of `findings` takes one sample.
+    for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
+  }, id);
+  await expect(submitterPage.getByRole('region', { name: 'Anomalies' })).toContainText(
+    'give nine times as much output as before',
+  );
+  await submitterPage.evaluate((of) => globalThis.lull.app(of).end(), id);
+});
+
+test('donors and submitter have the same statement for a compiled program, and can save it', async () => {
+  const { of, fileBytes, printedBytes } = await submitterPage.evaluate(async () => {
+    const [nj, fasta] = await Promise.all(
+      ['nj.wasm', 'primates.fasta'].map(async (name) => (await fetch(`/samples/${name}`)).blob()),
+    );
+    const job = globalThis.lull.run('nj --bootstrap {} primates.fasta', {
+      name: '=trees',
+      programs: { nj: nj! },
+      shared: { 'primates.fasta': fasta! },
+      // Parts are metered as a whole, so one that overlaps another counts pro rata. That is exact
+      // only for equal items.
+      inputs: Array.from({ length: 40 }, () => 7),
+      checkpoints: false,
+    });
+    const values = (await job.values()) as { stdout: string }[];
+    return {
+      of: job.id,
+      fileBytes: fasta!.size,
+      printedBytes: values.map(({ stdout }) => stdout).join('').length,
+    };
+  });
+  const taken = await usageAt(submitterPage, { of, files: true });
+  expect(taken.total).toMatchObject({
+    calls: 40,
+    processes: 40,
+    readBytes: 40 * fileBytes,
+    writtenBytes: printedBytes,
+    unmetered: 0,
+    cost: 20,
+  });
+  expect(taken.total.memoryPeakBytes).toBeGreaterThanOrEqual(65_536);
+  expect(taken.total.systemCalls).toBeGreaterThanOrEqual(3 * 40);
+  expect(taken.files).toContainEqual({
+    path: '/primates.fasta',
+    opened: 40,
+    readBytes: 40 * fileBytes,
+    writtenBytes: 0,
+  });
+  for (const donor of donorPages)
+    await expect.poll(() => usageAt(donor, { of, files: true })).toEqual(taken);
+
+  await submitterPage.goto(`${cluster.server.url}/jobs/${of}`);
+  await submitterPage.getByText('Resource usage').click();
+  await expect(submitterPage.getByRole('group', { name: 'Usage by file' })).toContainText(
+    '/primates.fasta',
+  );
+  await submitterPage.getByRole('link', { name: 'Thanks' }).click();
+  await submitterPage.getByText('Usage statements').click();
+  const [download] = await Promise.all([
+    submitterPage.waitForEvent('download'),
+    submitterPage.getByRole('button', { name: 'Save as CSV' }).click(),
+  ]);
+  expect(await readFile(await download.path(), 'utf8')).toContain(
+    `${of},'=trees,40,${taken.total.cpuMs},`,
+  );
+});
+
+test("Python's memory is measured, and its files are not", async () => {
+  const { total } = await submitterPage.evaluate(async () => {
+    const job = globalThis.lull.map('def run(n, task):\n    return len(bytearray(n))', [100e6], {
+      runtime: 'python',
+    });
+    await job.values();
+    return globalThis.lull.usage({ of: job.id });
+  });
+  expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
+  expect(total.readBytes).toBeNull();
+});
+
+test('lull usage prints only the usage of its own identity', async () => {
+  const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
+  const env = {
+    ...process.env,
+    LULL_URL: cluster.server.url,
+    LULL_IDENTITY: test.info().outputPath('identity'),
+  };
+  const lull = async (...args: string[]) =>
+    (
+      await promisify(execFile)(
+        process.execPath,
+        [path('../../../web/terminal/lull.mjs'), ...args],
+        {
+          env,
+        },
+      )
+    ).stdout;
+  await waitForCommitted(
+    submitterPage,
+    await submitRange(submitterPage, 'Of somebody else', 'export default (n) => n;', 1),
+    1,
+  );
+  const module = test.info().outputPath('double.mjs');
+  await writeFile(module, 'export default (n) => 2 * n;');
+  await lull('map', module, '--range', '0..12');
+  const { rows, total } = JSON.parse(await lull('usage', '--json')) as Usage;
+  expect(rows).toMatchObject([{ calls: 12, cost: 6 }]);
+  // The other donor's last commit may reach the submitter before it reaches this donor.
+  await expect
+    .poll(async () => (await usageAt(donorPages[0]!, { of: rows[0]!.id })).total, {
+      timeout: 30_000,
+    })
+    .toEqual(total);
+  expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
+});

@@ -1,0 +1,79 @@
+// One suite for every implementation of the API: in the site's page, through the frame, in Node,
+// and in Node's browser fallback.
+import { randomBytes } from 'node:crypto';
+import { expect, test } from '@playwright/test';
+import { startCrossOriginServer } from '../../../web/client/node/chromium/cross-origin-server.ts';
+import type * as NodeSdk from '../../../web/client/node/index.ts';
+import type { Net } from '../../../web/client/sdk/remote/net.ts';
+import type { Lull } from '../../../web/client/api/types.ts';
+import { cases, type ApiContractCase } from './api-contract-cases.ts';
+import { openCluster, type Cluster } from '../../harness/cluster.ts';
+import { donate, waitForMembers, embeddedStorageArgs } from '../../harness/profile.ts';
+
+interface Client {
+  run(body: ApiContractCase['run']): Promise<unknown>;
+  close(): Promise<unknown>;
+}
+
+let cluster: Cluster;
+let closeCluster: () => Promise<void>;
+
+test.beforeAll(async () => {
+  ({ cluster, close: closeCluster } = await openCluster());
+  const donors = await Promise.all([cluster.join(), cluster.join()]);
+  await Promise.all(donors.map(({ page }) => donate(page)));
+  await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
+});
+test.afterAll(() => closeCluster());
+
+async function inNode(peer: string): Promise<Client> {
+  const built = new URL('../../../dist/terminal/index.js', import.meta.url).href;
+  const { connect } = (await import(built)) as typeof NodeSdk;
+  process.env['LULL_PEER'] = peer;
+  const net = await connect(cluster.server.url, {
+    identity: randomBytes(32).toString('hex'),
+  }).finally(() => {
+    delete process.env['LULL_PEER'];
+  });
+  return { run: (body) => body(net), close: () => net.close() };
+}
+
+const clients: Record<string, () => Promise<Client>> = {
+  async 'in a page'() {
+    const { page, profile } = await cluster.join();
+    const lull = await page.evaluateHandle((): Lull => globalThis.lull);
+    return { run: (body) => lull.evaluate(body), close: () => profile.close() };
+  },
+  async 'through the frame'() {
+    const [site, profile] = await Promise.all([
+      startCrossOriginServer(),
+      cluster.profile({ extraArgs: embeddedStorageArgs }),
+    ]);
+    const page = await profile.context.newPage();
+    await page.goto(site.origin);
+    const net = await page.evaluateHandle<Net>(
+      `import('${cluster.server.url}/sdk.js').then((sdk) => sdk.connect())`,
+    );
+    return {
+      run: (body) => net.evaluate(body),
+      close: () => profile.close().then(() => site.close()),
+    };
+  },
+  'in Node': () => inNode(''),
+  'in the browser fallback': () => inNode('browser'),
+};
+
+for (const [where, open] of Object.entries(clients))
+  test.describe(where, { tag: where === 'in a page' ? '@quick' : [] }, () => {
+    let client: Client;
+    test.beforeAll(async () => {
+      client = await open();
+      await expect
+        .poll(() => client.run(async (net) => net.peers().length), { timeout: 30_000 })
+        .toBeGreaterThan(2);
+    });
+    test.afterAll(() => client.close());
+
+    for (const { name, run, expected } of cases)
+      test(name, async () => expect(await client.run(run)).toEqual(expected));
+  });

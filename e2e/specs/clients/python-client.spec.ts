@@ -1,0 +1,165 @@
+// The site's /lull.py in desktop Python, through real gateways and donors, against a plain loop.
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { expect, test } from '../../harness/cluster.ts';
+import { donate } from '../../harness/profile.ts';
+
+const cli = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
+
+const common = `
+import dataclasses, datetime, lull, random, subprocess, sys, warnings
+
+@dataclasses.dataclass
+class Fit:
+    dose: float
+    at: tuple
+
+def fit(item):
+    warnings.warn("did not converge")
+    return Fit(item["dose"] * 2, (10**18 + 1, item["10"]))
+
+items = [{"dose": 1.0, "10": datetime.date(2024, 12, 25)}]
+`;
+
+/** Submits, and reads the results again after another script has run. */
+const first = `${common}
+results = lull.map(fit, items)
+assert repr(results) == repr([Fit(2.0, (10**18 + 1, items[0]["10"]))]), results
+subprocess.run([sys.executable, "second.py", results.job.id], check=True)
+rows = lull.map(lambda row: repr(row), table="doses.csv", header=1)
+assert rows == [repr(row) for row in rows.job.inputs()] == ["{'dose': 1.0, '10': 3}", "{'dose': 2.5, '10': 4}"], rows
+rng = random.Random()
+draws = [lull.map(lambda _: rng.random(), range(200), seed=1, redundancy=copies) for copies in (1, 2)]
+assert draws[0] == draws[1] and len(set(draws[0])) == 200
+print(results.job.id, end="")
+`;
+
+const second = `${common}
+job = lull.job(sys.argv[1])
+assert repr((job.inputs(), job.results())) == repr((items, [fit(items[0])]))
+assert "did not converge" in job.logs()[0][0]
+`;
+
+async function workspace(site: string, files: Readonly<Record<string, string>>) {
+  const cwd = test.info().outputPath('scripts');
+  await mkdir(join(cwd, 'bin'), { recursive: true });
+  await writeFile(
+    join(cwd, 'bin', 'lull'),
+    `#!/bin/sh\nexec "${process.execPath}" "${cli}" "$@"\n`,
+    { mode: 0o755 },
+  );
+  for (const [name, text] of Object.entries({
+    ...files,
+    'lull.py': await (await fetch(`${site}/lull.py`)).text(),
+  }))
+    await writeFile(join(cwd, name), text);
+  const PATH = `${join(cwd, 'bin')}${delimiter}${process.env['PATH']}`;
+  const env = { ...process.env, PATH, XDG_CONFIG_HOME: join(cwd, 'config'), LULL_URL: site };
+  return {
+    env,
+    run: (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd, env }),
+  };
+}
+
+test('two scripts get exact values through their own gateways, and the CSV shows them', async ({
+  cluster,
+}) => {
+  for (const { page } of await Promise.all([cluster.join(), cluster.join()])) await donate(page);
+  const { run } = await workspace(cluster.server.url, {
+    'first.py': first,
+    'second.py': second,
+    'doses.csv': 'dose,10\n1.0,3\n2.5,4\n',
+  });
+  const { stdout: job, stderr } = await run('python3', 'first.py');
+  expect(stderr.match(/starting the gateway/g)).toHaveLength(2);
+  expect(stderr).toMatch(/lull: item 0: first.py:\d+: UserWarning: did not converge/);
+  expect((await run('lull', 'results', job, '--csv')).stdout).toContain(
+    '2,"[""1000000000000000001"",""2024-12-25""]"',
+  );
+});
+
+const large = `
+import hashlib, lull, os, pathlib, pytest
+
+def digest(path):
+    return hashlib.sha256(path.read_bytes()).hexdigest()
+
+paths = [pathlib.Path(name) for name in ("small", "large", "medium")]
+for path, size in zip(paths, (9, 17 * 2**20, 5000)):
+    path.write_bytes(os.urandom(size))
+with lull.Executor() as pool:
+    assert list(pool.map(digest, paths)) == list(map(digest, paths))
+with lull.Executor(limits={"memoryMiB": 64}) as pool:
+    with pytest.raises(lull.LullError, match="limit for one item is 16 MiB"):
+        pool.submit(digest, paths[1]).result()
+print(lull.map(digest, paths[::2]) == [digest(path) for path in paths[::2]], end="")
+`;
+
+test("a script's files may be as large as the job's memory allows", async ({ cluster }) => {
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'large.py': large });
+  expect((await run('python3', 'large.py')).stdout).toBe('True');
+});
+
+const pooled = `
+import lull, os, pathlib
+
+def double(path):
+    pathlib.Path("out", os.path.basename(path)).write_text(2 * pathlib.Path(path).read_text())
+    print("doubled")
+
+os.mkdir("data"), os.mkdir("out")
+for n in range(600):
+    pathlib.Path(f"data/{n}").write_text(str(n))
+with lull.Pool(shared=["data"], outputs=["out"]) as pool:
+    pool.map(double, ["data/7", os.path.abspath("data/599")])
+print(sorted(path.read_text() for path in pathlib.Path("out").iterdir()))
+`;
+
+test('a pool reads a packed folder, and its files and output come back', async ({ cluster }) => {
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'pooled.py': pooled });
+  expect((await run('python3', 'pooled.py')).stdout).toBe("doubled\ndoubled\n['599599', '77']\n");
+});
+
+const audited = `
+import lull
+results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)
+assert results == [2 * n for n in range(60)], results
+print(results.job.id, end="")
+`;
+
+test("the gateway audits a script's job in a browser of its own", async ({ cluster }) => {
+  await donate((await cluster.join()).page);
+  const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
+  const { stdout: job } = await run('python3', 'audited.py');
+  expect(
+    (await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g),
+  ).toHaveLength(60);
+});
+
+test('work for a private network uses only a gateway of that network', async ({ cluster }) => {
+  const [mine, other] = ['ab', 'cd'].map(
+    (byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`,
+  ) as [string, string];
+  const { env, run } = await workspace(cluster.server.url, {
+    'apps.py': 'import lull, sys\nlull.site = sys.argv[1]\nlull.apps()',
+  });
+  const gateway = spawn(process.execPath, [cli, 'gateway', '--url', mine], {
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const exited = once(gateway, 'exit');
+  try {
+    await once(gateway.stdout, 'data');
+    expect((await run('python3', 'apps.py', mine)).stderr).toBe('');
+    expect((await run('python3', 'apps.py', other)).stderr).toBe('lull: starting the gateway\n');
+  } finally {
+    gateway.kill();
+    await exited;
+  }
+});

@@ -1,0 +1,111 @@
+// A donor's limits apply to jobs and apps together, in real sandboxes, and the tab shows what it is
+// doing.
+import type { Page } from '@playwright/test';
+import { wakers } from '../../fixtures/attacks/wakers.ts';
+import { createAccessibilityChecker } from '../../harness/accessibility.ts';
+import { callApp } from '../../harness/app-load.ts';
+import { expect, submitRange, test, waitingCode } from '../../harness/cluster.ts';
+import { donate } from '../../harness/profile.ts';
+
+type Interval = [from: number, until: number];
+
+const now = '(performance.timeOrigin + performance.now())';
+const spin = (ms: number) =>
+  `{ const from = ${now}; while (${now} < from + ${ms}); return [from, ${now}]; }`;
+const host = (page: Page, code: string) =>
+  page.evaluate(async (text) => (await globalThis.lull.host(text, { name: 'App' })).id, code);
+const limit = (page: Page, limits: object) =>
+  page.evaluate((chosen) => globalThis.lull.donate(true, chosen), limits);
+const submit = (page: Page, code: string, items: number) =>
+  page.evaluate(
+    async (spec) =>
+      (
+        await globalThis.lull.submit({
+          name: 'Job',
+          code: spec.code,
+          inputs: { range: [0, spec.items] },
+        })
+      ).id,
+    {
+      code,
+      items,
+    },
+  );
+const intervalsOf = (page: Page, id: string) =>
+  page.evaluate((job) => globalThis.lull.job(job)!.values() as Promise<Interval[]>, id);
+
+test('calls, whatever they leave behind, and items share one core and respect its duty cycle', async ({
+  cluster,
+}) => {
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const [donor, user] = [donors[0]!.page, submitter.page];
+  await limit(donor, { cores: 1 });
+  const app = await host(
+    user,
+    `const ticks = {};
+    const tickOf = (name) => () => (ticks[name] ??= new Set()).add(Math.floor(${now} / 10) * 10);
+    ${Object.entries(wakers)
+      .map(([name, code]) => `{ const tick = tickOf('${name}'); ${code}; }`)
+      .join('\n')}
+    export const save = () => null, restore = () => ({});
+    export const onCall = async (call) => {
+      await new Promise((go) => setTimeout(go, 50));
+      if (call === 'ticks') return Object.entries(ticks).map(([name, times]) => [name, [...times]]);
+      ${spin(300)}
+    };`,
+  );
+  await callApp(user, app, 'spin');
+  await expect(donor).toHaveTitle(/^Running an app/);
+  // Watch from the start: the item may run, and even end, before the submission returns.
+  const [, job] = await Promise.all([
+    donor.waitForFunction(() =>
+      globalThis.lull.metrics().running.some(({ phase }) => phase === 'running'),
+    ),
+    submit(user, `export default () => ${spin(3_000)}`, 1),
+  ]);
+  const call = (await callApp(user, app, 'spin')) as Interval;
+  const [from, until] = (await intervalsOf(user, job))[0]!;
+  expect(Math.min(call[1], until)).toBeLessThanOrEqual(Math.max(call[0], from));
+  const ticks = (await callApp(user, app, 'ticks')) as [name: string, times: number[]][];
+  const tickedIn = (start: number, end: number) =>
+    ticks.filter(([, times]) => times.some((at) => start < at && at < end)).map(([name]) => name);
+  expect(tickedIn(from, until - 10)).toEqual([]);
+  expect(tickedIn(0, Infinity).toSorted()).toEqual(Object.keys(wakers).toSorted());
+  expect(tickedIn(until - 10, Infinity)).toContain('interval');
+
+  await limit(donor, { shareOfTime: 50 });
+  const items = (
+    await intervalsOf(user, await submit(user, `export default () => ${spin(1_100)}`, 3))
+  ).toSorted(([a], [b]) => a - b);
+  expect(items[2]![0] - items[0]![0]).toBeGreaterThan(0.95 * 4 * 1_100);
+});
+
+test("the title shows the donor's activity; a discarded tab resumes and explains how to prevent discards", async ({
+  cluster,
+}) => {
+  const [{ page }, { page: user }] = await Promise.all([cluster.join(), cluster.join()]);
+  await expect(page.getByRole('region', { name: 'What happens on my machine' })).toContainText(
+    'how much memory',
+  );
+  const first = await createAccessibilityChecker(page);
+  await first.look('first page');
+  await donate(page);
+  await expect(page).toHaveTitle('Ready · Donate · Lull');
+  await submitRange(user, 'Endless', waitingCode(50), 100_000);
+  await expect(page).toHaveTitle('Computing · Donate · Lull');
+
+  // Simulates a discard, which a page sees as a reload with this flag.
+  await page.addInitScript(() => Object.defineProperty(document, 'wasDiscarded', { value: true }));
+  await page.reload();
+  await expect(page.getByText('The browser unloaded this tab')).toContainText(
+    'Always keep these sites active',
+  );
+  await expect(page).toHaveTitle('Computing · Donate · Lull', { timeout: 60_000 });
+  await page.getByRole('button', { name: 'Pause for an hour' }).click();
+  await expect(page).toHaveTitle('Paused · Donate · Lull');
+  const { look, wrong } = await createAccessibilityChecker(page);
+  await look('after a discard');
+  expect([...first.wrong, ...wrong]).toEqual([]);
+  await page.getByRole('button', { name: 'Stop donating' }).click();
+  await expect(page).toHaveTitle('Donate · Lull');
+});

@@ -1,0 +1,154 @@
+// Tabs in two home networks, each behind its own NAT router, compute for each other.
+import { writeFile } from 'node:fs/promises';
+import { expect } from '@playwright/test';
+import type { Page } from 'playwright';
+import { ensureBrowser } from '../../../web/client/node/chromium/browser.mjs';
+import { expectDoubles, openProfile, submitRange, waitingCode } from '../../harness/cluster.ts';
+import { createHomeNetworks, type Home, type HomeNetworks } from '../../harness/nat-networks.ts';
+import { donate, waitForMembers, type Profile } from '../../harness/profile.ts';
+import { lull, test, withoutBrowser, type Shell } from '../../harness/shell.ts';
+
+let homes: HomeNetworks;
+test.beforeAll(async () => {
+  homes = createHomeNetworks();
+  await expect.poll(homes.linksAreUp).toBe(true);
+});
+test.afterAll(() => (homes as HomeNetworks | undefined)?.close());
+
+const profiles: Profile[] = [];
+test.afterEach(async () => {
+  await Promise.all(profiles.splice(0).map((profile) => profile.close()));
+});
+
+/** The Network page in a browser of each home. */
+const tabs = () => Promise.all([tab('a'), tab('b')]);
+
+async function tab(home: Home): Promise<Page> {
+  // Lull needs APIs of secure contexts, so this origin is treated as https.
+  const profile = await openProfile({
+    into: homes.into(home),
+    extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
+  });
+  profiles.push(profile);
+  return profile.tab(`${homes.url}/network`);
+}
+
+async function computesFor(submitter: Page, donor: Page, way: string): Promise<void> {
+  await Promise.all([submitter, donor].map((page) => waitForMembers(page, 2, 60_000)));
+  await donate(donor);
+  const job = await submitRange(submitter, 'To another home', waitingCode(20), 50);
+  await expectDoubles(submitter, job, 50);
+  for (const page of [submitter, donor]) {
+    // The first peer is this tab itself.
+    await page.getByRole('region', { name: 'Peers' }).getByRole('button').nth(1).click();
+    await expect(page.getByRole('region', { name: 'Selected peer' })).toContainText(way);
+  }
+}
+
+/** The donor must be in home b. */
+async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Promise<void> {
+  await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
+  const map = lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url);
+  expect(await shell.run([...homes.into('a').split(' '), ...map], env)).toMatchObject({
+    code: 0,
+    stdout: '1\n4\n9\n',
+  });
+}
+
+test('tabs and the command line behind port-preserving NATs connect through STUN', async ({
+  shell,
+}) => {
+  homes.routers('open');
+  await homes.serve(false);
+  await computesFor(...(await tabs()), 'directly, over the internet');
+  await computesForCommandLine(shell, withoutBrowser);
+});
+
+test('tabs and the command line behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async ({
+  shell,
+}) => {
+  homes.routers('strict');
+  await homes.serve(false);
+  const pages = await tabs();
+  for (const page of pages) {
+    await expect(
+      page.getByRole('status').filter({ hasText: 'One more tab is here' }),
+    ).toContainText('with a TURN server', {
+      timeout: 80_000,
+    });
+    await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
+  }
+  await homes.serve(true);
+  await Promise.all(pages.map((page) => page.reload()));
+  await computesFor(...pages, 'through a relay');
+  await computesForCommandLine(shell, withoutBrowser);
+});
+
+test('with UDP blocked, tabs and the command line connect through TURN over TCP', async ({
+  shell,
+}) => {
+  homes.routers('no-udp');
+  await homes.serve(true);
+  await computesFor(...(await tabs()), 'through a relay');
+  // Only TURN over TCP needs a browser.
+  const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
+  await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
+  await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
+});
+
+test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
+  homes.routers('open');
+  await homes.serve(true);
+  const [submitter, donor] = await tabs();
+  await submitter.addInitScript(recordAddresses);
+  await submitter.reload();
+  const heard = async () => [
+    ...new Set(
+      await submitter.evaluate(() => (Reflect.get(globalThis, 'heard') as string[]).splice(0)),
+    ),
+  ];
+  await computesFor(submitter, donor, 'directly, over the internet');
+  const relay = new URL(homes.url).hostname;
+  expect((await heard()).filter((address) => address !== relay)).not.toEqual([]);
+
+  const peer = () => donor.evaluate(() => globalThis.lull.self.peer);
+  const before = await peer();
+  await donor.getByRole('link', { name: 'Donate' }).click();
+  await donor.getByLabel('Hide my address').check();
+  await expect.poll(peer).not.toBe(before);
+  await donor.getByRole('link', { name: 'Network' }).click();
+  await computesFor(submitter, donor, 'through a relay');
+  expect(await heard()).toEqual([relay]);
+
+  await homes.serve(false);
+  await Promise.all([submitter.reload(), donor.reload()]);
+  await expect(
+    submitter.getByRole('status').filter({ hasText: 'One more tab is here' }),
+  ).toBeVisible({ timeout: 80_000 });
+  expect(await heard()).toEqual([]);
+  await donor.getByRole('button', { name: 'Show my address and connect' }).click();
+  await waitForMembers(donor, 2, 30_000);
+});
+
+/**
+ * Runs in a page. Collects in `heard` every address that other tabs send to it, in session
+ * descriptions and individual candidates.
+ */
+function recordAddresses(): void {
+  const heard: string[] = [];
+  Object.assign(globalThis, { heard });
+  for (const method of ['setRemoteDescription', 'addIceCandidate']) {
+    const original = Reflect.get(RTCPeerConnection.prototype, method) as (told: unknown) => unknown;
+    Reflect.set(
+      RTCPeerConnection.prototype,
+      method,
+      function (this: RTCPeerConnection, told: unknown) {
+        const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
+        heard.push(
+          ...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'),
+        );
+        return original.call(this, told);
+      },
+    );
+  }
+}

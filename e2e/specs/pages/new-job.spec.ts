@@ -1,0 +1,135 @@
+// The New job page: the editor's completions, input generators and drafts.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, test } from '../../harness/cluster.ts';
+import { donate } from '../../harness/profile.ts';
+
+test('the editor completes and checks the task API, a generator creates the items, and a clone keeps its limits', async ({
+  cluster,
+}) => {
+  const { page } = await cluster.join('/jobs/new');
+  await donate(page);
+  await page.getByLabel('Name', { exact: true }).fill('Pairs');
+  const code = page.getByLabel('Code', { exact: true });
+  await expect(code).toHaveAttribute('contenteditable', 'true');
+  await code.click();
+  await page.keyboard.press('ControlOrMeta+a');
+  await page.keyboard.type('export default ({ a, b }, it) => it.');
+  await expect(page.getByRole('option', { name: /^random/ })).toBeVisible();
+  await page.keyboard.type('inde');
+  await expect(page.getByRole('option', { name: /^index/ })).toBeVisible();
+  await page.keyboard.press('Enter');
+  await page.keyboard.type('(1) + it.foo + a * b;');
+  // Both are marked, and explained on hover.
+  const wrong = page.locator('.cm-lintRange-error');
+  await expect(wrong).toHaveCount(2);
+  await wrong.last().hover();
+  await expect(page.getByText('task has no foo: it has index, args')).toBeVisible();
+  await code.click();
+  await page.keyboard.press('ControlOrMeta+a');
+  await page.keyboard.type('export default ({ a, b }, it) => it.index + a * b;');
+  await expect(wrong).toHaveCount(0);
+
+  await page.getByLabel('Input type').selectOption('Generator');
+  const input = page.getByLabel('Input', { exact: true });
+  await input.fill(
+    'for (let a = 1; a <= args.most; a++) for (let b = 1; b <= a; b++) yield { a, b };',
+  );
+  await page.getByText('Arguments and reduce step').click();
+  await expect(page.getByLabel('Arguments', { exact: true })).toHaveAttribute(
+    'contenteditable',
+    'true',
+  );
+  await page.getByLabel('Arguments', { exact: true }).click();
+  await page.keyboard.type('{"most": 40');
+  await page.getByRole('button', { name: 'Try on three items here' }).click();
+  await expect(page.getByLabel('Trial run')).toContainText('#819');
+  await page.getByText('Limits, priority, retention').click();
+  const limits = [
+    page.getByLabel('Item timeout'),
+    page.getByLabel('Memory'),
+    page.getByLabel('Priority'),
+    page.getByLabel('Retention'),
+    page.getByLabel('Seed'),
+  ];
+  for (const [at, value] of ['0', '512', '5', '30', '42'].entries()) await limits[at]!.fill(value);
+  await page.getByRole('button', { name: 'Submit job' }).click();
+  await expect(limits[0]!).toBeFocused();
+  await expect(
+    page.getByText('The item timeout must be a positive number of minutes'),
+  ).toBeVisible();
+  await limits[0]!.fill('2');
+  await page.getByRole('button', { name: 'Submit job' }).click();
+  await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
+  await expect(page.getByRole('status').first()).toHaveText(/done/, { timeout: 30_000 });
+  const values = await page.evaluate(() => globalThis.lull.jobs()[0]!.values());
+  expect([values.length, values[0], values.at(-1)]).toEqual([820, 1, 819 + 40 * 40]);
+
+  await expect(page.getByText('The results expire in 30 days.')).toBeVisible();
+  // A clone retains the job's limits.
+  await page.getByText('More', { exact: true }).click();
+  await page.getByRole('button', { name: 'Clone and edit' }).click();
+  await expect(page.getByText('Cloned from Pairs: change what you like.')).toBeVisible();
+  for (const [at, value] of ['2', '512', '5', '30', '42'].entries())
+    await expect(limits[at]!).toHaveValue(value);
+});
+
+test('a draft outlives its tab, and is submitted once despite navigation', async ({ cluster }) => {
+  const { page, profile } = await cluster.join('/jobs/new');
+  // The name comes last, so a saved draft that has it has the input too.
+  await page.getByLabel('Input', { exact: true }).fill('a\nb');
+  await page.getByLabel('Name', { exact: true }).fill('Written yesterday');
+  await page.waitForFunction(() =>
+    localStorage.getItem('lull-draft-left')?.includes('Written yesterday'),
+  );
+  await page.close();
+
+  const again = await profile.tab(`${cluster.server.url}/jobs/new`);
+  await expect(
+    again.getByText('You wrote a job in another tab, “Written yesterday”'),
+  ).toBeVisible();
+  await again.getByRole('button', { name: 'Restore it' }).click();
+  await expect(again.getByLabel('Input', { exact: true })).toHaveValue('a\nb');
+  await again.getByLabel('Input type').selectOption('File');
+  await again.getByLabel('Input file').setInputFiles({
+    name: 'large.txt',
+    mimeType: 'text/plain',
+    buffer: Buffer.alloc(30_000_000, 'a line\n'),
+  });
+
+  const submit = again.getByRole('button', { name: 'Submit job' });
+  await submit.click();
+  await again.getByRole('navigation').getByRole('link', { name: 'Jobs', exact: true }).click();
+  await expect(again.getByText('Written yesterday is uploading.')).toBeVisible();
+  await again.goBack();
+  await expect(submit).toBeDisabled();
+  await again.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
+  expect(await again.evaluate(() => globalThis.lull.jobs().map(({ name }) => name))).toEqual([
+    'Written yesterday',
+  ]);
+
+  const later = await profile.tab(`${cluster.server.url}/jobs/new`);
+  await expect(later.getByLabel('Name', { exact: true })).toHaveValue('');
+  await expect(later.getByText('You wrote a job in another tab')).toHaveCount(0);
+});
+
+test('a dropped folder adds its files with their paths', async ({ cluster }, { outputDir }) => {
+  const folder = join(outputDir, 'inputs');
+  await mkdir(join(folder, 'deep'), { recursive: true });
+  await writeFile(join(folder, 'deep', 'rates.bin'), 'abc');
+  const { page } = await cluster.join('/jobs/new');
+  const card = page.locator('.code-card');
+  await card.scrollIntoViewIfNeeded();
+  const { x, y } = (await card.boundingBox())!;
+  // Only a drag from outside the page carries folders.
+  const session = await page.context().newCDPSession(page);
+  const data = { items: [], files: [folder], dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+    await session.send('Input.dispatchDragEvent', {
+      type,
+      x: x + 30,
+      y: Math.max(y, 100) + 30,
+      data,
+    });
+  await expect(page.locator('.file-list')).toContainText('deep/rates.bin');
+});

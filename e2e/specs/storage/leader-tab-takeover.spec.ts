@@ -1,0 +1,60 @@
+// Two tabs of one browser: one leads the store, and the other takes over when it closes.
+import {
+  busyCode,
+  waitForCommitted,
+  expect,
+  waitUntilClosable,
+  submitRange,
+  test,
+} from '../../harness/cluster.ts';
+import { getText, putText } from '../../harness/objects.ts';
+import { donate, waitForMembers } from '../../harness/profile.ts';
+
+test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
+  cluster,
+}) => {
+  const { page: first, profile } = await cluster.join();
+  const before = await putText(first, 'given to the first');
+  // Prevents links, because the second tab would otherwise send its data to the first one's store.
+  await profile.context.addInitScript(() => {
+    const fails = () => Promise.reject(new Error('There is no way out of this tab.'));
+    Object.assign(RTCPeerConnection.prototype, { createOffer: fails, setRemoteDescription: fails });
+  });
+  const second = await profile.tab(cluster.server.url);
+  await second.waitForFunction(
+    () => globalThis.lull.metrics().resources.reason.code === 'other-tab',
+  );
+  const meanwhile = await putText(second, 'given to the second');
+  const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
+  await first.close();
+  await second.waitForFunction(
+    () => globalThis.lull.metrics().resources.reason.code !== 'other-tab',
+  );
+
+  const textsOf = () => Promise.all([before, meanwhile].map((ref) => getText(second, ref)));
+  await expect.poll(textsOf).toEqual(['given to the first', 'given to the second']);
+  await donate(second);
+  await waitForCommitted(second, job, 20);
+
+  await second.reload();
+  await second.evaluate(() => globalThis.lull.ready);
+  expect(await textsOf()).toEqual(['given to the first', 'given to the second']);
+  expect(await second.evaluate(async (id) => (await globalThis.lull.find(id)).state, job)).toBe(
+    'done',
+  );
+});
+
+test('the first tab stores what a second tab receives, so the second may close', async ({
+  cluster,
+}) => {
+  const { page: first, profile } = await cluster.join();
+  const second = await profile.tab(cluster.server.url);
+  await waitForMembers(second, 2);
+  const ref = await putText(second, 'given to the second');
+  const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
+  await waitUntilClosable(second, job);
+  await second.close();
+  expect(await getText(first, ref)).toBe('given to the second');
+  await donate(first);
+  await waitForCommitted(first, job, 20);
+});

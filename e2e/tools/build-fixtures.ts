@@ -1,0 +1,16 @@
+// Builds what the browser tests would otherwise build on first use, racing each other and starving
+// the test beside them.
+import { preparedProgram } from '../harness/compiled-programs.ts';
+import { builtRelease, releases } from '../harness/past-releases.ts';
+
+async function preparePrograms(): Promise<void> {
+  await preparedProgram('fasttree');
+  await preparedProgram('sqlite3');
+}
+
+async function buildReleases(): Promise<void> {
+  for (const commit of Object.values(releases)) await builtRelease(commit);
+}
+
+// Each takes about one core.
+await Promise.all([preparePrograms(), buildReleases()]);
