@@ -231,6 +231,7 @@ const layers: readonly {
       'adapters',
       'site data',
       'dashboard',
+      'api',
       'sdk',
       'embed',
     ],

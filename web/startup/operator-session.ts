@@ -10,7 +10,7 @@ import { unwrap } from '../kernel/lib/outcome.ts';
 import { abuseClient } from '../kernel/clients/abuse.ts';
 import type { Bus } from '../kernel/service.ts';
 import type { connect } from '../client/sdk/remote/connect.ts';
-import type { Net } from '../client/sdk/remote/net.ts';
+import type { Net } from '../client/api/connection-types.ts';
 
 export const operatorSession =
   (bus: () => Bus, profile: ProfileSource): OpenOperator =>

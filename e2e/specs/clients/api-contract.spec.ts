@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { expect, test } from '@playwright/test';
 import { startCrossOriginServer } from '../../../web/client/node/chromium/cross-origin-server.ts';
 import type * as NodeSdk from '../../../web/client/node/index.ts';
-import type { Net } from '../../../web/client/sdk/remote/net.ts';
+import type { Net } from '../../../web/client/api/connection-types.ts';
 import type { Lull } from '../../../web/client/api/types.ts';
 import { cases, type ApiContractCase } from './api-contract-cases.ts';
 import { openCluster, type Cluster } from '../../harness/cluster.ts';

@@ -1,7 +1,7 @@
 // The SDK from a page of another origin: /sdk.js, and the site's /embed page in a hidden frame.
 import { randomBytes } from 'node:crypto';
 import type { Page } from '@playwright/test';
-import type { Net } from '../../../web/client/sdk/remote/net.ts';
+import type { Net } from '../../../web/client/api/connection-types.ts';
 import type { Job } from '../../../web/client/api/types.ts';
 import {
   busyCode,

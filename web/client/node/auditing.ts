@@ -1,6 +1,6 @@
 // Node has no sandbox, so audits of this identity's jobs run in a local donor, which starts when
 // the first audit is due.
-import type { Net } from '../sdk/remote/net.ts';
+import type { Net } from '../api/connection-types.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { checkOptions, noticeUnknown } from '../sdk/argument-checks.ts';
 import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
-import type { ConnectOptions, Net } from '../sdk/remote/net.ts';
+import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';

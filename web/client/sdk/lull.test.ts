@@ -4,7 +4,7 @@ import { success } from '../../kernel/lib/outcome.ts';
 import { schedulerContract } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
-import { moduleSourceOf } from './submit/serialize-function.ts';
+import { moduleSourceOf } from './functions/serialize-function.ts';
 import { lullOf } from './testing/lull-of.ts';
 
 async function groupOf(seed: string, donors: number, delayMs = 1) {

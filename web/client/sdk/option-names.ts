@@ -1,6 +1,6 @@
 // The names of the options that have no table in web/client/api. /sdk.js includes them.
 import type { AppCode } from '../api/app-types.ts';
-import type { ConnectOptions } from './remote/net.ts';
+import type { ConnectOptions } from '../api/connection-types.ts';
 import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
 
 /** The compiler keeps the names in step with the type. */

@@ -27,7 +27,7 @@ import { checkPrograms } from '../runtimes/program-check.ts';
 import { looseObjects } from '../inputs/pack-shared-files.ts';
 import { adoptObject } from '../storage/adopt-object.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
-import { checkValue } from '../submit/validate-spec.ts';
+import { checkValue } from '../spec/validate-spec.ts';
 import {
   withStoppablePrograms,
   type ProgramRewriter,

@@ -2,7 +2,7 @@
 // module.
 import type { AppCode, AppSource } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
-import { expressionOf } from '../submit/serialize-function.ts';
+import { expressionOf } from '../functions/serialize-function.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import type { ObjectRef } from '../../api/types.ts';

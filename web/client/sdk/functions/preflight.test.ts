@@ -4,7 +4,7 @@ import { transformSync, type TransformOptions } from 'esbuild';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { outerNamesOf } from '../../node/outer-names.ts';
 import { linkedAppCode } from '../apps/serialize-app-code.ts';
-import { moduleSourceOf } from '../submit/serialize-function.ts';
+import { moduleSourceOf } from './serialize-function.ts';
 import { lazyAnalyzer } from './lazy-analyzer.ts';
 import { Preflight } from './preflight.ts';
 

@@ -14,7 +14,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError } from '../errors.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
-import { followRemoteGroupJobs } from '../jobs/remote-group-jobs.ts';
+import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
 import { wakingBus } from './waking-bus.ts';
 import type { KernelHost } from './kernel-host.ts';

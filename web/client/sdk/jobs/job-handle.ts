@@ -27,7 +27,7 @@ import { moveItem } from './move-item.ts';
 import { overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
 import { checkIndices, checkItemRange, checkRanges } from '../argument-checks.ts';
-import { checkValue } from '../submit/validate-spec.ts';
+import { checkValue } from '../spec/validate-spec.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus } from '../status/job-status.ts';
@@ -45,7 +45,7 @@ import type {
 } from '../../api/types.ts';
 import type { Finding } from '../../api/usage-types.ts';
 import { jobFindings } from '../status/anomaly-findings.ts';
-import { resolveLayersFor } from '../submit/resolve-layers.ts';
+import { resolveLayersFor } from '../spec/resolve-layers.ts';
 import { AutoRelease } from '../release/auto-release.ts';
 import { dropJob } from '../release/discard-cancelled.ts';
 import { hasInputs } from '../results/new-round.ts';

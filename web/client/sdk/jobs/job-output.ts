@@ -9,7 +9,7 @@ import { throwIfFailedEmpty } from '../results/collect.ts';
 import { recomputeInvalid } from '../results/invalid-results.ts';
 import { LostResults } from '../results/lost-result-detector.ts';
 import { ResultReader } from '../results/result-reader.ts';
-import { ResultStreams } from '../results/result-streams.ts';
+import { ResultStreams } from './result-streams.ts';
 import { checkItemRange, noticeUnknown } from '../argument-checks.ts';
 import type { Job, Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';

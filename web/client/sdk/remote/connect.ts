@@ -3,7 +3,7 @@ import { parseInvite } from '../../../kernel/lib/identity/invite-link.ts';
 import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import type { Lull } from '../../api/types.ts';
-import type { ConnectOptions, Net } from './net.ts';
+import type { ConnectOptions, Net } from '../../api/connection-types.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
 import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';

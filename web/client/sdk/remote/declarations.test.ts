@@ -50,7 +50,7 @@ const programs = {
   sources: `
     import type * as told from './sdk.js';
     import type * as types from ${source('../api/types.ts')};
-    import type * as remote from ${source('remote/net.ts')};
+    import type * as remote from ${source('../api/connection-types.ts')};
     import type { LullErrorCode } from ${source('errors.ts')};
     import type { connect } from ${source('remote/connect.ts')};
     type Same<A, B> = [A] extends [B] ? ([B] extends [A] ? true : false) : false;

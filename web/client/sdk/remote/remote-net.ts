@@ -4,7 +4,7 @@ import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { unsendable } from '../../../kernel/lib/encoding/unsendable-values.ts';
 import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
-import { jobStarters, submitSpec } from '../submit/spec-from-arguments.ts';
+import { jobStarters, submitSpec } from '../spec/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
 import { checkOptions, noticeUnknown } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
@@ -23,7 +23,7 @@ import type {
 } from '../../api/types.ts';
 import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
-import type { Net } from './net.ts';
+import type { Net } from '../../api/connection-types.ts';
 import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';

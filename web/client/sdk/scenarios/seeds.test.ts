@@ -6,7 +6,7 @@ import {
 } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
-import { checkSpec } from '../submit/validate-spec.ts';
+import { checkSpec } from '../spec/validate-spec.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import type { JobSpec } from '../../api/types.ts';
 

@@ -7,7 +7,7 @@ import type {
   SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { redundancyOf } from './checking-manifest-fields.ts';
-import type { ResolvedSpec } from './resolve-layers.ts';
+import type { ResolvedSpec } from '../spec/resolve-layers.ts';
 import type { JobSpec } from '../../api/types.ts';
 
 type Origin = 'network' | 'submitter' | 'home' | 'nonce' | 'createdAt' | 'expires';

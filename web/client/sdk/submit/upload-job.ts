@@ -10,7 +10,7 @@ import { badInput, LullError } from '../errors.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
-import type { ResolvedSpec } from './resolve-layers.ts';
+import type { ResolvedSpec } from '../spec/resolve-layers.ts';
 import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
 import { fetchObjectManifest, putObject, type StoredObject } from '../storage/put-get-objects.ts';
 import { preparationOf } from '../runtimes/preparation.ts';

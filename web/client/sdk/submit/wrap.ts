@@ -10,7 +10,7 @@ import { CallReceipts } from '../release/call-receipts.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
-import { callsModuleSourceOf } from './serialize-function.ts';
+import { callsModuleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';

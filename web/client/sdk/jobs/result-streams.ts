@@ -2,7 +2,7 @@
 import { RangeSet, type Span } from '../../../kernel/lib/collections/range-map.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { DecisionBuffer } from './decision-buffer.ts';
-import type { ResultReader } from './result-reader.ts';
+import type { ResultReader } from '../results/result-reader.ts';
 import type { Result } from '../../api/types.ts';
 
 const resultsPerRead = 2_000;

@@ -1,5 +1,5 @@
 // The public types of connect(): its options, and the connection that it returns.
-import type { Lull } from '../../api/types.ts';
+import type { Lull } from './types.ts';
 
 export interface ConnectOptions {
   /**

@@ -1,6 +1,6 @@
 // Converts the arguments of `map`, `run` and `submit` to a `JobSpec`.
 import { jobNameCharsMax } from '../../../kernel/limits.ts';
-import { moduleSourceOf } from './serialize-function.ts';
+import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
 import type { Inputs, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
