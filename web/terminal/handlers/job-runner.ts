@@ -360,7 +360,7 @@ class JobRunner {
     const report = new ItemReport({
       say: (message) => this.#report(message),
       nameOf,
-      program: submission?.program,
+      throwSite: submission?.program.places.throwSite,
       countsOnly,
     });
     let numericNames: Promise<Set<string>> | undefined;

@@ -17,7 +17,6 @@ async function printed(form: ResultFormat, input: unknown, value: unknown, withF
   const report = new ItemReport({
     say: (line) => notices.push(line),
     nameOf: () => undefined,
-    program: undefined,
     countsOnly: false,
   });
   let text = '';

@@ -7,7 +7,6 @@ function reported(output: Partial<ResultBatch>, items = 0): string[] {
   const report = new ItemReport({
     say: (line) => lines.push(line),
     nameOf: () => undefined,
-    program: undefined,
     countsOnly: false,
   });
   report.add({ chunks: [], failures: [], files: [], logs: [], ranges: [], over: true, ...output });

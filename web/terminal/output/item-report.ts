@@ -3,7 +3,6 @@
 import { RangeSet } from '../../kernel/lib/collections/range-map.ts';
 import { appliesHere } from './python-effects.ts';
 import type { FailedItem, ItemLogs, ResultBatch } from './formatted-result-stream.ts';
-import type { JobProgram } from '../submission/load-program.ts';
 import { sanitizeForTerminal } from './sanitize.ts';
 
 const failuresMax = 20;
@@ -27,7 +26,8 @@ export const logLinesOf = ({ logs }: ItemLogs): string[] =>
 interface ReportOptions {
   readonly say: (message: string) => void;
   readonly nameOf: (index: number) => string | undefined;
-  readonly program: JobProgram | undefined;
+  /** The place in the user's source at which a stack trace starts. */
+  readonly throwSite?: ((stack: string) => string | undefined) | undefined;
   /** Standard output has the errors and logs already. */
   readonly countsOnly: boolean;
 }
@@ -102,7 +102,7 @@ export class ItemReport {
   }
 
   #showFailure({ index, message, stack }: FailedItem): void {
-    const location = this.options.program?.places.throwSite(stack);
+    const location = this.options.throwSite?.(stack);
     this.#reportItem(index, location === undefined ? message : `${message} (${location})`);
   }
 
