@@ -25,7 +25,7 @@ import {
   activitySampleMs,
   withActivitySample,
   type ActivitySample,
-} from './donate/history/last-hour-samples.ts';
+} from './sources/last-hour-samples.ts';
 import { countBusyCores } from './charts/busy-cores.ts';
 import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/time-series.ts';
 

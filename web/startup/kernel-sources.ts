@@ -1,10 +1,10 @@
 // The dashboard's dependencies that only need a kernel.
-import { objectSource } from '../dashboard/data/object-source.ts';
-import { donorSource } from '../dashboard/donate/donor-source.ts';
-import { resultHealthSource } from '../dashboard/job/details/result-health.ts';
-import { networkSource } from '../dashboard/network/network-source.ts';
-import { trialSource } from '../dashboard/new-job/trial/trial-source.ts';
-import { timelineSource } from '../dashboard/timeline/source.ts';
+import { objectSource } from '../dashboard/sources/object-source.ts';
+import { donorSource } from '../dashboard/sources/donor-source.ts';
+import { resultHealthSource } from '../dashboard/sources/result-health.ts';
+import { networkSource } from '../dashboard/sources/network-source.ts';
+import { trialSource } from '../dashboard/sources/trial-source.ts';
+import { timelineSource } from '../dashboard/sources/timeline-source.ts';
 import { loadHistory } from '../kernel/load-history.ts';
 import type { JobSelection } from '../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../kernel/service.ts';

@@ -2,8 +2,8 @@
 // memory.
 import { OperatorClient } from '../adapters/server/operator-console-client.ts';
 import { identityOfSeed } from '../adapters/profile/web-crypto.ts';
-import type { OpenOperator } from '../dashboard/operator/operator-session.ts';
-import type { ProfileSource } from '../dashboard/settings/profile-source.ts';
+import type { OpenOperator } from '../dashboard/sources/operator-session.ts';
+import type { ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { bytesOfHex } from '../kernel/lib/bytes/bytes.ts';
 import { isHex64 } from '../kernel/lib/ids.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';

@@ -3,7 +3,7 @@ import { removeStorage } from '../adapters/storage/idb-storage.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
-import type { PendingInvite, ProfileSource } from '../dashboard/settings/profile-source.ts';
+import type { PendingInvite, ProfileSource } from '../dashboard/sources/profile-source.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { identityId } from '../kernel/lib/ids.ts';
 import {

@@ -1,7 +1,7 @@
 // Wires the profile's team to the Thanks page, to team invite links, and to the kernel, which marks
 // contributions.
 import { onTeamChange, createTeamStore } from '../adapters/profile/team-store.ts';
-import type { TeamInvite, TeamSource, TeamState } from '../dashboard/usage/team-source.ts';
+import type { TeamInvite, TeamSource, TeamState } from '../dashboard/sources/team-source.ts';
 import { bytesOfHex, hexOf } from '../kernel/lib/bytes/bytes.ts';
 import { networkTitleOf } from '../kernel/lib/identity/invite-link.ts';
 import { unwrap } from '../kernel/lib/outcome.ts';

@@ -12,7 +12,7 @@ import { bytes, count, plural } from '../../data/text/format.ts';
 import { usePersistenceState } from './use-persistence-state.ts';
 import { CellLegend, healthStatusOfObject } from './health-cells.tsx';
 import { dataPageHeading } from './object-health-status.ts';
-import type { ObjectListing, ObjectInfo } from './object-source.ts';
+import type { ObjectListing, ObjectInfo } from '../sources/object-source.ts';
 import { ObjectTable } from './object-table.tsx';
 import { DropTarget, UploadButton, UploadCard } from './upload-card.tsx';
 import { useUploads } from './upload-queue.ts';

@@ -5,7 +5,7 @@ import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
 import { CopyButton } from '../components/copy-button.tsx';
-import { pathOfObject, findObjectId, objectDisplayName } from './object-names.ts';
+import { pathOfObject, findObjectId, objectDisplayName } from '../formatting/object-names.ts';
 import { uploads, useUploads, type Upload } from './upload-queue.ts';
 
 /**

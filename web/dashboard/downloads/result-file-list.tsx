@@ -1,5 +1,5 @@
 import type { FileLike } from '../../kernel/lib/encoding/file-values.ts';
-import { objectFileName } from '../data/object-names.ts';
+import { objectFileName } from '../formatting/object-names.ts';
 import { save } from './save-blob.ts';
 import { bytes } from '../../data/text/format.ts';
 import { blobOf } from '../../data/text/program-output.ts';

@@ -16,7 +16,7 @@ import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
-import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
+import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import { sortJobs, filterJobsByName } from './sort-and-filter.ts';

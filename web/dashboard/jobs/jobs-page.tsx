@@ -9,7 +9,7 @@ import { joinedMembers } from '../snapshot-store.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { useHistory } from '../shell/use-history.ts';
-import { hasWorkersOf, displayStateOf } from '../job/status/display-state.ts';
+import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
 import { jobsHeadingOf } from './heading.ts';
 import { JobTable } from './job-table.tsx';
 import { useStorageUse } from './use-storage-use.ts';

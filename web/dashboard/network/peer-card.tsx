@@ -7,7 +7,7 @@ import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, formatItemRange, plural } from '../../data/text/format.ts';
-import type { PeerActivity } from './network-source.ts';
+import type { PeerActivity } from '../sources/network-source.ts';
 import { routeLabels, type LinkDetails } from './connectivity-messages.ts';
 import {
   activeParts,

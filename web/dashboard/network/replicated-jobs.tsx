@@ -3,7 +3,7 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { ClockRelationOfJob, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { displayStateOf } from '../job/status/display-state.ts';
+import { displayStateOf } from '../components/display-state.ts';
 import { JobStateBadge, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';

@@ -18,7 +18,7 @@ import { PurposeField } from './form/purpose-field.tsx';
 import { SamplePicker } from './form/sample-picker.tsx';
 import { submissions, useSubmissionOf, type Submission } from './submit/submission-store.ts';
 import { TrialBar } from './trial/trial-bar.tsx';
-import { useDraftEditing, type FormMessage } from './draft/use-draft-editing.ts';
+import { useDraftEditing, type FormMessage } from './form/use-draft-editing.ts';
 import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
 
 const newJobPath = '/jobs/new';

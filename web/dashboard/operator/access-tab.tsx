@@ -10,7 +10,7 @@ import {
   type Right,
 } from '../../kernel/protocol/operator/access-list.ts';
 import { accessListKind } from '../../kernel/protocol/operator/signed-lists.ts';
-import { withoutId } from '../donate/moderation/id-lists.ts';
+import { withoutId } from '../moderation/id-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import {
   AddForm,
@@ -21,7 +21,7 @@ import {
 } from '../components/form-fields.tsx';
 import { PeerName } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 interface Props {
   readonly list: AccessList;

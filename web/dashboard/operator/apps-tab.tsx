@@ -14,7 +14,7 @@ import { userMessageOf } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 interface Props {
   readonly session: OperatorSession;

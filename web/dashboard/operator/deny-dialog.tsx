@@ -9,7 +9,7 @@ import {
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { Field } from '../components/form-fields.tsx';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 /** A job or an app, with each id by which it can be denied. */
 export type DenyTarget = Readonly<Record<DeniedKind | 'name', string>>;

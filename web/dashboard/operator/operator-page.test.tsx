@@ -9,7 +9,7 @@ import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
-import type { OpenOperator, OperatorSession } from './operator-session.ts';
+import type { OpenOperator, OperatorSession } from '../sources/operator-session.ts';
 
 test('the console’s changes to the deny list, access and code policy reach the kernel', async () => {
   const operator = new FakeOperatorClient();

@@ -11,7 +11,7 @@ import { AccessTab } from './access-tab.tsx';
 import { AppsTab } from './apps-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { ReportsTab } from './reports-tab.tsx';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 /** Survives navigation within the site, but not a reload. */
 const useUnlocked = create<{ readonly session: OperatorSession | null }>(() => ({ session: null }));

@@ -17,7 +17,7 @@ import {
   type FormValues,
 } from '../components/form-fields.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 interface Props {
   readonly policy: CodePolicy;

@@ -20,7 +20,7 @@ import { Link } from '../shell/router.tsx';
 import { plural } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { addDenyEntry, DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
-import type { OperatorSession } from './operator-session.ts';
+import type { OperatorSession } from '../sources/operator-session.ts';
 
 const pollEveryMs = 30_000;
 const pageRows = 10;

@@ -10,7 +10,7 @@ import { Notice } from '../shell/shell.tsx';
 import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
 import { DisplayNameField } from './display-name-field.tsx';
 import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
-import type { IdentityState } from './profile-source.ts';
+import type { IdentityState } from '../sources/profile-source.ts';
 import { identitySwitchMessages } from './messages.ts';
 
 /** The current identity, its export as a phrase or file, and this browser's other identities. */

@@ -4,7 +4,7 @@ import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
 import { identityFileOf } from './identity-file.ts';
-import type { ProfileSource } from './profile-source.ts';
+import type { ProfileSource } from '../sources/profile-source.ts';
 import { phraseOf } from './recovery-phrase.ts';
 
 const lab = { name: 'Lab', key: 'a'.repeat(64), network: 'lab' };

@@ -7,7 +7,7 @@ import { Heading } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { ImportIdentityCard, IdentityCard } from './identity-card.tsx';
 import { NetworksCard } from './networks-card.tsx';
-import type { IdentityState } from './profile-source.ts';
+import type { IdentityState } from '../sources/profile-source.ts';
 import { settingsPageHeading } from './messages.ts';
 
 export function SettingsPage() {

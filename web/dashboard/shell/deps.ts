@@ -5,16 +5,16 @@ import type { JobSelection } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../client/api/types.ts';
 import type { summarizeTable } from '../../data/text/table/summary.ts';
-import type { ObjectSource } from '../data/object-source.ts';
-import type { DonorSource } from '../donate/donor-source.ts';
-import type { ResultHealthSource } from '../job/details/result-health.ts';
-import type { NetworkSource } from '../network/network-source.ts';
-import type { TrialSource } from '../new-job/trial/trial-source.ts';
-import type { OpenOperator } from '../operator/operator-session.ts';
-import type { ProfileSource } from '../settings/profile-source.ts';
+import type { ObjectSource } from '../sources/object-source.ts';
+import type { DonorSource } from '../sources/donor-source.ts';
+import type { ResultHealthSource } from '../sources/result-health.ts';
+import type { NetworkSource } from '../sources/network-source.ts';
+import type { TrialSource } from '../sources/trial-source.ts';
+import type { OpenOperator } from '../sources/operator-session.ts';
+import type { ProfileSource } from '../sources/profile-source.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
-import type { TimelineSource } from '../timeline/source.ts';
-import type { TeamSource } from '../usage/team-source.ts';
+import type { TimelineSource } from '../sources/timeline-source.ts';
+import type { TeamSource } from '../sources/team-source.ts';
 import type { PersistenceState } from '../data/storage-messages.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */

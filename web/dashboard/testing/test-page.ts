@@ -10,7 +10,7 @@ import { nameSettings } from '../../startup/name-settings.ts';
 import { teamSettings } from '../../startup/team-settings.ts';
 import { summarizeTable } from '../../data/text/table/summary.ts';
 import { mountDashboard } from '../mount.tsx';
-import type { ProfileSource } from '../settings/profile-source.ts';
+import type { ProfileSource } from '../sources/profile-source.ts';
 import type { DashboardDeps } from '../shell/deps.ts';
 import { connectSnapshots, type SnapshotStore } from '../snapshot-store.ts';
 

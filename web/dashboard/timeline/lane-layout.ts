@@ -1,5 +1,5 @@
 // Arranges tasks in lanes, and sums them over time. Pure.
-import { groupBy, runsOf, type Interval, type Task } from './tasks-from-events.ts';
+import { groupBy, runsOf, type Interval, type Task } from '../sources/timeline-tasks.ts';
 
 export const stragglerFactor = 3;
 /** A shorter task delays nobody. */

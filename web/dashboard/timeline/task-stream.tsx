@@ -11,8 +11,8 @@ import {
   type Lane,
   type Load,
 } from './lane-layout.ts';
-import type { Timeline } from './reader.ts';
-import { taskStates, type Interval, type TaskState } from './tasks-from-events.ts';
+import type { Timeline } from '../sources/timeline-reader.ts';
+import { taskStates, type Interval, type TaskState } from '../sources/timeline-tasks.ts';
 
 /** In SVG units, which stretch to the card. A lane is one unit high. */
 const width = 1_000;

@@ -4,7 +4,7 @@ import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
-import type { Timeline, TimelineView } from './reader.ts';
+import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
 
 const refreshMs = 1_500;

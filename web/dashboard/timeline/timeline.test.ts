@@ -9,7 +9,7 @@ import {
   tasksSince,
   ticksOf,
 } from './lane-layout.ts';
-import { leaseTasks, partTasks, serialMs, type Task } from './tasks-from-events.ts';
+import { leaseTasks, partTasks, serialMs, type Task } from '../sources/timeline-tasks.ts';
 
 const bounds = { start: 0, end: 10_000 };
 const part = (donor: string, at: number, tookMs = 1_000) => ({

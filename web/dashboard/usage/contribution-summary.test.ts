@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Receipt } from '../donate/donor-source.ts';
+import type { Receipt } from '../sources/donor-source.ts';
 import {
   contributionByDay,
   daysSince,

@@ -1,6 +1,6 @@
 // Derives this machine's contribution from its receipts: totals, time per day, a shareable summary
 // and a CSV file.
-import type { Receipt } from '../donate/donor-source.ts';
+import type { Receipt } from '../sources/donor-source.ts';
 import { count, duration, plural } from '../../data/text/format.ts';
 
 export interface MachineContribution {

@@ -1,8 +1,8 @@
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Receipt } from '../donate/donor-source.ts';
-import { HistoryCard } from '../donate/history/history-card.tsx';
-import { useReceipts } from '../donate/history/use-receipts.ts';
+import type { Receipt } from '../sources/donor-source.ts';
+import { HistoryCard } from './history-card.tsx';
+import { useReceipts } from './use-receipts.ts';
 import { save } from '../downloads/save-blob.ts';
 import { EmptyState, Skeleton } from '../components/widgets.tsx';
 import { useSnapshot } from '../shell/deps.ts';

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from 'react';
 import { useDeps } from '../shell/deps.ts';
-import type { TeamState } from './team-source.ts';
+import type { TeamState } from '../sources/team-source.ts';
 
 export function useTeam(): TeamState {
   const { team } = useDeps();

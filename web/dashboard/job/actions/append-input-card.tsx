@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import type { Job } from '../../../client/api/types.ts';
-import { validateInput, emptyInput, itemCount } from '../../new-job/input/input-draft.ts';
+import { validateInput, emptyInput, itemCount } from '../../new-job/draft/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
 import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';

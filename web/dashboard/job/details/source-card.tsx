@@ -6,7 +6,7 @@ import {
   type SharedFile,
 } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { pathOfObject, objectDisplayName } from '../../data/object-names.ts';
+import { pathOfObject, objectDisplayName } from '../../formatting/object-names.ts';
 import { Skeleton } from '../../components/widgets.tsx';
 import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';

@@ -13,7 +13,7 @@ import { usePersistenceState } from '../../data/use-persistence-state.ts';
 import { identityLossWarning } from '../../data/storage-messages.ts';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
-import { formatResultHealth } from './result-health.ts';
+import { formatResultHealth } from '../../sources/result-health.ts';
 
 const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
 /** The expiry date and replication health of a job's results. */

@@ -8,11 +8,11 @@ import {
   redundancyOf,
   wrongMaxOf,
   type CheckingDraft,
-} from './checking-draft.ts';
+} from '../draft/checking-draft.ts';
 import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
-import { validateInput, isBlank } from '../input/input-draft.ts';
-import type { TrialResult } from '../trial/trial-source.ts';
+import { validateInput, isBlank } from '../draft/input-draft.ts';
+import type { TrialResult } from '../../sources/trial-source.ts';
 
 /** The latest trial, with its draft and that draft's item count. */
 export interface Trial {

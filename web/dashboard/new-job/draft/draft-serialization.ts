@@ -4,9 +4,9 @@ import * as v from 'valibot';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { sharedFileSchema } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { byRuntime, codeOf, emptyDraft, activeFilesOf, type Draft } from './draft.ts';
-import type { DraftFile } from '../files/draft-files.ts';
+import type { DraftFile } from './draft-files.ts';
 import { inputFromSaved, savedInput, savedInputSchema } from './input-serialization.ts';
-import { checkingSchema, defaultChecking } from '../checking/checking-draft.ts';
+import { checkingSchema, defaultChecking } from './checking-draft.ts';
 
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const code = text(4_000_000);

@@ -9,7 +9,7 @@ import {
 import { runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { emptyDraft, type Draft } from './draft.ts';
 import { draftFromText, draftToText } from './draft-serialization.ts';
-import { emptyInput, isUntouched } from '../input/input-draft.ts';
+import { emptyInput, isUntouched } from './input-draft.ts';
 
 export interface DraftState {
   readonly draft: Draft;

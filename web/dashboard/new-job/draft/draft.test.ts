@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { validateDraft, emptyDraft, forTrial, type Draft } from './draft.ts';
-import { inputKinds, type TextKind } from '../input/input-draft.ts';
+import { inputKinds, type TextKind } from './input-draft.ts';
 
 const draft = (changes: Partial<Draft>): Draft => ({
   ...emptyDraft,

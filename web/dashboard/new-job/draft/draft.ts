@@ -20,8 +20,8 @@ import {
   comparisonError,
   defaultChecking,
   type CheckingDraft,
-} from '../checking/checking-draft.ts';
-import { filesError, isUsedByRuntime, type DraftFile } from '../files/draft-files.ts';
+} from './checking-draft.ts';
+import { filesError, isUsedByRuntime, type DraftFile } from './draft-files.ts';
 import {
   validateInput,
   emptyInput,
@@ -29,10 +29,10 @@ import {
   type InputDraft,
   type ValidatedInputs,
   type InvalidInput,
-} from '../input/input-draft.ts';
-import { parsedTableOf } from '../input/parse-table.ts';
+} from './input-draft.ts';
+import { parsedTableOf } from './parse-table.ts';
 import { parseJsonField } from './parse-json-field.ts';
-import { editors, reduceEditorOf, runtimeForms } from '../form/runtime-forms.ts';
+import { editors, reduceEditorOf, runtimeForms } from './runtime-forms.ts';
 
 export interface Draft extends InputDraft {
   readonly name: string;

@@ -1,7 +1,7 @@
 // The input section of a saved draft. File contents are not included.
 import * as v from 'valibot';
 import { tableOptionsEntries } from '../../../data/text/table/options-schema.ts';
-import { emptyInput, inputKinds, type InputDraft } from '../input/input-draft.ts';
+import { emptyInput, inputKinds, type InputDraft } from './input-draft.ts';
 
 export const savedInputSchema = v.strictObject({
   kind: v.picklist(inputKinds),

@@ -12,10 +12,10 @@ import type {
 import type { Sample } from '../../samples/sample.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { dayMs, emptyDraft, minutesOf, type Draft } from './draft.ts';
-import type { DraftFile } from '../files/draft-files.ts';
-import { emptyInput, type InputDraft } from '../input/input-draft.ts';
-import { tableDraft } from '../input/table-from-rows.ts';
-import { checkingOfJob } from '../checking/checking-draft.ts';
+import type { DraftFile } from './draft-files.ts';
+import { emptyInput, type InputDraft } from './input-draft.ts';
+import { tableDraft } from './table-from-rows.ts';
+import { checkingOfJob } from './checking-draft.ts';
 
 async function fetchSampleFile(path: string): Promise<Blob> {
   const response = await fetch(path).catch(() => null);

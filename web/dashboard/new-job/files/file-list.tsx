@@ -1,6 +1,6 @@
 import { useRef, useState, type ReactNode } from 'react';
 import { bytes, plural } from '../../../data/text/format.ts';
-import type { DraftFile } from './draft-files.ts';
+import type { DraftFile } from '../draft/draft-files.ts';
 import { chosenFiles } from './dropped-files.ts';
 import type { PickedFile } from './picked-file.ts';
 

@@ -1,12 +1,12 @@
 import { useId, useState } from 'react';
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { CopyButton } from '../../components/copy-button.tsx';
-import { findObjectId } from '../../data/object-names.ts';
+import { findObjectId } from '../../formatting/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
-import { draftFileOf, sharedPathOf, type DraftFile } from './draft-files.ts';
+import { draftFileOf, sharedPathOf, type DraftFile } from '../draft/draft-files.ts';
 import { ChooseFiles, FileList } from './file-list.tsx';
 import type { PickedFile } from './picked-file.ts';
-import { runtimeForms } from '../form/runtime-forms.ts';
+import { runtimeForms } from '../draft/runtime-forms.ts';
 
 /**
  * The field for shared files and Python packages, chosen locally or referenced from the Data page.

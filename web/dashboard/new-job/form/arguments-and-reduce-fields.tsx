@@ -1,7 +1,7 @@
 import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { CodeField } from '../editor/code-field.tsx';
 import type { Draft, DraftField } from '../draft/draft.ts';
-import { reduceEditorOf } from './runtime-forms.ts';
+import { reduceEditorOf } from '../draft/runtime-forms.ts';
 
 const argsHint = 'JSON that every call sees as task.args.';
 const reduceHint = (runtime: Runtime) =>

@@ -10,7 +10,7 @@ import {
   linkCharactersMax,
 } from '../draft/draft-serialization.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
-import { usesLocalFile } from '../input/input-draft.ts';
+import { usesLocalFile } from '../draft/input-draft.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 /** Buttons that open files into the form, and export the form as a file or a link. */

@@ -1,6 +1,6 @@
 import { useId, type ReactNode } from 'react';
 import { ChooseFiles, FileList } from '../files/file-list.tsx';
-import type { DraftFile } from '../files/draft-files.ts';
+import type { DraftFile } from '../draft/draft-files.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 /** The compiled programs of a job, and its command line. */

@@ -1,6 +1,6 @@
 import { useId } from 'react';
 import { runtimes, type Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import { runtimeForms } from './runtime-forms.ts';
+import { runtimeForms } from '../draft/runtime-forms.ts';
 
 /** Selects the runtime. The code written for the others is preserved. */
 export function RuntimeField({

@@ -3,10 +3,10 @@ import { userMessageOf } from '../../shell/deps.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { InputFilesField } from './input-files-field.tsx';
-import { inputKinds, itemCount, type InputDraft, type InputKind } from './input-draft.ts';
-import { inputFromFiles, filesMax } from './input-from-files.ts';
+import { inputKinds, itemCount, type InputDraft, type InputKind } from '../draft/input-draft.ts';
+import { inputFromFiles, filesMax } from '../files/input-from-files.ts';
 import { TableField } from './table-field.tsx';
-import { useLastParsedTable } from './parse-table.ts';
+import { useLastParsedTable } from '../draft/parse-table.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {

@@ -2,7 +2,7 @@ import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../../data/text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import { ChooseFiles } from '../files/file-list.tsx';
-import { itemFileBytesMax, oversizedFiles } from './input-draft.ts';
+import { itemFileBytesMax, oversizedFiles } from '../draft/input-draft.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 /** Attributes that tie a control to its label and hint. */

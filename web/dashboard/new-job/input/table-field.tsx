@@ -6,9 +6,9 @@ import type { ReportedQuestion } from '../../../data/text/table/read-table.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
 import { chosenFiles } from '../files/dropped-files.ts';
 import type { ControlProps } from './input-files-field.tsx';
-import { isBlank, type InputDraft } from './input-draft.ts';
+import { isBlank, type InputDraft } from '../draft/input-draft.ts';
 import { TablePreview } from './table-preview.tsx';
-import { stillParsing, useTable } from './parse-table.ts';
+import { stillParsing, useTable } from '../draft/parse-table.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';

@@ -1,7 +1,7 @@
 // Converts a draft's files to options of the SDK, which stores them as part of the job.
 import type { JobSpec, ObjectRef } from '../../../client/api/types.ts';
 import { userMessageOf } from '../../shell/deps.ts';
-import type { DraftFile } from '../files/draft-files.ts';
+import type { DraftFile } from '../draft/draft-files.ts';
 
 /** @throws Error that names a stored file that cannot be found */
 export async function fileOptionsOf(

@@ -4,7 +4,7 @@ import { takesOption } from '../../../client/api/runtimes.ts';
 import type { ObjectRef } from '../../../client/api/types.ts';
 import type { DashboardDeps } from '../../shell/deps.ts';
 import { codeOf, activeFilesOf, type Draft } from '../draft/draft.ts';
-import type { DraftFile } from '../files/draft-files.ts';
+import type { DraftFile } from '../draft/draft-files.ts';
 
 /** @throws Error that names the missing packages and the remedy */
 export async function resolveDraftFiles(

@@ -1,6 +1,6 @@
 // Converts the form's input to SDK inputs: looks up objects and runs generators.
 import type { Inputs, ObjectRef } from '../../../client/api/types.ts';
-import type { ValidatedInputs } from '../input/input-draft.ts';
+import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { readFileHead, linesInHead } from '../trial/trial-items.ts';
 
 export interface InputResolvers {

@@ -2,8 +2,8 @@
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
-import type { DraftFile } from '../files/draft-files.ts';
-import type { ValidatedInputs } from '../input/input-draft.ts';
+import type { DraftFile } from '../draft/draft-files.ts';
+import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { fileOptionsOf } from './file-options.ts';
 import { resolveInputs, type InputResolvers } from './resolve-inputs.ts';
 

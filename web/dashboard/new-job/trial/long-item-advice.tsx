@@ -4,8 +4,8 @@ import { descriptorOf } from '../../../client/api/runtimes.ts';
 import { itemMsDefault, itemMsMax } from '../../../kernel/limits.ts';
 import { usesCheckpoints } from '../../../data/text/code/uses-checkpoints.ts';
 import { codeOf, msOf, type Draft } from '../draft/draft.ts';
-import { runtimeForms } from '../form/runtime-forms.ts';
-import type { TrialResult } from './trial-source.ts';
+import { runtimeForms } from '../draft/runtime-forms.ts';
+import type { TrialResult } from '../../sources/trial-source.ts';
 
 /** Checkpoints are sent this often, so shorter items gain little. */
 const longMs = 10_000;

@@ -20,7 +20,7 @@ import { coresOffered, estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
 import { pickTrialItems } from './trial-items.ts';
-import { trialItemMsMax, type TrialResult } from './trial-source.ts';
+import { trialItemMsMax, type TrialResult } from '../../sources/trial-source.ts';
 
 type State =
   | { readonly kind: 'none' }

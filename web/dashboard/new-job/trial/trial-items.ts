@@ -2,7 +2,7 @@
 // file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
 import { LineReader, linesIn, NotTextError } from '../../../data/text/split-lines.ts';
-import type { ValidatedInputs } from '../input/input-draft.ts';
+import type { ValidatedInputs } from '../draft/input-draft.ts';
 
 export interface TrialItems {
   readonly indices: readonly number[];

@@ -1,11 +1,11 @@
-import { useSnapshot } from '../../shell/deps.ts';
-import { formatWholeSeconds } from '../../../data/text/format.ts';
+import { useSnapshot } from '../shell/deps.ts';
+import { formatWholeSeconds } from '../../data/text/format.ts';
 import {
   activityBoxesOf,
   samplesPerHour,
   activityTotalsOf,
   activityToneOf,
-} from './last-hour-samples.ts';
+} from '../sources/last-hour-samples.ts';
 
 const height = 56;
 /** The bar height for idle time: visible, but never mistaken for work. */

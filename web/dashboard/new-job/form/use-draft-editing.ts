@@ -2,12 +2,12 @@
 import { useEffect, useState } from 'react';
 import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
-import type { Draft, FieldError } from './draft.ts';
-import { draftFromFragment } from './draft-serialization.ts';
-import { draftStore } from './draft-store.ts';
-import { waitForJobSummary } from './wait-for-job-summary.ts';
-import { draftOfJob, draftOfSample } from './prefill.ts';
-import { sampleById } from '../form/sample-picker.tsx';
+import type { Draft, FieldError } from '../draft/draft.ts';
+import { draftFromFragment } from '../draft/draft-serialization.ts';
+import { draftStore } from '../draft/draft-store.ts';
+import { waitForJobSummary } from '../draft/wait-for-job-summary.ts';
+import { draftOfJob, draftOfSample } from '../draft/prefill.ts';
+import { sampleById } from './sample-picker.tsx';
 import { importFiles } from '../files/import-files.ts';
 import type { PickedFile } from '../files/picked-file.ts';
 

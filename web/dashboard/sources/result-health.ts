@@ -1,11 +1,11 @@
 // Measures how safely a job's results are stored, from the health of the objects that hold them.
-import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
-import { jobId, type ObjectId } from '../../../kernel/lib/ids.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { Bus } from '../../../kernel/service.ts';
-import type { SliceHealth } from '../../data/object-health-status.ts';
-import { count, plural } from '../../../data/text/format.ts';
+import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
+import { jobId, type ObjectId } from '../../kernel/lib/ids.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { SliceHealth } from '../data/object-health-status.ts';
+import { count, plural } from '../../data/text/format.ts';
 
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;

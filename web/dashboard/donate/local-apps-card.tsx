@@ -1,10 +1,10 @@
 import { neverMax } from '../../kernel/protocol/contracts/resources.ts';
-import { withId } from '../donate/moderation/id-lists.ts';
+import { withId } from '../moderation/id-lists.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { plural } from '../../data/text/format.ts';
-import { AppTable } from './app-table.tsx';
-import { useApps } from './use-apps.ts';
+import { AppTable } from '../apps/app-table.tsx';
+import { useApps } from '../apps/use-apps.ts';
 
 /** A card on the Donate page that lists the apps of which this tab has a copy. */
 export function LocalAppsCard() {

@@ -1,10 +1,10 @@
 // Lets the donor choose whose jobs run here: the follow list, the block list, and a summary of the
 // operator's deny list.
-import { isHex32 } from '../../../kernel/lib/ids.ts';
-import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
-import { Notice } from '../../shell/shell.tsx';
+import { isHex32 } from '../../kernel/lib/ids.ts';
+import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { Limits, ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
 import { withoutId } from './id-lists.ts';
 import { formatDenyListSummary, formatRefusedDenyList } from './deny-list-messages.ts';
 

@@ -5,7 +5,7 @@ import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
-import type { SliceHealth } from './object-health-status.ts';
+import type { SliceHealth } from '../data/object-health-status.ts';
 
 type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
 export type ObjectInfo = Page['objects'][number];

@@ -5,7 +5,7 @@ import { closeMax, closeMin } from '../../../kernel/lib/verification/rounded-val
 import { comparatorCharsMax, wrongMaxDefault } from '../../../kernel/limits.ts';
 import type { Checking, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { JobSpec } from '../../../client/api/types.ts';
-import { moduleError } from '../draft/code-validation.ts';
+import { moduleError } from './code-validation.ts';
 
 export const checkingSchema = v.strictObject({
   method: v.picklist(['adaptive', 'intervals', 'audited', '2', '3', '4', '5']),

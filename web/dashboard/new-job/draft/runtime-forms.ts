@@ -2,7 +2,7 @@
 // here, because the editor loads lazily.
 import { descriptorOf, type Runtime, type SourceRuntime } from '../../../client/api/runtimes.ts';
 import type { CodeLanguage } from '../editor/code-editor.tsx';
-import { moduleError, pythonError } from '../draft/code-validation.ts';
+import { moduleError, pythonError } from './code-validation.ts';
 
 interface RuntimeForm {
   /** The option's label under "Runtime". */

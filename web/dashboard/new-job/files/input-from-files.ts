@@ -1,8 +1,8 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
-import { readFileBytes } from '../files/draft-files.ts';
-import { isSystemPath } from '../files/dropped-files.ts';
-import type { InputDraft } from './input-draft.ts';
-import type { PickedFile } from '../files/picked-file.ts';
+import { readFileBytes } from '../draft/draft-files.ts';
+import { isSystemPath } from './dropped-files.ts';
+import type { InputDraft } from '../draft/input-draft.ts';
+import type { PickedFile } from './picked-file.ts';
 
 /** Larger inputs should be one file, split into lines or chunks. */
 export const filesMax = 20_000;

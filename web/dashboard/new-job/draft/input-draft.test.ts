@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
-import { inputFromFiles } from './input-from-files.ts';
+import { inputFromFiles } from '../files/input-from-files.ts';
 import {
   validateInput,
   emptyInput,
@@ -9,7 +9,7 @@ import {
   type InputDraft,
   type TextKind,
 } from './input-draft.ts';
-import { inputFromSaved, savedInput, savedInputSchema } from '../draft/input-serialization.ts';
+import { inputFromSaved, savedInput, savedInputSchema } from './input-serialization.ts';
 
 const text = (kind: TextKind, value: string): InputDraft => ({
   ...emptyInput,

@@ -8,7 +8,7 @@ import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { ComputedPart, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { markStragglers, tasksSince } from './lane-layout.ts';
+import { markStragglers, tasksSince } from '../timeline/lane-layout.ts';
 import {
   extentOf,
   leaseTasks,
@@ -16,7 +16,7 @@ import {
   serialMs,
   type Interval,
   type Task,
-} from './tasks-from-events.ts';
+} from './timeline-tasks.ts';
 
 const bundlesMax = 96;
 const tasksMax = 12_000;

@@ -1,22 +1,22 @@
 // Runs a few items of a draft in this tab's sandbox. Hides the kernel from the components.
-import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import { itemBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
-import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
-import { cellsOf, encodeRow } from '../../../data/values/table-row-codec.ts';
-import { encodeValue, encodeWithFiles } from '../../../kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../../data/values/decode-value.ts';
-import { encodeListing } from '../../../data/values/pack-listing.ts';
-import { buffersPerMessageMax } from '../../../kernel/limits.ts';
-import { objectId } from '../../../kernel/lib/ids.ts';
-import type { Runtime } from '../../../kernel/lib/jobs/runtimes.ts';
-import { executorClient } from '../../../kernel/clients/executor.ts';
-import type { OwnProgram } from '../../../kernel/protocol/contracts/executor.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
-import type { Bus } from '../../../kernel/service.ts';
-import type { JobSpec } from '../../../client/api/types.ts';
-import { readFileBytes, type DraftFile } from '../files/draft-files.ts';
-import { generatorModule } from '../input/generator-code.ts';
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { itemBytesMaxOf } from '../../kernel/lib/jobs/item-size.ts';
+import { pack } from '../../kernel/lib/bytes/packed-list.ts';
+import { cellsOf, encodeRow } from '../../data/values/table-row-codec.ts';
+import { encodeValue, encodeWithFiles } from '../../kernel/lib/encoding/value-codec.ts';
+import { decodeValue } from '../../data/values/decode-value.ts';
+import { encodeListing } from '../../data/values/pack-listing.ts';
+import { buffersPerMessageMax } from '../../kernel/limits.ts';
+import { objectId } from '../../kernel/lib/ids.ts';
+import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
+import { executorClient } from '../../kernel/clients/executor.ts';
+import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { semanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { JobSpec } from '../../client/api/types.ts';
+import { readFileBytes, type DraftFile } from '../new-job/draft/draft-files.ts';
+import { generatorModule } from './generator-code.ts';
 
 export interface TrialItemResult {
   readonly index: number;

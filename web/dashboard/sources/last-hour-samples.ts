@@ -1,6 +1,6 @@
 // The last hour as evenly spaced samples: how many cores were busy, or why none was.
-import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { reasonLabel } from '../../kernel/protocol/donors/idle-reasons.ts';
 
 export const activitySampleMs = 15_000;
 const samplesMax = 3_600_000 / activitySampleMs;

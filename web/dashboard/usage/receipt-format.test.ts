@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Receipt } from '../donor-source.ts';
+import type { Receipt } from '../sources/donor-source.ts';
 import { receiptsFile, receiptsSummary, formatVerdicts } from './receipt-format.ts';
 
 const receipt = (change: Partial<Receipt> = {}): Receipt =>

@@ -1,7 +1,7 @@
 // Formats a donor's receipts as labels and as a JSON file.
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { plural } from '../../../data/text/format.ts';
-import type { Receipt } from '../donor-source.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { plural } from '../../data/text/format.ts';
+import type { Receipt } from '../sources/donor-source.ts';
 
 /** How the parts of a job ended here, the most frequent first. */
 export function formatVerdicts({ verdicts }: Pick<Receipt, 'verdicts'>): string {

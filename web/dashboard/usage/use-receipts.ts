@@ -1,7 +1,7 @@
 import { useCallback } from 'react';
-import { usePolled, type Polled } from '../../shell/use-polled.ts';
-import { useDeps, useSnapshot } from '../../shell/deps.ts';
-import type { Receipt } from '../donor-source.ts';
+import { usePolled, type Polled } from '../shell/use-polled.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
+import type { Receipt } from '../sources/donor-source.ts';
 
 /** This machine's receipts, and when they were fetched. */
 export function useReceipts(): Polled<{

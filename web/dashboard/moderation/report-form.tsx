@@ -1,15 +1,15 @@
 // The form for reporting a job to the site's operator. Reporting also blocks the job here
 // immediately.
 import { useState, type FormEvent } from 'react';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import {
   reportReasons,
   reportCharsMax,
   type ReportReason,
-} from '../../../kernel/protocol/operator/deny-list.ts';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { useCommand, useDeps } from '../../shell/deps.ts';
-import { Notice } from '../../shell/shell.tsx';
+} from '../../kernel/protocol/operator/deny-list.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { useCommand, useDeps } from '../shell/deps.ts';
+import { Notice } from '../shell/shell.tsx';
 
 const reasons = Object.entries(reportReasons) as [ReportReason, string][];
 

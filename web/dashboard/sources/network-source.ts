@@ -15,7 +15,7 @@ import type { GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Connectivity } from './connectivity-messages.ts';
+import type { Connectivity } from '../network/connectivity-messages.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */

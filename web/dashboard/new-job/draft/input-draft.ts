@@ -6,9 +6,9 @@ import { rowOf } from '../../../data/values/table-row-codec.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
 import { jsonMembers } from '../../../data/text/json/json-members.ts';
 import { parseJsonForPython } from '../../../data/text/json/python-json.ts';
-import { findObjectId } from '../../data/object-names.ts';
-import { generatorError } from './generator-code.ts';
-import { parseJsonField } from '../draft/parse-json-field.ts';
+import { findObjectId } from '../../formatting/object-names.ts';
+import { generatorError } from '../../sources/generator-code.ts';
+import { parseJsonField } from './parse-json-field.ts';
 import { parsedTableOf, type TableDraft } from './parse-table.ts';
 
 export const inputKinds = [

@@ -1,10 +1,10 @@
 // Derives the job state that pages display. It differs from `job.state`, where 'running' means that
 // some item is decided, and 'done' that every item has an outcome, even a failure. Pure.
-import type { GroupsView } from '../../../kernel/protocol/contracts/groups.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
-import { toneOfState, type DisplayState } from '../../components/widgets.tsx';
-import { count, plural } from '../../../data/text/format.ts';
+import type { GroupsView } from '../../kernel/protocol/contracts/groups.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Member } from '../../kernel/protocol/contracts/membership.ts';
+import { toneOfState, type DisplayState } from './widgets.tsx';
+import { count, plural } from '../../data/text/format.ts';
 
 /** `hasWorkers`: whether a donor holds a part right now; null if unknown. */
 export function displayStateOf(

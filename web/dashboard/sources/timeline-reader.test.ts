@@ -3,7 +3,7 @@ import { jobId } from '../../kernel/lib/ids.ts';
 import { success } from '../../kernel/lib/outcome.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { TimelineReader } from './reader.ts';
+import { TimelineReader } from './timeline-reader.ts';
 
 const shardMs = 30_000;
 const cores = 25;

@@ -1,6 +1,6 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Timeline, TimelineReader, TimelineView } from './reader.ts';
+import type { Timeline, TimelineReader, TimelineView } from './timeline-reader.ts';
 
 /** Returns a reader for one job. Its cache is freed with it. */
 export type TimelineSource = () => (summary: JobSummary, view: TimelineView) => Promise<Timeline>;
@@ -11,7 +11,7 @@ export const timelineSource =
     // Cursors into the ledger do not survive a restart of the kernel.
     let current: { readonly peer: string; readonly reader: TimelineReader } | undefined;
     return async (summary, view) => {
-      const module = await import('./reader.ts');
+      const module = await import('./timeline-reader.ts');
       const { peer } = bus().self;
       if (current?.peer !== peer)
         current = { peer, reader: new module.TimelineReader(bus(), summary.id) };

@@ -1,13 +1,13 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
-import { groupNameOf, nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { followMax, neverMax, type Limits } from '../../../kernel/protocol/contracts/resources.ts';
-import { Skeleton } from '../../components/widgets.tsx';
-import { Purpose } from '../../components/job-purpose.tsx';
-import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
-import { Link } from '../../shell/router.tsx';
-import { Notice } from '../../shell/shell.tsx';
+import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { Skeleton } from '../components/widgets.tsx';
+import { Purpose } from '../components/job-purpose.tsx';
+import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { Notice } from '../shell/shell.tsx';
 import { withId, withoutId } from './id-lists.ts';
 import { ReportForm } from './report-form.tsx';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
-import { testBus } from '../../../client/sdk/testing/test-bus.ts';
+import { testBus } from '../../client/sdk/testing/test-bus.ts';
 import {
   resultHealthSource,
   resultHealthOf,

@@ -1,13 +1,13 @@
 // The donation history: one receipt per job, and a download of all of them.
 import { useState } from 'react';
-import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import { save } from '../../downloads/save-blob.ts';
-import { EmptyState, Skeleton } from '../../components/widgets.tsx';
-import { TableHead } from '../../components/table-head.tsx';
-import { useSnapshot } from '../../shell/deps.ts';
-import { Link } from '../../shell/router.tsx';
-import { Notice } from '../../shell/shell.tsx';
-import { bytes, count, duration, plural } from '../../../data/text/format.ts';
+import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { save } from '../downloads/save-blob.ts';
+import { EmptyState, Skeleton } from '../components/widgets.tsx';
+import { TableHead } from '../components/table-head.tsx';
+import { useSnapshot } from '../shell/deps.ts';
+import { Link } from '../shell/router.tsx';
+import { Notice } from '../shell/shell.tsx';
+import { bytes, count, duration, plural } from '../../data/text/format.ts';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { receiptsFile, receiptsSummary, formatVerdicts } from './receipt-format.ts';
 import { useReceipts } from './use-receipts.ts';
