@@ -1,12 +1,13 @@
 // Mounts the dashboard and maps each route to its page.
-import { StrictMode, useDeferredValue } from 'react';
+import { StrictMode, useDeferredValue, Suspense } from 'react';
 import { createRoot, type Root } from 'react-dom/client';
+import { Skeleton } from './components/widgets.tsx';
 import { confirmCloseWithUnsentWork } from './donate/handover-notice.tsx';
 import { HomePage } from './donate/home-page.tsx';
 import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
-import { lazyPage, PageLoader } from './shell/lazy-page.tsx';
+import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
 import { ErrorPage } from './error-page.tsx';
@@ -86,11 +87,18 @@ function Dashboard() {
       <InvitePrompt />
       <TeamInvitePrompt />
       <DiscardNotice />
-      <PageLoader>
+      {/* One for all pages, so that the old page stays until the next one has loaded. */}
+      <Suspense
+        fallback={
+          <div className="card">
+            <Skeleton lines={6} label="The page is being fetched" />
+          </div>
+        }
+      >
         <PageBoundary key={path}>
           <Page route={route} />
         </PageBoundary>
-      </PageLoader>
+      </Suspense>
     </Shell>
   );
 }

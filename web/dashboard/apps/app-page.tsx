@@ -7,7 +7,7 @@ import { formatExpiresIn } from '../data/object-health-status.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { Skeleton } from '../components/widgets.tsx';
-import { otherNetworkHint } from '../settings/messages.ts';
+import { otherNetworkHint } from '../formatting/network-names.ts';
 import { PageLinkDialog } from '../share/share-dialog.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';

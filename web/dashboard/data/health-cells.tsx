@@ -1,10 +1,10 @@
 // Draws an object's health as a row of cells, one per slice.
+import type { SliceHealth } from '../sources/object-source.ts';
 import {
   cellsOf,
   sliceCellLabels,
   formatRisk,
   healthStatusOf,
-  type SliceHealth,
   type HealthStatus,
 } from './object-health-status.ts';
 

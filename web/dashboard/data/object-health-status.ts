@@ -1,16 +1,6 @@
 // Derives an object's health level and its description from the counts of its slices.
 import { count, plural } from '../../data/text/format.ts';
-
-export interface SliceHealth {
-  /** Any k slices restore a segment; k = 1 means full copies. */
-  readonly k: number;
-  /** The target number of slices. */
-  readonly n: number;
-  /** Identities known to store a distinct slice. */
-  readonly held: number;
-  /** How many of those are online. */
-  readonly online: number;
-}
+import type { SliceHealth } from '../sources/object-source.ts';
 
 export type SliceCell = 'online' | 'away' | 'missing';
 

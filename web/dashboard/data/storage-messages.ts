@@ -1,14 +1,6 @@
 // The Data page's messages about this tab's store: capacity, persistence and repair.
 import { bytes, count, duration, plural } from '../../data/text/format.ts';
-
-/** The state of the browser's persistent storage permission. */
-export type PersistenceState =
-  /** The browser has no API for it. */
-  | 'unknown'
-  | 'not-asked'
-  | 'refused'
-  /** Granted: only the user can clear the data. */
-  | 'kept';
+import type { PersistenceState } from '../shell/deps.ts';
 
 /**
  * Whether this tab leads the profile's store, another tab does, or there is no persistent store.

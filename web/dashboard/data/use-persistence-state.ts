@@ -1,6 +1,5 @@
 import { useSyncExternalStore } from 'react';
-import { useDeps } from '../shell/deps.ts';
-import type { PersistenceState } from './storage-messages.ts';
+import { useDeps, type PersistenceState } from '../shell/deps.ts';
 
 export function usePersistenceState(): PersistenceState {
   const { durable } = useDeps();

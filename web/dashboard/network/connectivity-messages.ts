@@ -1,21 +1,6 @@
 // Describes the routes of this tab's links, and gives advice when peers cannot be reached.
 import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
-
-/** The route and traffic of one link. */
-export interface LinkDetails {
-  /** null until it is known. */
-  readonly route: LinkRoute | null;
-  readonly bytesIn: number;
-  readonly bytesOut: number;
-}
-
-export interface Connectivity {
-  /** By peer. */
-  readonly links: ReadonlyMap<string, LinkDetails>;
-  /** How many tabs of the group cannot be reached. */
-  readonly unreached: number;
-  readonly obstacle: Obstacle | null;
-}
+import type { Connectivity } from '../sources/network-source.ts';
 
 export const emptyConnectivity: Connectivity = { links: new Map(), unreached: 0, obstacle: null };
 

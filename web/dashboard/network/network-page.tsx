@@ -11,15 +11,12 @@ import { useStayOnline } from '../shell/use-stay-online.ts';
 import { useDeps, useNow, useSnapshot } from '../shell/deps.ts';
 import { Heading } from '../shell/router.tsx';
 import { bytes, plural, rate } from '../../data/text/format.ts';
+import type { Connectivity } from '../sources/network-source.ts';
 import { GroupMap, MapLegend } from './group-map.tsx';
 import { ReplicatedJobs } from './replicated-jobs.tsx';
 import { formatPeerLink, RemotePeerCard, PeerCard } from './peer-card.tsx';
 import { coresLabel, peerStatusOf } from './peer-status.ts';
-import {
-  emptyConnectivity,
-  formatUnreachable,
-  type Connectivity,
-} from './connectivity-messages.ts';
+import { emptyConnectivity, formatUnreachable } from './connectivity-messages.ts';
 import { CensusCard } from './census-card.tsx';
 import { describeNeighbourLoad, describeNeighbour, reachabilityOf } from './neighbour-messages.ts';
 

@@ -7,8 +7,8 @@ import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, formatItemRange, plural } from '../../data/text/format.ts';
-import type { PeerActivity } from '../sources/network-source.ts';
-import { routeLabels, type LinkDetails } from './connectivity-messages.ts';
+import type { PeerActivity, LinkDetails } from '../sources/network-source.ts';
+import { routeLabels } from './connectivity-messages.ts';
 import {
   activeParts,
   describePeerStatus,

@@ -12,12 +12,12 @@ import { resolveDraftFiles } from './submit/resolve-files.ts';
 import { FileAccessLogField } from './form/file-access-log-field.tsx';
 import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
-import { CheckingField, type Trial } from './checking/checking-field.tsx';
+import { CheckingField } from './checking/checking-field.tsx';
 import { OptionFields } from './form/option-fields.tsx';
 import { PurposeField } from './form/purpose-field.tsx';
 import { SamplePicker } from './form/sample-picker.tsx';
 import { submissions, useSubmissionOf, type Submission } from './submit/submission-store.ts';
-import { TrialBar } from './trial/trial-bar.tsx';
+import { TrialBar, type Trial } from './trial/trial-bar.tsx';
 import { useDraftEditing, type FormMessage } from './form/use-draft-editing.ts';
 import { ArgumentsAndReduceFields } from './form/arguments-and-reduce-fields.tsx';
 

@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
-import {
-  identitySwitchMessages,
-  otherNetworkHint,
-  settingsPageHeading,
-  networkSwitchMessages,
-  networkDisplayName,
-} from './messages.ts';
+import { otherNetworkHint, networkDisplayName } from '../formatting/network-names.ts';
+import { identitySwitchMessages, settingsPageHeading, networkSwitchMessages } from './messages.ts';
 
 const network = { network: 'abcdef01'.repeat(8), key: '00'.repeat(32), name: 'Class 10b' };
 

@@ -2,14 +2,7 @@
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
-
-/** A network's name, or its abbreviated id if it has none. */
-export const networkDisplayName = (network: SavedNetwork | null): string =>
-  network === null
-    ? 'the public network'
-    : network.name === ''
-      ? `network ${network.network.slice(0, 8)}`
-      : network.name;
+import { networkDisplayName } from '../formatting/network-names.ts';
 
 export const settingsPageHeading = (name: string | null, network: SavedNetwork | null): string =>
   `${name === null ? 'This browser is' : `You are ${name}`}, in ${networkDisplayName(network)}`.replace(
@@ -50,9 +43,3 @@ export function networkSwitchMessages(
       : `Donating to ${networkDisplayName(to)} is a separate choice.`,
   ];
 }
-
-/** A hint for a link whose target was not found: it may belong to another network. */
-export const otherNetworkHint = (here: SavedNetwork | null): string =>
-  here === null
-    ? 'If it belongs to a private network, open the invite link of that network first: this browser is in the public one.'
-    : `If it belongs to another network, switch to that first on the Settings page: this browser is in ${networkDisplayName(here)}.`;

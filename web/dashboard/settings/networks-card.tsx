@@ -7,10 +7,10 @@ import {
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { CreateForm } from '../components/create-form.tsx';
 import { Pill } from '../components/widgets.tsx';
+import { networkDisplayName } from '../formatting/network-names.ts';
 import { InviteDialog } from '../share/share-dialog.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { SwitchNetworkDialog } from './switch-network-dialog.tsx';
-import { networkDisplayName } from './messages.ts';
 
 type PendingDialog =
   | {

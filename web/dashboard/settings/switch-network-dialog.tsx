@@ -6,11 +6,12 @@ import {
   type SavedNetwork,
 } from '../../kernel/lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { useInvite } from './use-invite.ts';
 import { useComputeRequest, ComputeRequestNotice } from './compute-request.tsx';
-import { networkSwitchMessages, networkDisplayName } from './messages.ts';
+import { networkSwitchMessages } from './messages.ts';
 
 export function SwitchNetworkDialog({
   to,

@@ -2,7 +2,7 @@
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { CopyButton } from '../components/copy-button.tsx';
-import { networkDisplayName } from '../settings/messages.ts';
+import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps } from '../shell/deps.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';

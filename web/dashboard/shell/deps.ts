@@ -15,7 +15,6 @@ import type { ProfileSource } from '../sources/profile-source.ts';
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 import type { TimelineSource } from '../sources/timeline-source.ts';
 import type { TeamSource } from '../sources/team-source.ts';
-import type { PersistenceState } from '../data/storage-messages.ts';
 
 /** The user's display name; '' if they use the generated two-word name. */
 export interface NameSource {
@@ -23,6 +22,15 @@ export interface NameSource {
   /** Throws a message for the user. */
   choose(text: string): void;
 }
+
+/** The state of the browser's persistent storage permission. */
+export type PersistenceState =
+  /** The browser has no API for it. */
+  | 'unknown'
+  | 'not-asked'
+  | 'refused'
+  /** Granted: only the user can clear the data. */
+  | 'kept';
 
 /** The browser's persistent storage permission. Request it during a user gesture. */
 export interface StoragePersistence {

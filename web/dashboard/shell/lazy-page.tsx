@@ -1,6 +1,5 @@
 // Lazily loaded pages.
-import { lazy, Suspense, type ComponentType, type ReactNode } from 'react';
-import { Skeleton } from '../components/widgets.tsx';
+import { lazy, type ComponentType } from 'react';
 
 const loaders: (() => Promise<unknown>)[] = [];
 
@@ -23,23 +22,10 @@ const idle = () =>
     else setTimeout(resolve, 500);
   });
 
-/** Must be rendered inside `PageLoader`. */
+/** Must be rendered inside `Suspense`. */
 export function lazyPage<P extends object>(
   load: () => Promise<ComponentType<P>>,
 ): ComponentType<P> {
   loaders.push(load);
   return lazy(async () => ({ default: await load() }));
 }
-
-/** One boundary for all pages, so that a deferred navigation shows the old page until the next one has loaded. */
-export const PageLoader = ({ children }: { readonly children: ReactNode }) => (
-  <Suspense
-    fallback={
-      <div className="card">
-        <Skeleton lines={6} label="The page is being fetched" />
-      </div>
-    }
-  >
-    {children}
-  </Suspense>
-);

@@ -1,8 +1,8 @@
 import type { ReactNode } from 'react';
 import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { networkDisplayName } from '../settings/messages.ts';
 import { plural } from '../../data/text/format.ts';
+import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from './deps.ts';
 import { newerSiteVersion } from './auto-reload.ts';
 import { Link, type Route } from './router.tsx';

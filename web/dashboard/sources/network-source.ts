@@ -14,8 +14,8 @@ import { trackerClient } from '../../kernel/clients/tracker.ts';
 import type { GroupStatus } from '../../kernel/protocol/contracts/tracker.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { PublicationOf } from '../../kernel/protocol/contract.ts';
+import type { LinkRoute, Obstacle } from '../../kernel/protocol/contracts/network.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Connectivity } from '../network/connectivity-messages.ts';
 
 export interface PeerActivity {
   /** null until the peer has responded. */
@@ -24,6 +24,22 @@ export interface PeerActivity {
     PublicationOf<typeof blocksContract, 'usage'>,
     'objects' | 'usedBytes'
   > | null;
+}
+
+/** The route and traffic of one link. */
+export interface LinkDetails {
+  /** null until it is known. */
+  readonly route: LinkRoute | null;
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+}
+
+export interface Connectivity {
+  /** By peer. */
+  readonly links: ReadonlyMap<string, LinkDetails>;
+  /** How many tabs of the group cannot be reached. */
+  readonly unreached: number;
+  readonly obstacle: Obstacle | null;
 }
 
 export interface NetworkSource {

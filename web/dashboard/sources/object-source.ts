@@ -5,10 +5,20 @@ import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
-import type { SliceHealth } from '../data/object-health-status.ts';
 
 type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
 export type ObjectInfo = Page['objects'][number];
+
+export interface SliceHealth {
+  /** Any k slices restore a segment; k = 1 means full copies. */
+  readonly k: number;
+  /** The target number of slices. */
+  readonly n: number;
+  /** Identities known to store a distinct slice. */
+  readonly held: number;
+  /** How many of those are online. */
+  readonly online: number;
+}
 
 export interface ObjectLookup extends SliceHealth {
   readonly id: string;

@@ -4,8 +4,8 @@ import { jobId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksClient } from '../../kernel/clients/blocks.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { SliceHealth } from '../data/object-health-status.ts';
 import { count, plural } from '../../data/text/format.ts';
+import type { SliceHealth } from './object-source.ts';
 
 export interface ObjectHealth extends SliceHealth {
   readonly lossEstimate: number;

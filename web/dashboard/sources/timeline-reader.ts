@@ -8,12 +8,13 @@ import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { ComputedPart, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { markStragglers, tasksSince } from '../timeline/lane-layout.ts';
 import {
   extentOf,
   leaseTasks,
   partTasks,
   serialMs,
+  markStragglers,
+  tasksSince,
   type Interval,
   type Task,
 } from './timeline-tasks.ts';

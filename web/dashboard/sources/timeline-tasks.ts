@@ -137,3 +137,36 @@ export function serialMs(tasks: readonly Task[], items: number, copies: number):
   const runs = finished.reduce((sum, task) => sum + runsOf(task, copies), 0);
   return (finished.reduce((sum, { cpuMs }) => sum + cpuMs, 0) * items) / Math.max(1, runs);
 }
+
+export const stragglerFactor = 3;
+
+/** A shorter task delays nobody. */
+const stragglerMsMin = 500;
+
+export function markStragglers(tasks: readonly Task[], copies: number): Task[] {
+  const perItem = (task: Task) => task.cpuMs / runsOf(task, copies);
+  const times = tasks
+    .filter(({ state }) => state === 'done')
+    .map(perItem)
+    .toSorted((a, b) => a - b);
+  const limit = stragglerFactor * (times[(times.length - 1) >> 1] ?? Infinity);
+  return tasks.map((task) =>
+    task.state === 'done' && task.cpuMs >= stragglerMsMin && perItem(task) >= limit
+      ? { ...task, state: 'straggler' }
+      : task,
+  );
+}
+
+/** Cuts off what lies before `from`. */
+export const tasksSince = (tasks: readonly Task[], from: number): Task[] =>
+  tasks
+    .filter(({ end }) => end >= from)
+    .map((task) =>
+      task.start >= from
+        ? task
+        : {
+            ...task,
+            start: from,
+            cpuMs: (task.cpuMs * (task.end - from)) / (task.end - task.start),
+          },
+    );

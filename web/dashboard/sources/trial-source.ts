@@ -15,8 +15,9 @@ import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { semanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../../client/api/types.ts';
-import { readFileBytes, type DraftFile } from '../new-job/draft/draft-files.ts';
+import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { generatorModule } from './generator-code.ts';
+import { readFileBytes } from './read-file-bytes.ts';
 
 export interface TrialItemResult {
   readonly index: number;
@@ -37,10 +38,15 @@ export interface TrialResult {
   readonly logs: readonly { readonly index: number; readonly text: string }[];
 }
 
+export interface TrialFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
+  /** A local file, the id of a stored object, or null if the file must be chosen again. */
+  readonly from: File | string | null;
+}
+
 export interface TrialProgram extends Pick<JobSpec, 'seed' | 'redundancy'> {
   readonly runtime: Runtime;
   readonly code: string;
-  readonly files: readonly DraftFile[];
+  readonly files: readonly TrialFile[];
 }
 
 export interface TrialSource {
@@ -79,11 +85,11 @@ async function encodeItem(item: unknown): Promise<Uint8Array> {
 }
 
 /** A request holds few buffers, so many local files travel as one pack. */
-function withPack(files: readonly DraftFile[]): readonly DraftFile[] {
-  const isPackable = ({ role, from }: DraftFile) => role === 'data' && from instanceof File;
+function withPack(files: readonly TrialFile[]): readonly TrialFile[] {
+  const isPackable = ({ role, from }: TrialFile) => role === 'data' && from instanceof File;
   if (files.length < buffersPerMessageMax) return files;
   const packed = files.filter(isPackable);
-  const fileOf = (role: DraftFile['role'], parts: BlobPart[]): DraftFile => {
+  const fileOf = (role: TrialFile['role'], parts: BlobPart[]): TrialFile => {
     const from = new File(parts, 'The shared folder');
     return { role, path: role, bytes: from.size, from };
   };

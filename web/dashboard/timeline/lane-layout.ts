@@ -1,9 +1,6 @@
 // Arranges tasks in lanes, and sums them over time. Pure.
-import { groupBy, runsOf, type Interval, type Task } from '../sources/timeline-tasks.ts';
+import { groupBy, type Interval, type Task } from '../sources/timeline-tasks.ts';
 
-export const stragglerFactor = 3;
-/** A shorter task delays nobody. */
-const stragglerMsMin = 500;
 /**
  * A part is dated when its result reaches the page, so successive parts of one core may seem to
  * overlap by this share.
@@ -15,20 +12,6 @@ export interface Lane {
   readonly tracks: number;
   /** In the order of their start. */
   readonly tasks: readonly (Task & { readonly track: number })[];
-}
-
-export function markStragglers(tasks: readonly Task[], copies: number): Task[] {
-  const perItem = (task: Task) => task.cpuMs / runsOf(task, copies);
-  const times = tasks
-    .filter(({ state }) => state === 'done')
-    .map(perItem)
-    .toSorted((a, b) => a - b);
-  const limit = stragglerFactor * (times[(times.length - 1) >> 1] ?? Infinity);
-  return tasks.map((task) =>
-    task.state === 'done' && task.cpuMs >= stragglerMsMin && perItem(task) >= limit
-      ? { ...task, state: 'straggler' }
-      : task,
-  );
 }
 
 /**
@@ -73,20 +56,6 @@ export function busyPeriods(tasks: readonly Load[]): readonly Load[] {
 
 export const activeMs = ({ tasks }: Lane): number =>
   busyPeriods(tasks).reduce((sum, { start, end }) => sum + end - start, 0);
-
-/** Cuts off what lies before `from`. */
-export const tasksSince = (tasks: readonly Task[], from: number): Task[] =>
-  tasks
-    .filter(({ end }) => end >= from)
-    .map((task) =>
-      task.start >= from
-        ? task
-        : {
-            ...task,
-            start: from,
-            cpuMs: (task.cpuMs * (task.end - from)) / (task.end - task.start),
-          },
-    );
 
 /** The mean number of busy cores in each of `buckets` equal steps. */
 export function busyCores(tasks: readonly Load[], axis: Interval, buckets: number): number[] {

@@ -6,13 +6,17 @@ import {
   busyCores,
   busyPeriods,
   lanesOf,
-  stragglerFactor,
   ticksOf,
   type Lane,
   type Load,
 } from './lane-layout.ts';
 import type { Timeline } from '../sources/timeline-reader.ts';
-import { taskStates, type Interval, type TaskState } from '../sources/timeline-tasks.ts';
+import {
+  taskStates,
+  stragglerFactor,
+  type Interval,
+  type TaskState,
+} from '../sources/timeline-tasks.ts';
 
 /** In SVG units, which stretch to the card. A lane is one unit high. */
 const width = 1_000;

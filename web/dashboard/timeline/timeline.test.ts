@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { eventId, groupId, identityId, peerId } from '../../kernel/lib/ids.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
+import { activeMs, busyCores, lanesOf, ticksOf } from './lane-layout.ts';
 import {
-  activeMs,
-  busyCores,
-  lanesOf,
+  leaseTasks,
+  partTasks,
+  serialMs,
   markStragglers,
   tasksSince,
-  ticksOf,
-} from './lane-layout.ts';
-import { leaseTasks, partTasks, serialMs, type Task } from '../sources/timeline-tasks.ts';
+  type Task,
+} from '../sources/timeline-tasks.ts';
 
 const bounds = { start: 0, end: 10_000 };
 const part = (donor: string, at: number, tookMs = 1_000) => ({

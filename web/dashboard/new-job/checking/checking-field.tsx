@@ -12,14 +12,7 @@ import {
 import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
 import { validateInput, isBlank } from '../draft/input-draft.ts';
-import type { TrialResult } from '../../sources/trial-source.ts';
-
-/** The latest trial, with its draft and that draft's item count. */
-export interface Trial {
-  readonly draft: Draft;
-  readonly tried: TrialResult;
-  readonly items: number | null;
-}
+import type { Trial } from '../trial/trial-bar.tsx';
 
 interface Props {
   readonly draft: Draft;

@@ -2,11 +2,10 @@
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
 import { isSharedPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
 import { programError } from '../../../data/values/wasi/program-check.ts';
-import type { SharedFile } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { readFileBytes } from '../../sources/read-file-bytes.ts';
+import type { TrialFile } from '../../sources/trial-source.ts';
 
-export interface DraftFile extends Pick<SharedFile, 'role' | 'path' | 'bytes'> {
-  /** A local file, the id of a stored object, or null if the file must be chosen again. */
-  readonly from: File | string | null;
+export interface DraftFile extends TrialFile {
   /** Why the program cannot run, as the rest of a sentence that starts with its name. */
   readonly problem?: string;
 }
@@ -47,17 +46,6 @@ export async function draftFileOf(
   if (role === 'package') return { ...chosen, path: name.replace(/^.*\//, '') };
   const error = programError(await readFileBytes(file));
   return { ...chosen, path: programName(name), ...(error !== undefined && { problem: error }) };
-}
-
-/** @throws Error with a user-facing message */
-export async function readFileBytes(file: File): Promise<Uint8Array<ArrayBuffer>> {
-  try {
-    return new Uint8Array(await file.arrayBuffer());
-  } catch {
-    throw new Error(
-      `${file.name} cannot be read: it was moved or changed since it was chosen, or it is too large for this browser.`,
-    );
-  }
 }
 
 /** An added file replaces one with the same role and path. */

@@ -1,7 +1,6 @@
 // The form's labels, templates and validation for each runtime. Editor languages are only named
 // here, because the editor loads lazily.
 import { descriptorOf, type Runtime, type SourceRuntime } from '../../../client/api/runtimes.ts';
-import type { CodeLanguage } from '../editor/code-editor.tsx';
 import { moduleError, pythonError } from './code-validation.ts';
 
 interface RuntimeForm {
@@ -15,6 +14,8 @@ interface RuntimeForm {
   /** Whether calls of `task` need `await`. */
   readonly awaitsTask: boolean;
 }
+
+export type CodeLanguage = 'js' | 'reduce' | 'python' | 'pythonReduce' | 'app' | 'json';
 
 interface Editor {
   readonly language: CodeLanguage;

@@ -14,6 +14,7 @@ import { EditorState } from '@codemirror/state';
 import { drawSelection, EditorView, keymap, lineNumbers } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { useEffect, useRef } from 'react';
+import type { CodeLanguage } from '../draft/runtime-forms.ts';
 import { appLanguage, javascriptLanguage } from './javascript-support.ts';
 import { jsonLanguage } from './language-support.ts';
 import { pythonLanguage } from './python-support.ts';
@@ -117,7 +118,6 @@ const languages = {
   app: appLanguage,
   json: jsonLanguage,
 } as const;
-export type CodeLanguage = keyof typeof languages;
 
 export interface CodeEditorProps {
   readonly label: string;

@@ -1,5 +1,6 @@
 import { lazy, Suspense, useId } from 'react';
-import type { CodeEditorProps, CodeLanguage } from './code-editor.tsx';
+import type { CodeLanguage } from '../draft/runtime-forms.ts';
+import type { CodeEditorProps } from './code-editor.tsx';
 
 // The editor is larger than the rest of the page, so it is loaded lazily. A textarea stands in
 // while it loads, and replaces it if loading fails.

@@ -1,5 +1,5 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
-import { readFileBytes } from '../draft/draft-files.ts';
+import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { isSystemPath } from './dropped-files.ts';
 import type { InputDraft } from '../draft/input-draft.ts';
 import type { PickedFile } from './picked-file.ts';

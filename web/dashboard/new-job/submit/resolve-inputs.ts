@@ -1,7 +1,7 @@
 // Converts the form's input to SDK inputs: looks up objects and runs generators.
 import type { Inputs, ObjectRef } from '../../../client/api/types.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
-import { readFileHead, linesInHead } from '../trial/trial-items.ts';
+import { readFileHead, linesInHead } from '../files/file-head.ts';
 
 export interface InputResolvers {
   readonly lookUp: (object: string) => Promise<ObjectRef>;

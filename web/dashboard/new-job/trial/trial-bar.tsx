@@ -14,13 +14,19 @@ import {
   formatInline,
 } from '../../../data/text/format.ts';
 import { errorText, resultFilesOf, programOutput } from '../../../data/text/program-output.ts';
-import type { Trial } from '../checking/checking-field.tsx';
 import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
 import { pickTrialItems } from './trial-items.ts';
 import { trialItemMsMax, type TrialResult } from '../../sources/trial-source.ts';
+
+/** The latest trial, with its draft and that draft's item count. */
+export interface Trial {
+  readonly draft: Draft;
+  readonly tried: TrialResult;
+  readonly items: number | null;
+}
 
 type State =
   | { readonly kind: 'none' }

@@ -1,8 +1,9 @@
 // Picks the items of a trial: the first, middle and last, or the first three if only the start of a
 // file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
-import { LineReader, linesIn, NotTextError } from '../../../data/text/split-lines.ts';
+import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
+import { readFileHead, linesInHead, type FileHead } from '../files/file-head.ts';
 
 export interface TrialItems {
   readonly indices: readonly number[];
@@ -11,14 +12,6 @@ export interface TrialItems {
   readonly of: number | null;
 }
 
-/** How much of a text file is read. */
-const headBytes = 1024 * 1024;
-
-/** The first bytes of a file or an object, and its total size. */
-interface FileHead {
-  readonly bytes: Uint8Array;
-  readonly size: number;
-}
 export type ObjectHeadReader = (object: string) => Promise<FileHead>;
 
 /**
@@ -52,7 +45,7 @@ export async function pickTrialItems(
     return {
       indices,
       values: await Promise.all(
-        indices.map((i) => readSlice(file, i * chunkBytes, (i + 1) * chunkBytes)),
+        indices.map((i) => readFileBytes(file, i * chunkBytes, (i + 1) * chunkBytes)),
       ),
       of,
     };
@@ -70,34 +63,6 @@ export async function pickTrialItems(
     values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)),
     of,
   };
-}
-
-async function readSlice(file: File, from: number, to: number): Promise<Uint8Array> {
-  try {
-    return new Uint8Array(await file.slice(from, to).arrayBuffer());
-  } catch {
-    throw new Error(`${file.name} cannot be read: was it moved or changed since it was chosen?`);
-  }
-}
-
-/** @throws Error with a user-facing message if the file cannot be read */
-export const readFileHead = async (file: File): Promise<FileHead> => ({
-  bytes: await readSlice(file, 0, headBytes),
-  size: file.size,
-});
-
-/**
- * The complete lines in the head.
- * @throws Error with a user-facing message if the data is not text
- */
-export function linesInHead({ bytes, size }: FileHead): string[] {
-  try {
-    return bytes.length < size ? new LineReader().push(bytes) : linesIn(bytes);
-  } catch (error) {
-    throw error instanceof NotTextError
-      ? new Error(`${error.message} For binary data, choose chunks instead of lines.`)
-      : error;
-  }
 }
 
 function firstLines(beginning: FileHead): TrialItems {
