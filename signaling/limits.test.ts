@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { ServerLimits } from './limits.ts';
+import { optionsFromEnvironment } from './options-from-environment.ts';
 import {
   TestSocket,
   join,
@@ -129,12 +130,24 @@ describe('the limits', () => {
   });
 
   test('uses the last X-Forwarded-For entry behind a trusted proxy', async () => {
-    await start({ socketsPerAddressMax: 1 }, { trustProxy: true });
+    await start({ socketsPerAddressMax: 1 }, { proxyHops: 1 });
     const from = (forwarded: string) =>
       TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
     await from('10.0.0.9, 192.0.2.1');
     await from('192.0.2.2');
     await expect(from('10.0.0.8, 192.0.2.1')).rejects.toThrow('refused with 429');
+  });
+
+  test('tells visitors apart behind two proxies', async () => {
+    const { proxyHops } = optionsFromEnvironment({ TRUST_PROXY: '2' });
+    await start({ socketsPerAddressMax: 1 }, { proxyHops });
+    const from = (forwarded: string) =>
+      TestSocket.open(`${server.wsUrl}/directory`, { headers: { 'X-Forwarded-For': forwarded } });
+    await from('192.0.2.1, 198.51.100.7');
+    await from('192.0.2.2, 198.51.100.7');
+    await from('192.0.2.3');
+    await expect(from('10.0.0.8, 192.0.2.1, 198.51.100.7')).rejects.toThrow('refused with 429');
+    expect(server.reports).toEqual([expect.stringContaining('TRUST_PROXY=3')]);
   });
 
   test('limits the total number of sockets', async () => {
@@ -220,10 +233,10 @@ describe('the limits', () => {
   });
 
   test.each([
-    ['a trusted proxy each have their own limit', true, [200, 200, 200, 429]],
-    ['an unknown proxy share one limit', false, [200, 429]],
-  ])('visitors on one connection of %s', async (_, trustProxy, statuses) => {
-    await start({ requestRate: { burst: 1, perSecond: 0 } }, { trustProxy });
+    ['a trusted proxy each have their own limit', 1, [200, 200, 200, 429]],
+    ['an unknown proxy share one limit', 0, [200, 429]],
+  ])('visitors on one connection of %s', async (_, proxyHops, statuses) => {
+    await start({ requestRate: { burst: 1, perSecond: 0 } }, { proxyHops });
     const requests = [1, 2, 3, 1].map(
       (n) => `GET /health HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.${n}\r\n\r\n`,
     );

@@ -31,6 +31,18 @@ describe('the environment', () => {
     expect(() => optionsFromEnvironment(environment)).toThrow(message);
   });
 
+  test.each([
+    ['', 0, []],
+    ['0', 0, []],
+    ['1', 1, []],
+    ['true', 0, [expect.stringContaining('TRUST_PROXY')]],
+  ])('with TRUST_PROXY=%s trusts %i proxies', (TRUST_PROXY, proxyHops, expected) => {
+    const warnings: string[] = [];
+    const options = optionsFromEnvironment({ TRUST_PROXY }, (line) => warnings.push(line));
+    expect(options).toMatchObject({ proxyHops });
+    expect(warnings).toEqual(expected);
+  });
+
   test('set how long small groups wait for their merge', () => {
     expect(optionsFromEnvironment({}).limits).toMatchObject({ mergeAfterMs: 60_000 });
     expect(optionsFromEnvironment({ MERGE_AFTER_SECONDS: '3' }).limits).toMatchObject({

@@ -19,10 +19,11 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** @throws Error with a one-line message for the user */
 export function optionsFromEnvironment(
   environment: Environment,
+  warn: (message: string) => void = () => undefined,
 ): Omit<ServerOptions, 'siteDirectory' | 'report'> {
   // By default only this machine can connect. Other machines need https anyway (TLS_CERT, TLS_KEY).
   const host = environment.HOST || '127.0.0.1';
-  const trustProxy = environment.TRUST_PROXY === '1';
+  const proxyHops = proxyHopsOf(environment, warn);
   const socketsMax = integer(
     environment,
     'SOCKETS_MAX',
@@ -49,9 +50,9 @@ export function optionsFromEnvironment(
     host,
     tls: tls(environment),
     iceServers: parseIceServers(environment.ICE_SERVERS),
-    stun: stunOptionsOf(environment, host, trustProxy),
+    stun: stunOptionsOf(environment, host, proxyHops > 0),
     turn: turnOptionsOf(environment),
-    trustProxy,
+    proxyHops,
     origins: (environment.ORIGINS ?? '')
       .split(',')
       .map((origin) => origin.trim())
@@ -90,6 +91,14 @@ function integer(
   if (!(value >= min && value <= max))
     throw new Error(`${name} must be an integer from ${min} to ${max}, not "${text}".`);
   return value;
+}
+
+/** Other values do not abort the start, because sites may be running with them. */
+function proxyHopsOf({ TRUST_PROXY }: Environment, warn: (message: string) => void): number {
+  if (!TRUST_PROXY) return 0;
+  if (/^\d$/.test(TRUST_PROXY)) return Number(TRUST_PROXY);
+  warn(`Ignoring TRUST_PROXY=${TRUST_PROXY}: it must be the number of proxies, such as 1.`);
+  return 0;
 }
 
 function packagesMirror(environment: Environment): MirrorOptions | null {

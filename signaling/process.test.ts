@@ -125,7 +125,7 @@ describe('a stopped server', () => {
       tls: null,
       siteDirectory: site.directory,
       iceServers: [],
-      trustProxy: false,
+      proxyHops: 0,
       origins: [],
       report: () => undefined,
     });

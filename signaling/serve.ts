@@ -26,7 +26,7 @@ export async function serve(
   );
   const report = (message: string) => console.error(message);
   checkSettingNames(environment, report);
-  const options = optionsFromEnvironment(environment);
+  const options = optionsFromEnvironment(environment, report);
   const configured = {
     withAuthority: environment.LAN_CA === '1',
     host: environment.HOST ?? '',

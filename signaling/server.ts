@@ -57,7 +57,8 @@ export interface ServerOptions extends PackageSources {
   /** If absent or null, this server does not answer STUN requests. */
   readonly stun?: StunOptions | null;
   readonly turn?: TurnOptions | null;
-  readonly trustProxy: boolean;
+  /** How many proxies a request passes, each of which appends to X-Forwarded-For. */
+  readonly proxyHops: number;
   readonly origins: readonly string[];
   /**
    * Holds the operator's public key, deny list and reports (operator-files.ts); null if the site
@@ -123,7 +124,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     limits,
     metrics,
     nowMs,
-    trustProxy: options.trustProxy,
+    proxyHops: options.proxyHops,
     origins: options.origins,
     report: options.report,
   });
@@ -179,7 +180,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     packages,
     npmPackage,
     clock: (request, clientTime) =>
-      clocks.exchange(requestAddress(request, options.trustProxy), clientTime),
+      clocks.exchange(requestAddress(request, options.proxyHops), clientTime),
     health: () => ({
       status: 'ok',
       version: manifest.version,
@@ -241,7 +242,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     let buckets = requests.get(request.socket);
     if (buckets === undefined)
       requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
-    if (buckets.take(requestAddress(request, options.trustProxy)))
+    if (buckets.take(requestAddress(request, options.proxyHops)))
       return httpHandler.handle(request, response);
     metrics.refused('requests');
     response.writeHead(429, { Connection: 'close', 'Content-Length': '0' }).end();
@@ -342,7 +343,7 @@ function limitConnections(
   const perAddress = new KeyedCounter();
   server.on('connection', (socket: Socket) => {
     socket.on('error', () => socket.destroy());
-    if (options.trustProxy) return;
+    if (options.proxyHops > 0) return;
     const address = addressKey(socket.remoteAddress);
     if (perAddress.get(address) >= limits.connectionsPerAddressMax) {
       metrics.refused('connections-address');

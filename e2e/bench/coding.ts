@@ -55,7 +55,7 @@ export async function coding(): Promise<void> {
     tls: null,
     siteDirectory: folder,
     iceServers: [],
-    trustProxy: false,
+    proxyHops: 0,
     origins: [],
     report: () => undefined,
   });

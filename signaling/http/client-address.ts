@@ -40,18 +40,17 @@ function groupsOf(address: string): string[] {
     : [...left, ...Array.from({ length: 8 - left.length - right.length }, () => '0'), ...right];
 }
 
+/** The entries of X-Forwarded-For, the nearest first. */
+export const forwardedFor = ({ headers }: IncomingMessage): string[] =>
+  headers['x-forwarded-for']?.toString().split(',').toReversed() ?? [];
+
 /**
- * Behind a proxy (`trustProxy`), use the last X-Forwarded-For entry, because the proxy itself wrote
- * that one.
+ * Each proxy appends the address of its client to X-Forwarded-For. Entries beyond those of the
+ * site's own `proxyHops` proxies may be forged.
  */
-export function requestAddress(request: IncomingMessage, trustProxy: boolean): string {
-  const forwarded = trustProxy ? request.headers['x-forwarded-for'] : undefined;
-  const last = String(forwarded ?? '')
-    .split(',')
-    .at(-1)
-    ?.trim()
-    .slice(0, 64);
-  return addressKey(last ? last : request.socket.remoteAddress);
+export function requestAddress(request: IncomingMessage, proxyHops: number): string {
+  const farthest = forwardedFor(request).slice(0, proxyHops).at(-1)?.trim().slice(0, 64);
+  return addressKey(farthest || request.socket.remoteAddress);
 }
 
 /** Counts per key. A key is deleted when its count reaches zero. */

@@ -3,7 +3,7 @@
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
-import { requestAddress, KeyedCounter } from './client-address.ts';
+import { forwardedFor, requestAddress, KeyedCounter } from './client-address.ts';
 import { GuardedSocket, type SocketEndpoint } from './guarded-socket.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';
@@ -12,7 +12,7 @@ export interface SocketGateOptions {
   readonly limits: ServerLimits;
   readonly metrics: ServerMetrics;
   readonly nowMs: () => number;
-  readonly trustProxy: boolean;
+  readonly proxyHops: number;
   /**
    * Origins of other sites that may connect. The server's own origin always may, and so may
    * programs that send no origin.
@@ -83,7 +83,7 @@ export class SocketGate {
     if (!this.#originAllowed(request)) return refuse(403, 'origin');
     if (this.#closed || this.#sockets.size >= limits.socketsMax)
       return refuse(503, 'sockets-total');
-    const address = requestAddress(request, this.options.trustProxy);
+    const address = requestAddress(request, this.options.proxyHops);
     if (this.#perAddress.get(address) >= limits.socketsPerAddressMax)
       return refuse(429, 'sockets-address');
     // If the handshake is malformed, ws itself answers with 400 and never calls back.
@@ -123,14 +123,16 @@ export class SocketGate {
   }
 
   /** What the operator can do about a refusal. */
-  #adviceOn(reason: RefusalReason, { headers }: IncomingMessage): string | undefined {
-    const { limits, trustProxy } = this.options;
+  #adviceOn(reason: RefusalReason, request: IncomingMessage): string | undefined {
+    const { headers } = request;
+    const { limits, proxyHops } = this.options;
     if (reason === 'sockets-total')
       return `Refusing tabs: all ${limits.socketsMax} sockets are in use (two per tab). Raise SOCKETS_MAX to allow more.`;
     if (reason === 'sockets-address') {
-      if (headers['x-forwarded-for'] !== undefined && !trustProxy)
-        return 'Refusing tabs: all visitors appear to have the address of the proxy. Start the server with TRUST_PROXY=1.';
-      return `Refusing tabs: one address has ${limits.socketsPerAddressMax} sockets. If a school or company shares it, raise SOCKETS_PER_ADDRESS_MAX.`;
+      const advice = `Refusing tabs: one address has ${limits.socketsPerAddressMax} sockets. If a school or company shares it, raise SOCKETS_PER_ADDRESS_MAX.`;
+      return forwardedFor(request).length > proxyHops
+        ? `${advice} If it is that of your own proxy, start the server with TRUST_PROXY=${proxyHops + 1}.`
+        : advice;
     }
     if (reason === 'origin')
       return `Refused a page from ${originOf(headers.origin)}, because this site is ${originOf(`http://${headers.host}`)}. If both are yours, make the proxy preserve the Host header, or set ORIGINS.`;

@@ -48,7 +48,7 @@ export interface OperatorApiOptions {
   readonly limits: ServerLimits;
   readonly metrics: ServerMetrics;
   readonly nowMs: () => number;
-  readonly trustProxy: boolean;
+  readonly proxyHops: number;
   readonly report: (message: string) => void;
 }
 
@@ -112,8 +112,8 @@ export class OperatorApi {
 
   /** Validates and saves a tab's report. Never throws. @returns the HTTP status */
   async #receiveReport(request: IncomingMessage): Promise<number> {
-    const { limits, metrics, trustProxy } = this.options;
-    if (!this.#perAddress.take(requestAddress(request, trustProxy)) || !this.#all.take()) {
+    const { limits, metrics, proxyHops } = this.options;
+    if (!this.#perAddress.take(requestAddress(request, proxyHops)) || !this.#all.take()) {
       metrics.refused('reports');
       return 429;
     }

@@ -51,7 +51,7 @@ export async function serverUnderTest(
     tls: null,
     siteDirectory: site.directory,
     iceServers: [],
-    trustProxy: false,
+    proxyHops: 0,
     origins: [],
     report: (message) => reports.push(message),
     ...options,

@@ -45,7 +45,7 @@ const serve = (port: number) =>
     tls: null,
     siteDirectory: folder,
     iceServers: [],
-    trustProxy: false,
+    proxyHops: 0,
     origins: [],
     report: () => undefined,
   });
