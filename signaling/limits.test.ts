@@ -206,13 +206,33 @@ describe('the limits', () => {
     expect((await server.get('/health')).status).toBe(200);
   });
 
-  test('survives huge headers and garbage', async () => {
+  test('accepts the cookies of a parent domain, and responds 431 to huge headers', async () => {
     await start();
-    for (const text of [
-      `GET / HTTP/1.1\r\nHost: x\r\nX-Big: ${'x'.repeat(20_000)}\r\n\r\n`,
-      '\0\x01garbage\r\n\r\n',
-      'GET / HTTP/9.9\r\n\r\n',
-    ]) {
+    const statusWith = async (bytes: number) =>
+      (await server.get('/health', { headers: { Cookie: 'x'.repeat(bytes) } })).status;
+    expect([await statusWith(20_000), await statusWith(9_000)]).toEqual([431, 200]);
+  });
+
+  test.each([
+    [0, 'timeout=5'],
+    [1, 'timeout=125'],
+  ])('behind %i proxies, offers keep-alive with %s', async (proxyHops, expected) => {
+    await start({}, { proxyHops });
+    expect((await server.get('/health')).headers.get('keep-alive')).toBe(expected);
+  });
+
+  test('logs advice about a proxy that drops the Upgrade header', async () => {
+    await start();
+    const stripped =
+      'GET /directory HTTP/1.1\r\nHost: x\r\nConnection: close\r\nSec-WebSocket-Key: a\r\n\r\n';
+    await raw(server.port, stripped).ended;
+    await raw(server.port, stripped).ended;
+    expect(server.reports).toEqual([expect.stringContaining('forward WebSockets')]);
+  });
+
+  test('survives garbage', async () => {
+    await start();
+    for (const text of ['\0\x01garbage\r\n\r\n', 'GET / HTTP/9.9\r\n\r\n']) {
       expect(await within(raw(server.port, text).ended, 4_000, 'the end')).toMatch(
         /^HTTP\/1\.1 400 /,
       );

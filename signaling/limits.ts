@@ -33,6 +33,8 @@ export interface ServerLimits {
   readonly headersMs: number;
   readonly requestMs: number;
   readonly keepAliveMs: number;
+  /** Longer than proxies keep an idle connection, or they would reuse one that is closing. */
+  readonly proxyKeepAliveMs: number;
   readonly headerBytesMax: number;
   /** Requests per TCP connection; behind a proxy, per visitor's address on it. */
   readonly requestRate: Rate;
@@ -120,7 +122,8 @@ export const defaultServerLimits: ServerLimits = {
   headersMs: 5_000,
   requestMs: 10_000,
   keepAliveMs: 5_000,
-  headerBytesMax: 8 * 1024,
+  proxyKeepAliveMs: 125_000,
+  headerBytesMax: 16 * 1024,
   requestRate: { burst: 500, perSecond: 100 },
 
   directoryFrameBytesMax: 4 * 1024,

@@ -9,6 +9,7 @@ export type RefusalReason =
   | 'connections-address'
   | 'origin'
   | 'path'
+  | 'no-upgrade'
   | 'handshake'
   | 'requests'
   | 'frames'

@@ -38,6 +38,10 @@ import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts'
 import type { Rates } from '../web/kernel/protocol/operator/price-schema.ts';
 
 const directoryPath = '/directory';
+const clientErrorStatuses: Readonly<Record<string, string>> = {
+  ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout',
+  HPE_HEADER_OVERFLOW: '431 Request Header Fields Too Large',
+};
 
 export interface ServerOptions extends PackageSources {
   /** 0 takes any free port. */
@@ -239,6 +243,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   // own limit.
   const requests = new WeakMap<Socket, TokenBuckets>();
   server.on('request', (request: IncomingMessage, response: ServerResponse) => {
+    gate.checkForLostUpgrade(request);
     let buckets = requests.get(request.socket);
     if (buckets === undefined)
       requests.set(request.socket, (buckets = new TokenBuckets(limits.requestRate, nowMs)));
@@ -311,7 +316,7 @@ function createServer(options: ServerOptions, limits: ServerLimits): Server {
     maxHeaderSize: limits.headerBytesMax,
     headersTimeout: limits.headersMs,
     requestTimeout: limits.requestMs,
-    keepAliveTimeout: limits.keepAliveMs,
+    keepAliveTimeout: options.proxyHops > 0 ? limits.proxyKeepAliveMs : limits.keepAliveMs,
     // How often Node checks these timeouts.
     connectionsCheckingInterval: 500,
   };
@@ -358,8 +363,7 @@ function limitConnections(
     // the response to its first request.
     const hasRequest = socket instanceof Socket && socket.bytesRead > 0;
     if (!socket.writable || !hasRequest) return void socket.destroy();
-    const status =
-      error.code === 'ERR_HTTP_REQUEST_TIMEOUT' ? '408 Request Timeout' : '400 Bad Request';
+    const status = clientErrorStatuses[error.code ?? ''] ?? '400 Bad Request';
     socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () =>
       socket.destroy(),
     );

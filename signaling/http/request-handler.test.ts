@@ -187,10 +187,12 @@ describe('the site', () => {
     expect(asset.headers.get('cache-control')).toBe('public, max-age=31536000, immutable');
     const boot = await server.get('/boot.xml');
     expect(boot.headers.get('cache-control')).toBe('no-cache');
-    const again = await server.get('/boot.xml', {
-      headers: { 'If-None-Match': boot.headers.get('etag') ?? '' },
-    });
-    expect(again.status).toBe(304);
+    const etag = boot.headers.get('etag')!;
+    const statusFor = async (tags: string) =>
+      (await server.get('/boot.xml', { headers: { 'If-None-Match': tags } })).status;
+    for (const tags of [etag, `W/${etag}`, `"old", ${etag}`])
+      expect(await statusFor(tags)).toBe(304);
+    expect(await statusFor('W/"old"')).toBe(200);
   });
 
   test('compresses on request, without changing the content', async () => {

@@ -181,7 +181,7 @@ export class RequestHandler {
       ETag: file.etag,
       Vary: 'Accept-Encoding',
     };
-    if (request.headers['if-none-match'] === file.etag) {
+    if (isCachedByClient(request, file)) {
       response.writeHead(304, headers).end();
       return;
     }
@@ -236,6 +236,12 @@ export class RequestHandler {
     response.writeHead(status, headers).end(request.method === 'HEAD' ? undefined : text);
   }
 }
+
+/** The comparison is weak (RFC 9110, 13.1.2): a proxy that compresses a file marks its tag `W/`. */
+const isCachedByClient = ({ headers }: IncomingMessage, { etag }: SiteFile): boolean =>
+  (headers['if-none-match'] ?? '')
+    .split(',')
+    .some((tag) => tag.trim().replace(/^W\//, '') === etag);
 
 /** The page that other sites embed. This is the only path that may be framed. */
 const embedPath = '/embed';

@@ -106,6 +106,13 @@ export class SocketGate {
     });
   }
 
+  /** A WebSocket handshake arrives as a plain request if a proxy has dropped its Upgrade header. */
+  checkForLostUpgrade(request: IncomingMessage): void {
+    if (request.headers['sec-websocket-key'] === undefined) return;
+    this.options.metrics.refused('no-upgrade');
+    this.#logAdvice('no-upgrade', request);
+  }
+
   /** Closes all sockets, and terminates those that do not respond within a second. */
   close(): void {
     this.#closed = true;
@@ -134,6 +141,8 @@ export class SocketGate {
         ? `${advice} If it is that of your own proxy, start the server with TRUST_PROXY=${proxyHops + 1}.`
         : advice;
     }
+    if (reason === 'no-upgrade')
+      return 'A tab cannot join, because a proxy has dropped its Upgrade header. Make the proxy forward WebSockets.';
     if (reason === 'origin')
       return `Refused a page from ${originOf(headers.origin)}, because this site is ${originOf(`http://${headers.host}`)}. If both are yours, make the proxy preserve the Host header, or set ORIGINS.`;
     return undefined;
