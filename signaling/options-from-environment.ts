@@ -142,7 +142,8 @@ function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {
   if (!TLS_CERT && !TLS_KEY) return null;
   if (!TLS_CERT || !TLS_KEY)
     throw new Error('HTTPS requires both TLS_CERT and TLS_KEY, each the path of a PEM file.');
-  return { cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) };
+  const read = () => ({ cert: readPem('TLS_CERT', TLS_CERT), key: readPem('TLS_KEY', TLS_KEY) });
+  return { ...read(), reread: read };
 }
 
 function readPem(name: string, path: string): string {

@@ -12,6 +12,7 @@ import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import manifest from '../package.json' with { type: 'json' };
 import { addressKey, requestAddress, KeyedCounter } from './http/client-address.ts';
+import { followRenewals, type Certificate, type TlsOptions } from './http/certificate-renewal.ts';
 import { ClockSamples } from './http/clock-samples.ts';
 import { GroupDirectory } from './directory/directory.ts';
 import { Introductions, introductionsPath } from './webrtc/peerjs-server.ts';
@@ -47,8 +48,8 @@ export interface ServerOptions extends PackageSources {
   /** 0 takes any free port. */
   readonly port: number;
   readonly host: string;
-  /** PEM texts; null means http. */
-  readonly tls: { readonly cert: string; readonly key: string } | null;
+  /** null means http. */
+  readonly tls: TlsOptions | null;
   /** The certificate of the site's own CA in PEM, for visitors to install. */
   readonly authority?: string | undefined;
   readonly siteDirectory: string;
@@ -123,7 +124,10 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       ? undefined
       : await openNpmPackage(packageDirectory, options.report);
 
-  const server = createServer(options, limits);
+  let fingerprint: string | undefined;
+  const server = createServer(options, limits, ({ cert }) => {
+    fingerprint = selfSignedFingerprint(cert);
+  });
   const gate = new SocketGate({
     limits,
     metrics,
@@ -174,7 +178,9 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       operator: operator?.key ?? null,
       turn: turn !== null,
       rates: options.rates,
-      fingerprint: options.tls === null ? undefined : selfSignedFingerprint(options.tls.cert),
+      get fingerprint() {
+        return fingerprint;
+      },
       get stunPort() {
         return stun === undefined ? null : (options.stun?.publicPort ?? stun.port);
       },
@@ -311,7 +317,12 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   return { url: urlOf(options, port), port, siteVersion: site.version, close };
 }
 
-function createServer(options: ServerOptions, limits: ServerLimits): Server {
+/** `onCertificate` receives the first certificate, and each renewed one. */
+function createServer(
+  options: ServerOptions,
+  limits: ServerLimits,
+  onCertificate: (certificate: Certificate) => void,
+): Server {
   const settings = {
     maxHeaderSize: limits.headerBytesMax,
     headersTimeout: limits.headersMs,
@@ -328,6 +339,8 @@ function createServer(options: ServerOptions, limits: ServerLimits): Server {
       handshakeTimeout: limits.headersMs,
     });
     redirectHttpToHttps(server, limits.headersMs);
+    onCertificate(options.tls);
+    followRenewals(server, options.tls, onCertificate, options.report);
     return server;
   } catch (error) {
     throw new Error(`TLS_CERT and TLS_KEY cannot be used: ${(error as Error).message}`);
