@@ -8,6 +8,7 @@
 // amplification attacks.
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
+import os from 'node:os';
 import { addressBytes, addressKey } from '../http/client-address.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
@@ -81,10 +82,11 @@ export async function startStun(
   context: StunContext,
 ): Promise<StunServer> {
   const { limits, metrics, nowMs, report } = context;
-  const socket = await bindWithFallback(host, port);
+  const sockets =
+    host === '0.0.0.0' || host === '::' ? await bindEach(host, port) : [await bind(host, port)];
   const perAddress = new TokenBuckets(limits.stunRate, nowMs);
   const all = new TokenBucket(limits.stunRateOfAll, nowMs);
-  socket.on('message', (request, from) => {
+  const respond = (socket: Socket, request: Buffer, from: RemoteInfo) => {
     const response = stunResponse(request, from);
     if (response === undefined) return;
     if (!perAddress.take(addressKey(from.address)) || !all.take()) return metrics.refused('stun');
@@ -97,22 +99,54 @@ export async function startStun(
       // destination.
       report(`STUN: ${String(error)}`);
     }
-  });
-  socket.on('error', (error) => report(`STUN: ${error.message}`));
-  return { port: socket.address().port, close: () => void socket.close() };
+  };
+  for (const socket of sockets) {
+    socket.on('message', (request, from) => respond(socket, request, from));
+    socket.on('error', (error) => report(`STUN: ${error.message}`));
+  }
+  return {
+    port: sockets[0]!.address().port,
+    close() {
+      for (const socket of sockets) socket.close();
+    },
+  };
+}
+
+/**
+ * A response must come from the address that was asked (RFC 8489, 6.3.1.2), but a wildcard socket
+ * sends from the route's. So each address gets its own socket, and the wildcard serves later ones.
+ */
+async function bindEach(wildcard: string, port: number): Promise<Socket[]> {
+  // Sockets that share their port would not notice another server on it.
+  const exclusive = await bindWithFallback(wildcard, port);
+  const bound = exclusive.address();
+  await new Promise<void>((resolve) => exclusive.close(resolve));
+  const share = (address: string) => bind(address, bound.port, { reuseAddr: true });
+  const sockets = [await share(bound.address)];
+  for (const { address, family } of Object.values(os.networkInterfaces()).flatMap(
+    (list) => list ?? [],
+  ))
+    if (family === 'IPv4' || bound.family === 'IPv6')
+      // Some addresses cannot be bound, such as link-local ones.
+      await share(address).then(
+        (socket) => sockets.push(socket),
+        () => undefined,
+      );
+  return sockets;
 }
 
 /** '::' means all addresses of both kinds; on a machine without IPv6, all IPv4 addresses. */
 async function bindWithFallback(host: string, port: number): Promise<Socket> {
   try {
-    return await bind(createSocket(isIPv6(host) ? 'udp6' : 'udp4'), host, port);
+    return await bind(host, port);
   } catch (error) {
     if (host !== '::' || (error as NodeJS.ErrnoException).code === 'EADDRINUSE') throw error;
-    return bind(createSocket('udp4'), '0.0.0.0', port);
+    return bind('0.0.0.0', port);
   }
 }
 
-function bind(socket: Socket, host: string, port: number): Promise<Socket> {
+function bind(host: string, port: number, { reuseAddr = false } = {}): Promise<Socket> {
+  const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', reuseAddr });
   return new Promise((resolve, reject) => {
     socket.once('error', (error) => {
       socket.close();

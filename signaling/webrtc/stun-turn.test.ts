@@ -1,7 +1,8 @@
 // Tests NAT traversal: the ICE settings, STUN responses and TURN credentials.
-import { createSocket, Socket } from 'node:dgram';
+import { createSocket, Socket, type RemoteInfo } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
+import os from 'node:os';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { optionsFromEnvironment } from '../options-from-environment.ts';
 import { stunResponse } from './stun-server.ts';
@@ -85,6 +86,24 @@ describe('the server', () => {
     await expect.poll(() => answers.length).toBe(3);
     expect(answers[0]).toEqual(stunResponse(request, client.address()));
     expect(await server.metric('lull_stun_answers_total')).toBe(3);
+  });
+
+  test.each(['0.0.0.0', '::'])('on %s, responds from the address that was asked', async (host) => {
+    // Only Linux has further loopback addresses by default.
+    const address = process.platform === 'linux' ? '127.0.0.2' : '127.0.0.1';
+    const interfaces = vi.spyOn(os, 'networkInterfaces');
+    onTestFinished(() => interfaces.mockRestore());
+    interfaces.mockReturnValue({ lo: [{ address, family: 'IPv4' } as os.NetworkInterfaceInfo] });
+    const { stunPort } = await configOf(await serve({}, { stun: { ...here, host, port: 0 } }));
+    const client = createSocket('udp4');
+    started.push(client);
+    // The second is not listed, like an address that the machine gets later.
+    for (const asked of [address, '127.0.0.1']) {
+      client.send(request, stunPort!, asked);
+      const [, from] = (await once(client, 'message')) as [Buffer, RemoteInfo];
+      expect(from.address).toBe(asked);
+    }
+    await expect(serve({}, { stun: { ...here, host, port: stunPort } })).rejects.toThrow('in use');
   });
 
   test('runs without STUN if the default port is in use, fails for an explicit one, and advertises the public port', async () => {
