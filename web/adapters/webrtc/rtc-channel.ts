@@ -21,6 +21,7 @@ export class RtcChannel implements Channel {
   /** Messages not yet passed to the browser, because its buffer is above `bufferedBytesHigh`. */
   #waiting: Uint8Array<ArrayBuffer>[] = [];
   #waitingBytes = 0;
+  #threshold = 0;
   #earlyMessages: Uint8Array[] = [];
   #listener: ((message: Uint8Array) => void) | undefined;
   #drainWaiters: { readonly low: number; readonly run: () => void }[] = [];
@@ -34,7 +35,7 @@ export class RtcChannel implements Channel {
     channel.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
       if (data instanceof ArrayBuffer) this.#receive(new Uint8Array(data));
     });
-    channel.addEventListener('bufferedamountlow', () => this.#drained());
+    channel.addEventListener('bufferedamountlow', () => this.#advance());
   }
 
   get messageBytesMax(): number {
@@ -62,7 +63,7 @@ export class RtcChannel implements Channel {
         return;
       }
       this.#waiting.push(message.slice());
-      this.#arm();
+      this.#advance();
     } else this.#write(message as Uint8Array<ArrayBuffer>);
   }
 
@@ -72,7 +73,7 @@ export class RtcChannel implements Channel {
 
   whenBelow(low: number, run: () => void): void {
     this.#drainWaiters.push({ low, run });
-    this.#checkLow();
+    this.#advance();
   }
 
   onMessage(listen: (message: Uint8Array) => void): void {
@@ -87,7 +88,7 @@ export class RtcChannel implements Channel {
     this.#waiting = [];
     this.#waitingBytes = 0;
     this.#earlyMessages = [];
-    this.#checkLow();
+    this.#advance();
   }
 
   #write(message: Uint8Array<ArrayBuffer>): void {
@@ -118,7 +119,18 @@ export class RtcChannel implements Channel {
       this.#listener!(message);
   }
 
-  #drained(): void {
+  /**
+   * Sends what fits, and wakes who waits. The event signals only crossings of the threshold, and in
+   * Node the buffer drains on another thread. So the buffer is read again after each new threshold.
+   */
+  #advance(): void {
+    do {
+      this.#sendWaiting();
+      this.#wakeWaiters();
+    } while (this.#updateThreshold());
+  }
+
+  #sendWaiting(): void {
     while (
       this.#open &&
       this.#waiting.length > 0 &&
@@ -128,26 +140,26 @@ export class RtcChannel implements Channel {
       this.#waitingBytes -= message.length;
       this.#write(message);
     }
-    this.#checkLow();
   }
 
-  #checkLow(): void {
+  #wakeWaiters(): void {
     const buffered = this.bufferedBytes();
     this.#drainWaiters = this.#drainWaiters.filter(({ low, run }) => {
       if (buffered > low) return true;
       queueMicrotask(run);
       return false;
     });
-    this.#arm();
   }
 
   /**
    * `bufferedamountlow` fires when the amount falls to the threshold, so that must be the highest
-   * level that anything waits for.
+   * level that anything waits for. Returns whether it has changed.
    */
-  #arm(): void {
+  #updateThreshold(): boolean {
     let threshold = this.#waiting.length > 0 ? bufferedBytesLow : 0;
     for (const { low } of this.#drainWaiters) threshold = Math.max(threshold, low);
-    if (this.#open) this.channel.bufferedAmountLowThreshold = threshold;
+    if (!this.#open || threshold === this.#threshold) return false;
+    this.channel.bufferedAmountLowThreshold = this.#threshold = threshold;
+    return true;
   }
 }
