@@ -116,6 +116,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
         ice,
         relayOnly: relay.isOn(),
         after: directory.begun,
+        onServerLost: directory.onLost,
       }),
       directory,
       sandbox: sandbox(),

@@ -147,6 +147,17 @@ describe('with a fake socket', () => {
     expect(new Set(waits).size).toBe(waits.length);
   });
 
+  test('announces the loss of a connection once, however many attempts fail', async () => {
+    const { time, directory, last, lose } = set();
+    let losses = 0;
+    directory.onLost(() => losses++);
+    await lose(2);
+    last().welcome();
+    expect(losses).toBe(0);
+    await time.advance(600_000);
+    expect(losses).toBe(1);
+  });
+
   test('uses the tracker only on sockets where the server confirmed it', async () => {
     const { directory, last, lose } = set();
     const events: unknown[] = [];

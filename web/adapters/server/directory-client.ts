@@ -78,6 +78,11 @@ export interface PeerDirectory extends Directory {
    * sequentially, in request order.
    */
   readonly begun: Promise<void>;
+  /**
+   * Calls `listener` whenever an established connection is lost. Other sockets to the server are
+   * then probably dead too, as after a change of this machine's address.
+   */
+  readonly onLost: (listener: () => void) => Cancel;
 }
 
 /**
@@ -95,8 +100,13 @@ export function peerDirectory({
   let tracker: TrackerListener | undefined;
   let begin = () => {};
   const begun = new Promise<void>((resolve) => (begin = resolve));
+  const lossListeners = new Set<() => void>();
   return {
     begun,
+    onLost(listener) {
+      lossListeners.add(listener);
+      return () => void lossListeners.delete(listener);
+    },
     tracker: {
       listen: (listener) => void (tracker = listener),
       send: (request) => running?.sendToTracker(request),
@@ -108,6 +118,7 @@ export function peerDirectory({
         join,
         listener,
         () => tracker,
+        () => lossListeners.forEach((run) => run()),
       );
       running.open();
       begin();
@@ -136,6 +147,7 @@ class Connection {
     private readonly join: DirectoryJoin,
     private readonly listener: DirectoryListener,
     private readonly tracker: () => TrackerListener | undefined,
+    private readonly onLost: () => void,
   ) {
     this.#group = join.lastGroup;
   }
@@ -262,7 +274,10 @@ class Connection {
 
   #retry(reason: string, state: 'down' | 'refused' = 'down'): void {
     const { clock, random } = this.options;
-    if (this.#upSince !== undefined && clock.now() - this.#upSince >= stableMs) this.#failures = 0;
+    if (this.#upSince !== undefined) {
+      if (clock.now() - this.#upSince >= stableMs) this.#failures = 0;
+      this.onLost();
+    }
     this.#upSince = undefined;
     this.#drop();
     const delay = backoffMs(++this.#failures, 250, 15_000);

@@ -50,11 +50,15 @@ export interface PeerjsTransportOptions {
    * until it has listed the members, and the PeerServer's socket can open meanwhile.
    */
   readonly after?: Promise<void>;
+  /** PeerJS expects no answer to its heartbeats, so it cannot detect a dead socket itself. */
+  readonly onServerLost?: (listener: () => void) => Cancel;
 }
 
 const pendingInboundMax = 32;
 const pendingDialsMax = 64;
 const directoryWaitMsMax = 500;
+/** Generous, because a browser may queue this socket behind others to the same host. */
+const socketOpenMsMax = 20_000;
 
 /** Chromium allows a page 500 connections, and counts closed ones until garbage collection. */
 const limitReached = 'The browser cannot open more WebRTC connections at the moment.';
@@ -98,7 +102,9 @@ class PeerjsTransport implements Transport {
   /** Identifies the time from one start to its stop. */
   #run: symbol | undefined;
   #onLink: ((link: Link) => void) | undefined;
-  #retry: Cancel | undefined;
+  /** Ends the current attempt to reach the server, or the pause before the next. */
+  #cancelTimer: Cancel | undefined;
+  #stopWatchingServer: Cancel | undefined;
   #failures = 0;
   #obstacle: Obstacle | null = null;
   /** Peers without a direct route. The next attempt may use a relay, on both sides. */
@@ -133,6 +139,7 @@ class PeerjsTransport implements Transport {
     this.#self = self;
     this.#onLink = onLink;
     globalThis.addEventListener?.('pagehide', this.#leave);
+    this.#stopWatchingServer = this.options.onServerLost?.(() => this.#peer?.disconnect());
     const [library, token] = await Promise.all([
       peerjs,
       this.options.tokenOf(self),
@@ -242,8 +249,8 @@ class PeerjsTransport implements Transport {
 
   stop(): void {
     globalThis.removeEventListener?.('pagehide', this.#leave);
-    this.#retry?.();
-    this.#retry = undefined;
+    this.#cancelTimer?.();
+    this.#stopWatchingServer?.();
     this.#onLink = undefined;
     this.#self = undefined;
     this.#run = undefined;
@@ -265,13 +272,14 @@ class PeerjsTransport implements Transport {
     const peer = new this.#makePeer!(self, { ...server, token, config: this.#config, debug: 0 });
     this.#peer = peer;
     this.#filterMessages(peer);
+    this.#limitAttempt(peer);
     peer.on('open', () => {
+      this.#cancelTimer?.();
       this.#failures = 0;
       first(success(undefined));
     });
     peer.on('connection', (connection) => void this.#accept(connection));
     peer.on('disconnected', () => this.#retryLater(peer, () => this.#connect(self, token, first)));
-    peer.on('close', () => this.#retryLater(peer, () => this.#connect(self, token, first)));
     peer.on('error', (error) => {
       if (this.#peer !== peer) return;
       if (error.type === 'unavailable-id' && this.#links.size === 0) {
@@ -288,19 +296,25 @@ class PeerjsTransport implements Transport {
     });
   }
 
-  #retryLater(peer: Peer, reconnect: () => void): void {
-    if (this.#peer !== peer || this.#retry !== undefined) return;
+  /** PeerJS also disconnects before it destroys itself, so every failure ends here. */
+  #retryLater(peer: Peer, replace: () => void): void {
+    if (this.#peer !== peer) return;
     const ceiling = backoffMs(++this.#failures, 500, 30_000);
     // Jitter, so that a group does not reconnect at the same moment.
-    this.#retry = this.options.clock.after(
-      ceiling * (0.5 + this.options.random.fraction() / 2),
-      () => {
-        this.#retry = undefined;
-        if (this.#peer !== peer) return;
-        if (peer.destroyed) reconnect();
-        else if (peer.disconnected) peer.reconnect();
-      },
-    );
+    this.#setTimer(ceiling * (0.5 + this.options.random.fraction() / 2), () => {
+      if (peer.destroyed) return replace();
+      this.#limitAttempt(peer);
+      peer.reconnect();
+    });
+  }
+
+  #limitAttempt(peer: Peer): void {
+    this.#setTimer(socketOpenMsMax, () => peer.disconnect());
+  }
+
+  #setTimer(ms: number, run: () => void): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = this.options.clock.after(ms, run);
   }
 
   /**
