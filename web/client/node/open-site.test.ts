@@ -1,6 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import dns from 'node:dns';
 import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { issueCertificate } from '../../../signaling/lan/issue-certificate.ts';
 import { loopbackProxy } from '../../../signaling/testing/loopback-proxy.ts';
@@ -61,3 +63,33 @@ test.each([false, true])(
     await openWebSocket((await open(new X509Certificate(pem).fingerprint256)).address);
   },
 );
+
+async function serverThat(respond: RequestListener): Promise<SiteAddress> {
+  const server = createServer(respond).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  return parseSiteUrl(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+}
+
+test.each([
+  [308, 'redirects to https://lull.test. If that is the site, use its address.'],
+  [403, 'responded with status 403, so it is not a Lull site or does not admit this machine.'],
+  [200, 'responded, but is not a Lull site.'],
+])('explains a response with status %i', async (status, message) => {
+  const address = await serverThat(({ url }, response) =>
+    response.writeHead(status, { Location: `https://lull.test${url}` }).end(),
+  );
+  await expect(openSite(address, {})).rejects.toThrow(message);
+});
+
+test('retries while a proxy reports that the site is down', async () => {
+  const files: Record<string, string> = {
+    '/config.json': JSON.stringify({ siteVersion: 'v', iceServers: [] }),
+    '/boot.xml': '<boot/>',
+  };
+  let requests = 0;
+  const address = await serverThat(({ url }, response) =>
+    requests++ === 0 ? response.writeHead(503).end() : response.end(files[url!]),
+  );
+  expect((await openSite(address, {})).site.siteVersion).toBe('v');
+});

@@ -1,6 +1,7 @@
 // Contacts a site and loads its configuration.
 import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
 import { hostOf, proxyFor } from '../../../signaling/http/outbound-proxy.ts';
 import { loadSite, type Site } from '../../adapters/server/site-config.ts';
 import { LullError } from '../sdk/errors.ts';
@@ -14,6 +15,8 @@ export interface OpenedSite {
 
 const directMsMax = 3_000;
 const responseMsMax = 20_000;
+/** A proxy responds with a 5xx status while the site behind it restarts. */
+const retryPausesMs = [100, 500, 1_000, 2_000, 4_000];
 const selfSigned = new Set(['DEPTH_ZERO_SELF_SIGNED_CERT', 'SELF_SIGNED_CERT_IN_CHAIN']);
 
 /** A site without a domain name is on this machine or its network, beyond a proxy's reach. */
@@ -35,6 +38,30 @@ async function necessaryProxy(url: URL, env: Environment): Promise<URL | undefin
   }
 }
 
+async function retryingServerErrors(
+  request: () => Promise<Response>,
+  signal: AbortSignal,
+): Promise<Response> {
+  for (const ms of retryPausesMs) {
+    const response = await request();
+    if (response.status < 500) return response;
+    await pause(ms, undefined, { signal });
+  }
+  return request();
+}
+
+/** Redirects are not followed, because an invite's key is meant for the address in its link. */
+function explain({ status, headers }: Response, origin: string): string {
+  const location = headers.get('location');
+  if (status < 400 && location !== null && URL.canParse(location, origin)) {
+    const target = new URL(location, origin).origin;
+    if (target !== origin) return `redirects to ${target}. If that is the site, use its address`;
+  }
+  return status >= 500
+    ? `responded with status ${status}. The site may be down`
+    : `responded with status ${status}, so it is not a Lull site or does not admit this machine`;
+}
+
 /** Nothing listens at the address. */
 export class NoSiteError extends LullError {}
 
@@ -54,8 +81,15 @@ export async function openSite(
     ...(signal ? [signal] : []),
   ]);
   let failure: NodeJS.ErrnoException | undefined;
-  const fetch = (path: string) =>
-    request(path, { signal: deadline }).catch((error: Error) => Promise.reject((failure = error)));
+  let refusal: Response | undefined;
+  const fetch = async (path: string) => {
+    const response = await retryingServerErrors(
+      () => request(path, { signal: deadline }),
+      deadline,
+    ).catch((error: Error) => Promise.reject((failure = error)));
+    if (!response.ok) refusal = response;
+    return response;
+  };
   const site = await loadSite({ url, fetch });
   if (site.ok) return { address, site: site.value };
   if (selfSigned.has(failure?.code ?? '') && address.certificate === undefined) {
@@ -72,7 +106,7 @@ export async function openSite(
   if (proxy !== undefined)
     throw new LullError(
       'unreachable',
-      `${origin} cannot be reached directly or through the proxy ${proxy.host}: ${failure?.message ?? 'the response is not from a Lull site'}.`,
+      `${origin} cannot be reached directly or through the proxy ${proxy.host}: ${failure?.message ?? (refusal ? `it ${explain(refusal, origin)}` : 'the response is not from a Lull site')}.`,
     );
   if (failure?.code === 'ECONNREFUSED')
     throw new NoSiteError(
@@ -80,7 +114,10 @@ export async function openSite(
       `No site is running at ${origin}. Specify another URL, or start a site with "npx lull start".`,
     );
   if (failure === undefined)
-    throw new LullError('unreachable', `${origin} responded, but is not a Lull site.`);
+    throw new LullError(
+      'unreachable',
+      `${origin} ${refusal ? explain(refusal, origin) : 'responded, but is not a Lull site'}.`,
+    );
   throw new LullError(
     'unreachable',
     `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'the request timed out' : failure.message}.`,

@@ -48,6 +48,10 @@ export function siteFetch(address: SiteAddress) {
       signal: signal ?? AbortSignal.timeout(requestMsMax),
     });
     const body = await buffer(response);
-    return new Response(body.length === 0 ? null : body, { status: response.statusCode! });
+    const { location } = response.headers;
+    return new Response(body.length === 0 ? null : body, {
+      status: response.statusCode!,
+      headers: location === undefined ? {} : { location },
+    });
   };
 }
