@@ -18,6 +18,8 @@ export function allowIceServer({ urls }: RTCIceServer): void {
   for (const url of [urls].flat()) {
     if (!/^(?:stun|turn):/.test(url) || url.includes('transport=tcp'))
       throw new Error('Only STUN and TURN over UDP are supported.');
+    // With such a server, the library would refuse to create any connection.
+    if (url.includes('[')) throw new Error('IPv6 addresses are not supported; use a host name.');
     allowedUrls.add(url);
   }
 }
