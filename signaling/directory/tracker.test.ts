@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { GroupId, IdentityId, PeerId } from '../../web/kernel/lib/ids.ts';
-import { censusGroupsMax } from '../../web/kernel/protocol/signaling/census.ts';
+import { censusGroupsMax } from '../../web/kernel/protocol/contracts/census.ts';
 import { directoryFrameCharsMax } from '../../web/kernel/protocol/signaling/directory.ts';
 import {
   dormantNetworkOf,

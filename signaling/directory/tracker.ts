@@ -9,7 +9,7 @@ import {
   censusOf,
   type Census,
   type GroupStats,
-} from '../../web/kernel/protocol/signaling/census.ts';
+} from '../../web/kernel/protocol/contracts/census.ts';
 import {
   sampledGroupsMax,
   type GroupContacts,

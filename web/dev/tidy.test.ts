@@ -349,7 +349,7 @@ test("outside formats/, a manifest's version only picks an engine's semantics", 
     .filter((file) => /manifest[!?]?\.v\b/i.test(withoutComments(read(file))));
   expect(readers).toEqual([
     'web/client/sdk/jobs/job-handle.ts',
-    'web/kernel/protocol/jobs/clock-and-seed-semantics.ts',
+    'web/kernel/protocol/sandbox/clock-and-seed-semantics.ts',
   ]);
 });
 

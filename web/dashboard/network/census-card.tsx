@@ -1,7 +1,7 @@
 import { useCallback, useState } from 'react';
 import type { GroupId } from '../../kernel/lib/ids.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import type { Census } from '../../kernel/protocol/signaling/census.ts';
+import type { Census } from '../../kernel/protocol/contracts/census.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { FilterField } from '../components/filter-field.tsx';
 import { Pager, clampPage } from '../components/pager.tsx';

@@ -1,7 +1,7 @@
 // The Network page: this group's peers, the map, and the neighbouring groups.
 import { useState } from 'react';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
-import { groupStatsOf } from '../../kernel/protocol/signaling/census.ts';
+import { groupStatsOf } from '../../kernel/protocol/contracts/census.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill, Skeleton } from '../components/widgets.tsx';

@@ -1,5 +1,5 @@
 // A peer's status as a label, a colour and a shape, so that no status is conveyed by colour alone.
-import { groupStatsOf } from '../../kernel/protocol/signaling/census.ts';
+import { groupStatsOf } from '../../kernel/protocol/contracts/census.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { MemberState, Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';

@@ -2,7 +2,7 @@
 // vector clocks, routes and the census. They run only while the page is open.
 import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { Census } from '../../kernel/protocol/signaling/census.ts';
+import type { Census } from '../../kernel/protocol/contracts/census.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { dormancyClient } from '../../kernel/clients/dormancy.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';

@@ -12,7 +12,7 @@ import type { Runtime } from '../../kernel/lib/jobs/runtimes.ts';
 import { executorClient } from '../../kernel/clients/executor.ts';
 import type { OwnProgram } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
-import { semanticsOf } from '../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../../client/api/types.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';

@@ -1,6 +1,6 @@
 // A fake state of the resources service: an idle donor, with overrides.
 import type { Limits, ResourceState } from '../protocol/contracts/resources.ts';
-import { defaultLimits } from '../protocol/donors/default-limits.ts';
+import { defaultLimits } from '../protocol/contracts/default-limits.ts';
 import { noMachineSignals } from '../services/resources/worker-policy.ts';
 import type { Member } from '../protocol/contracts/membership.ts';
 

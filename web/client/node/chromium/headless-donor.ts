@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
-import { defaultLimits } from '../../../kernel/protocol/donors/default-limits.ts';
+import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
 import { LullError } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';

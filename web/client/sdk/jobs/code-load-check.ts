@@ -5,7 +5,7 @@ import { itemAttemptsMax } from '../../../kernel/limits.ts';
 import { executorClient } from '../../../kernel/clients/executor.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { semanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+import { semanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { fetchObjectBytes } from '../storage/put-get-objects.ts';
 import { ownProgram } from '../inputs/store-shared-files.ts';

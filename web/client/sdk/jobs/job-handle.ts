@@ -10,7 +10,7 @@ import { decodeValue } from '../../../data/values/decode-value.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { failedRangesMax, type EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
-import { reduceSemanticsOf } from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { AppendQueue, listOf } from './append-queue.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import {
   reduceSemanticsOf,
   semanticsOf,
-} from '../../../kernel/protocol/jobs/clock-and-seed-semantics.ts';
+} from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import { scriptedSandbox } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { checkSpec } from '../spec/validate-spec.ts';

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
-import { groupStatsOf } from '../../../kernel/protocol/signaling/census.ts';
+import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';

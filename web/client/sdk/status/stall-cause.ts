@@ -1,7 +1,7 @@
 // Names the cause of a job's stall, from what its groups and the tracker report. Pure.
 import type { GroupId } from '../../../kernel/lib/ids.ts';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
-import type { Census } from '../../../kernel/protocol/signaling/census.ts';
+import type { Census } from '../../../kernel/protocol/contracts/census.ts';
 import {
   constraintsOf,
   type ExclusionCode,

@@ -1,7 +1,7 @@
 // Contract of the tracker service: which groups hold a key, whom to dial in them, and which need
 // workers. Replies are hints: signatures and hashes decide.
 import * as v from 'valibot';
-import { censusSchema } from '../signaling/census.ts';
+import { censusSchema } from './census.ts';
 import { contract, operation } from '../contract.ts';
 import {
   empty,

@@ -3,7 +3,7 @@
 // Everything a client announces lasts as long as its socket.
 import * as v from 'valibot';
 import type { Rate } from '../../lib/async/token-bucket.ts';
-import { censusSchema, groupStatsSchema } from './census.ts';
+import { censusSchema, groupStatsSchema } from '../contracts/census.ts';
 import { groupContactsSchema, groupDemandSchema, sampledGroupsMax } from '../contracts/tracker.ts';
 import { groupIdSchema, listOf, natural, peerIdSchema } from '../schemas.ts';
 

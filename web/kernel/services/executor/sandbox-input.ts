@@ -1,7 +1,7 @@
 // Converts a job's manifest and input to what its sandbox receives.
 import type { JobId } from '../../lib/ids.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
-import { semanticsOf } from '../../protocol/jobs/clock-and-seed-semantics.ts';
+import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
 import {
   hasCheckpoints,
   sharedFilesOf,

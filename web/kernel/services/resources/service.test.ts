@@ -19,7 +19,7 @@ import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
-import { defaultLimits } from '../../protocol/donors/default-limits.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import { resourcesService } from './service.ts';
 
 interface TabOptions {

@@ -22,7 +22,7 @@ import {
   limitsKey,
   type ChosenLimits,
 } from './chosen-limits.ts';
-import { defaultLimits } from '../../protocol/donors/default-limits.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
   initialPolicyMemory,

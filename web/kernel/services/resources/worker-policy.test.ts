@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { jobId } from '../../lib/ids.ts';
 import type { MachineSignals } from '../../protocol/contracts/resources.ts';
 import { clearMsMin, pressureDelayMs } from './blocking-constraints.ts';
-import { defaultLimits } from '../../protocol/donors/default-limits.ts';
+import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
   initialPolicyMemory,

@@ -3,7 +3,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { groupStatsOf } from '../../protocol/signaling/census.ts';
+import { groupStatsOf } from '../../protocol/contracts/census.ts';
 import { groupsContract, type GroupsView } from '../../protocol/contracts/groups.ts';
 import { membershipContract, type Member } from '../../protocol/contracts/membership.ts';
 import {

@@ -1,7 +1,7 @@
 // The size and load of each group of a network, as the groups report them. For display only.
 import * as v from 'valibot';
-import { groupMembersMax } from '../contracts/groups.ts';
-import type { Member } from '../contracts/membership.ts';
+import { groupMembersMax } from './groups.ts';
+import type { Member } from './membership.ts';
 import { groupIdSchema, listOf, natural } from '../schemas.ts';
 
 /** As many as fit into one frame of the directory. The totals count all groups. */

@@ -2,8 +2,8 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { hexOf } from '../../lib/bytes/bytes.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
-import { isChecked, type JobManifest } from './job-manifest.ts';
-import type { Semantics } from '../sandbox/sandbox-types.ts';
+import { isChecked, type JobManifest } from '../jobs/job-manifest.ts';
+import type { Semantics } from './sandbox-types.ts';
 
 /**
  * The clock of a seeded job starts at some instant of 2025. Stored jobs depend on these constants.

@@ -1,5 +1,5 @@
 // The default donor limits.
-import type { Limits } from '../contracts/resources.ts';
+import type { Limits } from './resources.ts';
 
 const memoryUnknownMiB = 4_096;
 
