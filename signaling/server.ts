@@ -11,7 +11,7 @@ import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import manifest from '../package.json' with { type: 'json' };
-import { addressKey, requestAddress, KeyedCounter } from './http/client-address.ts';
+import { addressKey, requestAddress, KeyedCounter } from './client-address.ts';
 import { followRenewals, type Certificate, type TlsOptions } from './http/certificate-renewal.ts';
 import { ClockSamples } from './http/clock-samples.ts';
 import { GroupDirectory } from './directory/directory.ts';

@@ -19,7 +19,7 @@ import {
   proofHeader,
   requestStatement,
 } from '../../web/kernel/protocol/operator/signed-lists.ts';
-import { requestAddress } from '../http/client-address.ts';
+import { requestAddress } from '../client-address.ts';
 import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';

@@ -9,7 +9,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import os from 'node:os';
-import { addressBytes, addressKey } from '../http/client-address.ts';
+import { addressBytes, addressKey } from '../client-address.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
 import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
