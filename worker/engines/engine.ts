@@ -3,8 +3,9 @@
 // job needs them.
 import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import type { ListedFile, Semantics } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
-import type { PackedFiles } from '../sandbox/packed-files.ts';
+import type { PackedFiles } from '../item/packed-files.ts';
 import type { Meter } from '../item/usage-meter.ts';
+import type { EngineSnapshot } from '../machine/snapshot-codec.ts';
 
 export interface Program {
   /**
@@ -50,12 +51,6 @@ export interface Program {
   heldBytes?(): number;
   /** While the promise from `run` is pending, the code can be expected to yield. */
   readonly canPause?: boolean;
-}
-
-export interface EngineSnapshot {
-  readonly parts: readonly Uint8Array<ArrayBuffer>[];
-  /** True for an increment on the previous snapshot. */
-  readonly follows: boolean;
 }
 
 /** See protocol/sandbox/code-cache.ts, whose size limit the engine must respect. */

@@ -2,7 +2,7 @@
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { LowerLayer } from '../machine/overlay-entries.ts';
-import type { PackedFile, PackedFiles } from '../sandbox/packed-files.ts';
+import type { PackedFile, PackedFiles } from '../item/packed-files.ts';
 import type { EngineContext } from './engine.ts';
 
 /** Large, as read-ahead for sequential reads. */

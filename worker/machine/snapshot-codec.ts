@@ -5,7 +5,6 @@
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import { checkpointChainMax } from '../../web/kernel/limits.ts';
-import type { EngineSnapshot } from '../engines/engine.ts';
 import type { Entry, Folder, MemoryFile, Pipe } from './file-system.ts';
 import type { Machine, OpenFile, Process } from './machine-state.ts';
 import { OverlayEntries, type LowerLayer, type OverlayState } from './overlay-entries.ts';
@@ -14,6 +13,12 @@ import { OverlayEntries, type LowerLayer, type OverlayState } from './overlay-en
 const version = 1;
 const pageBytes = 4_096;
 const lengthBytes = 4;
+
+export interface EngineSnapshot {
+  readonly parts: readonly Uint8Array<ArrayBuffer>[];
+  /** True for an increment on the previous snapshot. */
+  readonly follows: boolean;
+}
 
 /**
  * Bytes that are compared page by page: a program's memory or a file's content, by the id of

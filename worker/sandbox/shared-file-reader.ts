@@ -2,7 +2,7 @@
 // items.
 import type { ListedFile } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { FileUses } from '../../web/kernel/lib/usage/sandbox-metering.ts';
-import type { PackedFiles } from './packed-files.ts';
+import type { PackedFiles } from '../item/packed-files.ts';
 
 const decoder = new TextDecoder();
 

@@ -35,7 +35,7 @@ import { describeThrown, LoadError } from '../item/describe-error.ts';
 import { encodeResult, inputOf } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests } from './page-requests.ts';
-import { PackedFiles } from './packed-files.ts';
+import { PackedFiles } from '../item/packed-files.ts';
 import { runCheck } from './run-check.ts';
 import {
   decodeItemCheckpoint,
@@ -54,7 +54,7 @@ import { PausableClock } from './pausable-clock.ts';
 import { pausableTimers, type StartTimer } from './pausable-timers.ts';
 import { queueTask } from './task-queue.ts';
 import { provideImportStandIn, replaceDynamicImports } from './replace-dynamic-imports.ts';
-import { ItemTimeout } from '../item/item-timeout.ts';
+import { ItemTimeout } from './item-timeout.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {

@@ -4,7 +4,7 @@
 // interpreter.
 import type { PyodideAPI } from 'pyodide';
 import type { ListedFolder } from '../../../web/data/values/pack-listing.ts';
-import type { PackedFile, PackedFiles } from '../../sandbox/packed-files.ts';
+import type { PackedFile, PackedFiles } from '../../item/packed-files.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 import waitOnOpen from './wait_on_open.py?raw';
 

@@ -3,7 +3,7 @@
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
-import { PackedFiles } from '../../sandbox/packed-files.ts';
+import { PackedFiles } from '../../item/packed-files.ts';
 import { itemRandom } from '../../item/random.ts';
 import type { Engine, Program } from '../engine.ts';
 import type { EngineRequest, HostPort, TestEngineJob } from './node-worker.ts';

@@ -1,7 +1,7 @@
 // Packs test files as the SDK does, and records what an engine reads of them.
 import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import { encodeListing } from '../../../web/data/values/pack-listing.ts';
-import { PackedFiles } from '../../sandbox/packed-files.ts';
+import { PackedFiles } from '../../item/packed-files.ts';
 import type { EngineContext } from '../engine.ts';
 import type { TestEngineJob } from './node-worker.ts';
 

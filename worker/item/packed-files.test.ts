@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { packBlockBytes, sharedFilesMax } from '../../web/kernel/limits.ts';
 import { packedContext, packOf } from '../engines/testing/packed-job.ts';
 import { PackedFiles } from './packed-files.ts';
-import { SharedFiles } from './shared-file-reader.ts';
+import { SharedFiles } from '../sandbox/shared-file-reader.ts';
 
 const textOf = (file: number, length: number) => ''.padEnd(length, `${file} abcdefghi`);
 /** Ten files of one block each. */

@@ -1,5 +1,5 @@
 // An item's `task.signal`. Its timer starts on first use, because it costs more than a short item.
-import type { StartTimer } from '../sandbox/pausable-timers.ts';
+import type { StartTimer } from './pausable-timers.ts';
 
 export class ItemTimeout {
   #controller: AbortController | undefined;
