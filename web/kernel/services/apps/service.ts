@@ -18,7 +18,7 @@ import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../find-store-nodes.ts';
-import { CoreLeases } from './replica/core-leases.ts';
+import { CoreLeases } from './instance/core-leases.ts';
 import { ForkTracker } from './keeper/fork-tracker.ts';
 import { createAppClientHandlers } from './handlers/client-handlers.ts';
 import { createAppReplicationHandlers } from './handlers/replication-handlers.ts';
@@ -30,7 +30,7 @@ import {
   replacedState,
   type RegisteredApp,
 } from './registry/registered-app.ts';
-import { AppObjects } from './snapshots/app-object-store.ts';
+import { AppObjects } from './instance/app-object-store.ts';
 import { OperatorRules } from './registry/operator-rules.ts';
 import { AppOwner } from './client/app-owner.ts';
 import { PrimaryRouter } from './client/primary-router.ts';

@@ -18,7 +18,7 @@ import {
 import { MemberAddresses } from './member-addresses.ts';
 import { DivergenceCheck } from '../snapshots/divergence-check.ts';
 import type { ForkTracker } from './fork-tracker.ts';
-import type { AppInstanceDeps } from '../replica/app-instance.ts';
+import type { AppInstanceDeps } from '../instance/app-instance.ts';
 import {
   isCertified,
   isSameIdentity,

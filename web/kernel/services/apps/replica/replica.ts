@@ -24,8 +24,8 @@ import {
   isLogWorthRetaining,
   type ReplacedLog,
 } from '../snapshots/hidden-state-check.ts';
-import { AppInstance, hasSameSandboxSettings } from './app-instance.ts';
-import type { AppResponses } from '../snapshots/saved-app.ts';
+import { AppInstance, hasSameSandboxSettings } from '../instance/app-instance.ts';
+import type { AppResponses } from '../instance/saved-app.ts';
 import { parseAppManifest, revisionOf, type RegisteredApp } from '../registry/registered-app.ts';
 import { uncommittedBytesMax } from '../raft/log-quota.ts';
 import type { AppLog } from '../raft/log-store.ts';
@@ -33,8 +33,8 @@ import type { RaftEntry, MemberId, RaftMessage } from '../raft/raft-types.ts';
 import { Raft, type RaftDeps } from '../raft/raft.ts';
 import { SnapshotSchedule, type SnapshotOutcome } from '../snapshots/snapshot-schedule.ts';
 import { SnapshotWriter, type SnapshotDeps } from '../snapshots/snapshot-writer.ts';
-import { messageOf, SandboxLostError, isSandboxStopped } from './app-sandbox.ts';
-import { ScratchInstances } from './scratch-instances.ts';
+import { messageOf, SandboxLostError, isSandboxStopped } from '../instance/app-sandbox.ts';
+import { ScratchInstances } from '../instance/scratch-instances.ts';
 import { ActiveUsers, addCallUsage } from './call-usage.ts';
 import { VariableMonitor } from '../snapshots/variable-monitor.ts';
 

@@ -6,10 +6,10 @@
 // or check an app's custom `save`.
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { CallsCommand, AppLogCommand, Variables } from '../../../protocol/app-schemas.ts';
-import type { AppInstance } from '../replica/app-instance.ts';
-import type { SavedApp } from './saved-app.ts';
+import type { AppInstance } from '../instance/app-instance.ts';
+import type { SavedApp } from '../instance/saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
-import type { ScratchInstances } from '../replica/scratch-instances.ts';
+import type { ScratchInstances } from '../instance/scratch-instances.ts';
 
 const commandsPerBatchMax = 64;
 /** Above these costs, the check runs only if there is reason for suspicion. */

@@ -4,7 +4,7 @@
 import type { ObjectId } from '../../../lib/ids.ts';
 import type { Platform } from '../../../platform.ts';
 import type { AppManifest } from '../../../protocol/app-schemas.ts';
-import type { AppObjects } from './app-object-store.ts';
+import type { AppObjects } from '../instance/app-object-store.ts';
 
 const retryMs = 10_000;
 

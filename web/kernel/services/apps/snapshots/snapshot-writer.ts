@@ -2,10 +2,10 @@
 // snapshot can refer to it if it has not changed.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
-import type { AppInstanceDeps } from '../replica/app-instance.ts';
-import type { SavedApp } from './saved-app.ts';
+import type { AppInstanceDeps } from '../instance/app-instance.ts';
+import type { SavedApp } from '../instance/saved-app.ts';
 import type { RegisteredApp } from '../registry/registered-app.ts';
-import type { ScratchInstances } from '../replica/scratch-instances.ts';
+import type { ScratchInstances } from '../instance/scratch-instances.ts';
 
 /** A smaller state is not worth a second object. */
 const inlineBytesMax = 64 * 1024;

@@ -2,7 +2,7 @@
 // first change.
 import type { Clock } from '../../../platform.ts';
 import type { AppManifest, Variables } from '../../../protocol/app-schemas.ts';
-import type { AppInstance } from '../replica/app-instance.ts';
+import type { AppInstance } from '../instance/app-instance.ts';
 
 const intervalMsMin = 1_000;
 /** After a check that did not finish: it may have crashed the sandbox. */

@@ -21,8 +21,8 @@ import {
 import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
 import type { CoreLeases } from './core-leases.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
-import type { AppObjects } from '../snapshots/app-object-store.ts';
-import type { AppResponses, SavedApp } from '../snapshots/saved-app.ts';
+import type { AppObjects } from './app-object-store.ts';
+import type { AppResponses, SavedApp } from './saved-app.ts';
 import { AppSandbox } from './app-sandbox.ts';
 
 /** The size of the deduplication table. A retry from an evicted caller would be applied twice. */
