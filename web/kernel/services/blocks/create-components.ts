@@ -4,7 +4,7 @@ import type { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
 import { RemoteGroupReader } from './read/remote-group-reader.ts';
 import { createAdmission } from './store/admission.ts';
-import { TrackerAnnouncer } from './holdings/tracker-announcer.ts';
+import { TrackerAnnouncer } from './tracker/tracker-announcer.ts';
 import { BundleCache } from './read/bundle-cache.ts';
 import { ObjectCopier } from './repair/object-copier.ts';
 import { ObjectReader } from './read/object-reader.ts';
@@ -15,7 +15,7 @@ import {
   lossEstimate,
 } from './holdings/object-health.ts';
 import { HoldingsSync } from './holdings/holdings-sync.ts';
-import { ObjectLocator } from './read/object-locator.ts';
+import { ObjectLocator } from './tracker/object-locator.ts';
 import { MemberView } from './member-view.ts';
 import { SlicePlacer } from './write/slice-placer.ts';
 import { nMaxOf } from './coding/redundancy-policy.ts';
@@ -25,11 +25,11 @@ import { ReleaseStore } from './releases/release-store.ts';
 import { ReleaseSync } from './releases/release-sync.ts';
 import { RepairScheduler } from './repair/repair-scheduler.ts';
 import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
-import { Seeder } from './seeding/seeder.ts';
+import { Seeder } from './repair/seeder.ts';
 import { SliceStore } from './store/slice-store.ts';
 import { createEvictionPolicy } from './store/eviction-policy.ts';
 import { Swarm } from './read/swarm.ts';
-import { createUploads } from './write/upload-tracker.ts';
+import { createUploads } from './upload-tracker.ts';
 
 /** Updated by the service, and read by its components and handlers. */
 export interface BlocksState {

@@ -6,7 +6,7 @@ import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { ByteCache } from './store/byte-cache.ts';
 import { codingFor, placedOf } from './coding/layout.ts';
-import { placementOrder, readOrder } from './write/placement-order.ts';
+import { placementOrder, readOrder } from './placement-order.ts';
 import { hedgedDistinct, hedgedFirst } from './read/hedged-requests.ts';
 
 let made = 0;

@@ -12,7 +12,7 @@ import { hashAt, slicesOf } from '../coding/recoding.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 import { bufferOf } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
-import { hasStore } from '../write/placement-order.ts';
+import { hasStore } from '../placement-order.ts';
 
 const progressEveryMs = 500;
 /** The slices of a segment take four times its size in memory. */

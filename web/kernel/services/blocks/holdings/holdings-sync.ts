@@ -19,7 +19,7 @@ import type { ReplyOf, RequestOf } from '../../../protocol/contract.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { HoldingsIndex, type HoldingsChange, type StoreLeader } from './holdings-index.ts';
-import { hasStore } from '../write/placement-order.ts';
+import { hasStore } from '../placement-order.ts';
 import {
   bucketCount,
   codeOf,

@@ -9,7 +9,7 @@ import type { Platform } from '../../../platform.ts';
 import { BundleReader } from './bundle-reader.ts';
 import { ByteCache } from '../store/byte-cache.ts';
 import type { ObjectReader } from './object-reader.ts';
-import type { ObjectLocator } from './object-locator.ts';
+import type { ObjectLocator } from '../tracker/object-locator.ts';
 import type { EncodedManifest } from '../coding/manifest-codec.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 

@@ -34,7 +34,7 @@ import {
   type EncodedManifest,
 } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import { readOrder } from '../write/placement-order.ts';
+import { readOrder } from '../placement-order.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';
 import { nMaxOf } from '../coding/redundancy-policy.ts';
 import type { ScatteredSliceReader } from './scattered-slice-reader.ts';

@@ -11,7 +11,7 @@ import type { ObjectManifest } from '../../../protocol/objects/object-manifest.t
 import type { Bus } from '../../../service.ts';
 import { isStaged } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
-import type { ObjectLocator } from './object-locator.ts';
+import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { idOfManifest, manifestBytesMax } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
 import { hedgedFirst, type MayHedge } from './hedged-requests.ts';

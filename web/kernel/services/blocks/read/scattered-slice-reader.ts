@@ -9,7 +9,7 @@ import type { ObjectManifest } from '../../../protocol/objects/object-manifest.t
 import type { Bus } from '../../../service.ts';
 import { indexesOf, isSmall, layoutOf, type SliceLayout } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
-import type { ObjectLocator } from './object-locator.ts';
+import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { verifyRecoding } from '../coding/manifest-codec.ts';
 import { transferMs } from '../member-view.ts';
 import { hedgedDistinct, hedgedFirst } from './hedged-requests.ts';

@@ -18,7 +18,7 @@ import type { Bus } from '../../../service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
 import type { ObjectReader } from './object-reader.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
-import type { ObjectLocator } from './object-locator.ts';
+import type { ObjectLocator } from '../tracker/object-locator.ts';
 import { idOfManifest, parseManifest } from '../coding/manifest-codec.ts';
 import type { MemberView } from '../member-view.ts';
 import type { SliceStore } from '../store/slice-store.ts';

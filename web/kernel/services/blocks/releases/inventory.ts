@@ -10,7 +10,7 @@ import { isFile } from '../../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../service.ts';
 import type { MemberView } from '../member-view.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import { hasStore } from '../write/placement-order.ts';
+import { hasStore } from '../placement-order.ts';
 import { untaggedJobExpiry } from './reclaimer.ts';
 
 const memberTimeoutMs = 3_000;

@@ -9,14 +9,13 @@ import type { Platform } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { Bus, Call } from '../../../service.ts';
-import type { Admission } from '../store/admission.ts';
+import type { Admission, LocalStore } from '../store/admission.ts';
 import { BundleReader } from '../read/bundle-reader.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
-import type { ObjectLocator } from '../read/object-locator.ts';
+import type { ObjectLocator } from '../tracker/object-locator.ts';
 import type { MemberView } from '../member-view.ts';
-import { placementOrder } from '../write/placement-order.ts';
-import type { LocalStore } from '../write/slice-placer.ts';
+import { placementOrder } from '../placement-order.ts';
 import type { HoldingsView } from '../holdings/slot-types.ts';
 
 const objectsAtOnce = 8;

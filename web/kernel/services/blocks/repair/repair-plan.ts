@@ -7,7 +7,7 @@ import { storesForOthers, type Member } from '../../../protocol/contracts/member
 import { kFor, nMaxOf, smallCopiesFor } from '../coding/redundancy-policy.ts';
 import { objectHealthOf, distinctHoldersOf, maximumMatching } from '../holdings/object-health.ts';
 import { hasHeadroom } from '../store/headroom.ts';
-import { placementOrder, type StoreMember } from '../write/placement-order.ts';
+import { placementOrder, type StoreMember } from '../placement-order.ts';
 import type { Holding } from '../holdings/slot-types.ts';
 
 const MiB = 1024 * 1024;

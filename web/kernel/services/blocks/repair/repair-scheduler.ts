@@ -22,7 +22,7 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import type { HoldingsSync } from '../holdings/holdings-sync.ts';
 import type { HoldingsChange } from '../holdings/holdings-index.ts';
 import { fillLevelOf, type MemberView } from '../member-view.ts';
-import { hasStore } from '../write/placement-order.ts';
+import { hasStore } from '../placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { RecodeHysteresis } from './recode-hysteresis.ts';
 import { SurplusReleaser } from './surplus-releaser.ts';
@@ -33,7 +33,7 @@ import {
   type RepairPlan,
   type RepairContext,
 } from './repair-plan.ts';
-import type { Seeder } from '../seeding/seeder.ts';
+import type { Seeder } from './seeder.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { Holding } from '../holdings/slot-types.ts';

@@ -17,7 +17,7 @@ import type { ObjectReader } from '../read/object-reader.ts';
 import { isStaged } from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import type { StoreMember } from '../write/placement-order.ts';
+import type { StoreMember } from '../placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { falseRecodingMessage, hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import type { SlotPlacement, RepairTask } from './repair-plan.ts';

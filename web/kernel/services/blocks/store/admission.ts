@@ -1,7 +1,7 @@
 // Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry,
 // and each identity's share of the quota.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import { expiryGraceMs, jobLifeMsMax, manifestsMax, segmentBytesMax } from '../../../limits.ts';
@@ -14,7 +14,6 @@ import type { Call, Self } from '../../../service.ts';
 import { manifestsBytesMax } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { idOfManifest, parseManifest, type EncodedManifest } from '../coding/manifest-codec.ts';
-import type { LocalStore } from '../write/slice-placer.ts';
 import { urgencyOf } from './headroom.ts';
 import { IncomingUploads } from './incoming-uploads.ts';
 import { IdentityShares } from './identity-shares.ts';
@@ -51,6 +50,13 @@ export const bufferOf = (call: Call, index: number, bytesMax: number): Uint8Arra
     throw new FaultError('too-large', `The buffer exceeds the limit of ${bytesMax} bytes.`);
   return bytes;
 };
+
+export interface LocalStore {
+  /** This tab's store, if it has one that other peers can see. */
+  store(): StoreId | null;
+  /** Whether this tab stores data for others. */
+  storesData(): boolean;
+}
 
 export function createAdmission(
   { clock, digest }: Platform,

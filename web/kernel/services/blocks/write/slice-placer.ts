@@ -14,7 +14,8 @@ import { copiesOf } from '../holdings/object-health.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import { hasStore, placementOrder, type StoreMember } from './placement-order.ts';
+import { hasStore, placementOrder, type StoreMember } from '../placement-order.ts';
+import type { LocalStore } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import type { SignedRecoding, Slot } from '../holdings/slot-types.ts';
@@ -79,13 +80,6 @@ export interface PlacementPlan {
   readonly slots: number;
   readonly storesLocally: boolean;
   readonly order: StoreMember[];
-}
-
-export interface LocalStore {
-  /** This tab's store, if it has one that other peers can see. */
-  store(): StoreId | null;
-  /** Whether this tab stores data for others. */
-  storesData(): boolean;
 }
 
 export class SlicePlacer {

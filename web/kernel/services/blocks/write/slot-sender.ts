@@ -2,7 +2,7 @@
 // candidate replaces it and gets the earlier slices too.
 import type { Outcome } from '../../../lib/outcome.ts';
 import type { HashedSlice } from './slice-placer.ts';
-import type { StoreMember } from './placement-order.ts';
+import type { StoreMember } from '../placement-order.ts';
 import type { StragglerTimeout } from './straggler-timeout.ts';
 
 export interface SlotSenderHost {

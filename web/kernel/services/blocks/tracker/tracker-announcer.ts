@@ -11,8 +11,8 @@ import { trackerClient } from '../../../clients/tracker.ts';
 import { itemsType } from '../../../protocol/objects/object-manifest.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { Bus } from '../../../service.ts';
-import type { HoldingsSync } from './holdings-sync.ts';
-import { trackerKey } from '../read/object-locator.ts';
+import type { HoldingsSync } from '../holdings/holdings-sync.ts';
+import { trackerKey } from './object-locator.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 
 const batchMs = 2_000;

@@ -1,14 +1,14 @@
 // Tracks this tab's uploads: the puts that are open across requests, and the follow-up once an
 // object has been placed.
-import { FaultError } from '../../../lib/outcome.ts';
-import type { Platform } from '../../../platform.ts';
-import type { TrackerAnnouncer } from '../holdings/tracker-announcer.ts';
-import type { HoldingsSync } from '../holdings/holdings-sync.ts';
-import type { PlacedObject, SlicePlacer, PutSettings } from './slice-placer.ts';
-import { ObjectUpload } from './object-upload.ts';
-import { SliceRefCounts } from './slice-ref-counts.ts';
-import type { RepairScheduler } from '../repair/repair-scheduler.ts';
-import type { SliceStore } from '../store/slice-store.ts';
+import { FaultError } from '../../lib/outcome.ts';
+import type { Platform } from '../../platform.ts';
+import type { TrackerAnnouncer } from './tracker/tracker-announcer.ts';
+import type { HoldingsSync } from './holdings/holdings-sync.ts';
+import type { PlacedObject, SlicePlacer, PutSettings } from './write/slice-placer.ts';
+import { ObjectUpload } from './write/object-upload.ts';
+import { SliceRefCounts } from './write/slice-ref-counts.ts';
+import type { RepairScheduler } from './repair/repair-scheduler.ts';
+import type { SliceStore } from './store/slice-store.ts';
 
 const openPutsMax = 64;
 /** An open put that is idle for this long is aborted. */

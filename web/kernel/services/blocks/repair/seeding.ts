@@ -12,12 +12,12 @@ import type { EncodedManifest } from '../coding/manifest-codec.ts';
 import { hashAt, signRecoding, slicesOf } from '../coding/recoding.ts';
 import { indexesOf, type Coding } from '../coding/layout.ts';
 import { transferMs, type MemberView } from '../member-view.ts';
-import { offersRoom, type RepairTask, type SlotPlacement } from '../repair/repair-plan.ts';
-import type { SliceRebuilder } from '../repair/slice-rebuilder.ts';
+import { offersRoom, type RepairTask, type SlotPlacement } from './repair-plan.ts';
+import type { SliceRebuilder } from './slice-rebuilder.ts';
 import { shareOfOne } from '../store/admission.ts';
 import { urgencyOf } from '../store/headroom.ts';
 import type { SliceStore } from '../store/slice-store.ts';
-import { hasStore, type StoreMember } from '../write/placement-order.ts';
+import { hasStore, type StoreMember } from '../placement-order.ts';
 import type { SlicePlacer } from '../write/slice-placer.ts';
 import { SegmentDispatcher } from './segment-dispatcher.ts';
 
