@@ -41,9 +41,9 @@ import { LedgerMembers } from './sync/member-broadcaster.ts';
 import { JobPublisher } from './job-publisher.ts';
 import { SyncStatuses } from './replication/sync-statuses.ts';
 import { ReplicationManager } from './replication/replication-manager.ts';
-import { JobRoles } from './replication/job-roles.ts';
+import { JobRoles } from './job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
-import { EventWriter } from './events/event-writer.ts';
+import { EventWriter } from './storage/event-writer.ts';
 import { ReleaseFollower } from './release-follower.ts';
 import { JobHistory } from './job-history.ts';
 

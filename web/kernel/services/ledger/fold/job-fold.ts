@@ -41,7 +41,7 @@ import {
 import { SettingsFold, type SettingBody } from './settings-fold.ts';
 import { auditCheckOf, jobStatusOf, type JobState, type JobStatus } from './job-status.ts';
 import { Acceptances } from './acceptance-index.ts';
-import { NondeterministicItems } from '../voting/nondeterministic-items.ts';
+import { NondeterministicItems } from './nondeterministic-items.ts';
 import { Votes, type VoteEvent, type VerdictChange } from '../voting/vote-fold.ts';
 import { WorkMeter } from './work-meter.ts';
 import { votesByItem } from '../../../formats/job-rules.ts';

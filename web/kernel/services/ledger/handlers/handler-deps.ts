@@ -18,8 +18,8 @@ import type { ObjectLocator } from '../replication/object-locator.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import type { JobPublisher } from '../job-publisher.ts';
 import type { ReplicationManager } from '../replication/replication-manager.ts';
-import type { JobRoles } from '../replication/job-roles.ts';
-import type { EventWriter } from '../events/event-writer.ts';
+import type { JobRoles } from '../job-roles.ts';
+import type { EventWriter } from '../storage/event-writer.ts';
 import type { JobHistory } from '../job-history.ts';
 import type { ReleaseFollower } from '../release-follower.ts';
 

@@ -17,7 +17,7 @@ import type { LedgerStore } from '../storage/ledger-store.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { ObjectLocator } from './object-locator.ts';
-import type { JobRoles } from './job-roles.ts';
+import type { JobRoles } from '../job-roles.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
 import { ArchivedJob, type HeldJob } from '../storage/archived-job.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';

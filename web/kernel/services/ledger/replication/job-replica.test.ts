@@ -13,7 +13,7 @@ import {
 import { VirtualClock } from '../../../testing/virtual-clock.ts';
 import { JobLog } from '../storage/job-log.ts';
 import { JobReplica } from './job-replica.ts';
-import { JobRoles } from './job-roles.ts';
+import { JobRoles } from '../job-roles.ts';
 
 const [home, first, second, reader] = [someGroup(1), someGroup(2), someGroup(3), someGroup(4)];
 

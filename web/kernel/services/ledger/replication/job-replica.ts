@@ -15,8 +15,8 @@ import type { ServiceContext } from '../../../service.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
-import type { JobRoles } from './job-roles.ts';
-import type { EventWriter } from '../events/event-writer.ts';
+import type { JobRoles } from '../job-roles.ts';
+import type { EventWriter } from '../storage/event-writer.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
 
 const pollMs = 1_000;

@@ -9,7 +9,7 @@ import { resultObjectsOf } from '../sharding/bundle-header.ts';
 import { jobTrackerKey, type GroupSync } from './group-sync.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LocalShards } from '../sharding/local-shards.ts';
-import type { JobRoles } from './job-roles.ts';
+import type { JobRoles } from '../job-roles.ts';
 
 const refreshMs = 30_000;
 const groupsMax = 8;

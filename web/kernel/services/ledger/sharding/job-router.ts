@@ -30,7 +30,7 @@ import type { UndecidedSpan } from '../fold/fold-types.ts';
 import type { JobLog } from '../storage/job-log.ts';
 import type { LocalShards } from './local-shards.ts';
 import type { ComputedBody } from '../events/packed-events.ts';
-import type { JobRoles } from '../replication/job-roles.ts';
+import type { JobRoles } from '../job-roles.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
 
 type PartPosition = Pick<ComputedBody, 'batch' | 'range' | 'round'>;

@@ -17,7 +17,7 @@ import { type Shard } from '../../../protocol/jobs/shard.ts';
 import type { Bus } from '../../../service.ts';
 import type { LedgerStore } from '../storage/ledger-store.ts';
 import type { JobLog } from '../storage/job-log.ts';
-import type { JobRoles } from '../replication/job-roles.ts';
+import type { JobRoles } from '../job-roles.ts';
 import { createShardLog, shardId } from './shard-log.ts';
 import { loadEvents } from '../storage/load-ledger.ts';
 import { isShardable } from '../../../formats/job-rules.ts';

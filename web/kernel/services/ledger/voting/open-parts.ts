@@ -1,14 +1,23 @@
 // Tracks the ranges on which donors must vote next. Results are compared only if they cover exactly
 // the same items (rule 14).
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
+import { splitFanOut } from '../../../limits.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import type { PartVotes } from '../../../protocol/jobs/votes.ts';
 import type { CheckedPart } from './part-results.ts';
-import { splitDisputedRange } from './nondeterministic-items.ts';
 
 export interface OpenPart {
   readonly range: Range;
   readonly votes: PartVotes;
+}
+
+/** The parts that replace one on which donors cannot agree. */
+function splitDisputedRange([first, end]: Range): Range[] {
+  const size = Math.ceil((end - first) / splitFanOut);
+  return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [
+    first + i * size,
+    Math.min(end, first + (i + 1) * size),
+  ]);
 }
 
 export class OpenParts {

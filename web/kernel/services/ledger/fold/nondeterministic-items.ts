@@ -1,18 +1,8 @@
-// Narrows a disagreement down to single items, and detects when too many of those are
-// nondeterministic (rule 14).
+// Detects when too many of a job's items are nondeterministic (rule 14).
 import { countItems, intersect, union } from '../../../lib/collections/range-list.ts';
-import { nondeterministicItemsMin, splitFanOut } from '../../../limits.ts';
+import { nondeterministicItemsMin } from '../../../limits.ts';
 import type { Range } from '../../../protocol/schemas.ts';
-import type { BatchFold } from '../fold/batch-fold.ts';
-
-/** The parts that replace one on which donors cannot agree. */
-export function splitDisputedRange([first, end]: Range): Range[] {
-  const size = Math.ceil((end - first) / splitFanOut);
-  return Array.from({ length: Math.ceil((end - first) / size) }, (_, i) => [
-    first + i * size,
-    Math.min(end, first + (i + 1) * size),
-  ]);
-}
+import type { BatchFold } from './batch-fold.ts';
 
 /**
  * The length of a prefix of the job whose items are mostly nondeterministic; undefined if there is

@@ -7,13 +7,13 @@ import { batchesInFlightMax, eventsPerBatchMax, exchangeBytesMax } from '../../.
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import type { Self } from '../../../service.ts';
-import { jobDroppedReason } from '../storage/event-store.ts';
-import type { LedgerStore } from '../storage/ledger-store.ts';
-import { validateEvent } from './validation.ts';
-import type { EventChunk } from './event-table.ts';
-import type { JobLog } from '../storage/job-log.ts';
+import { jobDroppedReason } from './event-store.ts';
+import type { LedgerStore } from './ledger-store.ts';
+import { validateEvent } from '../events/validation.ts';
+import type { EventChunk } from '../events/event-table.ts';
+import type { JobLog } from './job-log.ts';
 import type { SettingBody } from '../fold/settings-fold.ts';
-import { signEvent, type VerifiedEvent } from './signatures.ts';
+import { signEvent, type VerifiedEvent } from '../events/signatures.ts';
 
 export interface WrittenEvent {
   readonly event: EventId;
