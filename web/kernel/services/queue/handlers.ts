@@ -4,10 +4,10 @@ import { hasEnded } from '../../lib/jobs/terminal-states.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { Handlers } from '../../service.ts';
 import { labelMessages } from './records/appender.ts';
-import { recordViewsOf } from './records/record-views.ts';
+import { recordViewsOf } from './record-views.ts';
 import { fetchRemoteCheckpoints } from './checkpoints/remote-checkpoints.ts';
 import type { QueueDeps } from './queue-deps.ts';
-import { recordsPerPageMax } from './records/record-sync.ts';
+import { recordsPerPageMax } from './record-sync.ts';
 
 const headStartMs = 1_500;
 

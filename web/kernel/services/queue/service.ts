@@ -34,8 +34,8 @@ import { HintBatcher } from './claims/hint-batcher.ts';
 import { RecordHolder } from './claims/holder.ts';
 import { JobSummaryCache } from './job-cache.ts';
 import type { QueueDeps } from './queue-deps.ts';
-import { RecordSweeper } from './records/record-sweeper.ts';
-import { RecordSync } from './records/record-sync.ts';
+import { RecordSweeper } from './record-sweeper.ts';
+import { RecordSync } from './record-sync.ts';
 
 const sweepEveryMs = 5_000;
 const changedDelayMs = 20;

@@ -1,13 +1,13 @@
 // Garbage collection for the queue: drops records and checkpoints whose items are decided, whose
 // job has ended or is unknown, or whose holders are lost.
-import type { JobId, RecordId } from '../../../lib/ids.ts';
-import { hasEnded } from '../../../lib/jobs/terminal-states.ts';
-import { ledgerClient } from '../../../clients/ledger.ts';
-import { isDormant } from '../../../protocol/contracts/ledger.ts';
-import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { QueuedRecord } from './record-index.ts';
-import type { QueueDeps } from '../queue-deps.ts';
+import type { JobId, RecordId } from '../../lib/ids.ts';
+import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import { isDormant } from '../../protocol/contracts/ledger.ts';
+import { hasCheckpoints } from '../../protocol/jobs/job-manifest.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { QueuedRecord } from './records/record-index.ts';
+import type { QueueDeps } from './queue-deps.ts';
 import type { RecordSync } from './record-sync.ts';
 
 /** How long to retain the records of an unknown job: its manifest may still be in flight. */
