@@ -31,7 +31,7 @@ const fullSuite = [
   // Python, compilers and compiled programs.
   '{worker/rewriter,web/dashboard/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
   'signaling/process.test.ts',
-  'web/kernel/services/{resources/aimd-worker-limit,scheduler/donor/fair-share,usage/anomalies/anomaly-detection}.test.ts',
+  'web/kernel/services/{resources/aimd-worker-limit,scheduler/selection/fair-share,usage/anomalies/anomaly-detection}.test.ts',
 ];
 /**
  * Tests of the full suite that mock a shared module, which has no effect once another file has

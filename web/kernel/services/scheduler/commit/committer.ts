@@ -27,7 +27,7 @@ import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts
 import { planComputedEvents, type PlannedEvent, type RoundSpan } from './commit-plan.ts';
 import { encodeResultMetadata, resultType } from '../../../formats/result-metadata.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
-import type { JobBackoff } from '../donor/job-backoff.ts';
+import type { JobBackoff } from '../selection/job-backoff.ts';
 import { noStorageMessage } from '../../../lib/jobs/activity.ts';
 
 const retryAfterMs = 500;

@@ -20,27 +20,27 @@ import { Committer } from '../commit/committer.ts';
 import { ClaimedPart } from './claimed-part.ts';
 import { ClaimedParts } from './claimed-parts.ts';
 import { DonorView } from './donor-view.ts';
-import { refusalOf, type Refusal } from './eligibility.ts';
+import { refusalOf, type Refusal } from '../selection/eligibility.ts';
 import {
   backloggedJobOf,
   FairShare,
   type BackloggedJob,
   type FairShareDebit,
-} from './fair-share.ts';
+} from '../selection/fair-share.ts';
 import { ContributionCounter } from './contribution-counter.ts';
-import { WorkShedder } from '../balancing/work-shedder.ts';
-import { LongRunPreemptor } from '../balancing/long-run-preemptor.ts';
+import { WorkShedder } from './work-shedder.ts';
+import { LongRunPreemptor } from './long-run-preemptor.ts';
 import { ItemMigrator } from '../balancing/item-migrator.ts';
 import { isJobActive, mayHaveWork, hasUndecidedItems } from '../job-predicates.ts';
 import { ItemDeferral } from './item-deferral.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { PartRunner } from './part-runner.ts';
 import { ReceiptStore } from './receipt-store.ts';
-import { JobBackoff } from './job-backoff.ts';
+import { JobBackoff } from '../selection/job-backoff.ts';
 import { CheckpointManager } from '../checkpoints/checkpointer.ts';
 import { UnloadableReporter } from './unloadable-reporter.ts';
 import { RunSupervisor } from './run-supervisor.ts';
-import { idleReasonOf } from './idle-reason.ts';
+import { idleReasonOf } from '../selection/idle-reason.ts';
 import { claimEndingOf, type PartOutcome } from './claim-ending.ts';
 
 const claimsInFlightMax = 4;

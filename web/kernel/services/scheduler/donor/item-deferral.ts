@@ -11,7 +11,7 @@ import type { Bus } from '../../../service.ts';
 import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
 import { itemsTooLongHere, withoutItems } from './long-item-filter.ts';
 import type { UndecidedRange } from '../planning/append-plan.ts';
-import { undecidedSpansMax, type UndecidedItems } from './look-up-undecided.ts';
+import { undecidedSpansMax, type UndecidedItems } from '../look-up-undecided.ts';
 import { PausedDonors } from './paused-donors.ts';
 import { awaitsPausedDonor, leavesToOthers } from './retry-policy.ts';
 import { itemsAllowed } from './speed-limit.ts';

@@ -12,7 +12,7 @@ import type { ServiceContext } from '../../../service.ts';
 import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
 import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
-import { lookUpUndecided } from './look-up-undecided.ts';
+import { lookUpUndecided } from '../look-up-undecided.ts';
 
 const adoptionPollMs = 500;
 /** How long an orphan's results wait for the job's home. By then a standby has taken over. */

@@ -7,7 +7,7 @@ import type { Clock } from '../../../platform.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
 import type { Bus } from '../../../service.ts';
 import type { Committer } from '../commit/committer.ts';
-import type { JobBackoff } from './job-backoff.ts';
+import type { JobBackoff } from '../selection/job-backoff.ts';
 
 const retryMs = 8_000;
 const aloneRetryMs = 1_000;

@@ -27,9 +27,9 @@ import {
   type PlannedAppend,
   type UndecidedRange,
 } from './append-plan.ts';
-import { claimDelayMs } from '../balancing/claim-delay.ts';
-import { DonorSpeeds } from '../balancing/donor-speeds.ts';
-import { copyAfterMs, findStragglers } from '../balancing/speculative-execution.ts';
+import { claimDelayMs } from './claim-delay.ts';
+import { DonorSpeeds } from './donor-speeds.ts';
+import { copyAfterMs, findStragglers } from './speculative-execution.ts';
 
 const checkEveryMs = 1_000;
 const appendTimeoutMs = 30_000;

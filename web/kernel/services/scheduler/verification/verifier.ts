@@ -15,7 +15,7 @@ import { usedAuthorsOf } from './choose-lane.ts';
 import { CheckedResumePolicy } from './checked-resume-policy.ts';
 import { SpotChecks } from './spot-checks.ts';
 import { wasSplit, type UndecidedRange } from '../planning/append-plan.ts';
-import { lookUpUndecided } from '../donor/look-up-undecided.ts';
+import { lookUpUndecided } from '../look-up-undecided.ts';
 
 const settlePollMs = 200;
 const settleMsMax = 5_000;

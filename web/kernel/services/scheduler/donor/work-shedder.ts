@@ -13,9 +13,9 @@ import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts
 import type { ServiceContext } from '../../../service.ts';
 import { medianRttMs } from '../../../protocol/median-rtt.ts';
 import { isVoted } from '../../../protocol/jobs/job-manifest.ts';
-import type { ClaimedPart } from '../donor/claimed-part.ts';
-import type { ClaimedParts } from '../donor/claimed-parts.ts';
-import type { DonorView } from '../donor/donor-view.ts';
+import type { ClaimedPart } from './claimed-part.ts';
+import type { ClaimedParts } from './claimed-parts.ts';
+import type { DonorView } from './donor-view.ts';
 import {
   countSpanItems,
   splitIntoParts,
@@ -25,7 +25,7 @@ import {
   shedMsMin,
   type PartProgress,
   type RoundRange,
-} from './shedding-plan.ts';
+} from '../balancing/shedding-plan.ts';
 
 export class WorkShedder {
   /** For each shortened part: its first item that has a new part, once that is appended. */

@@ -5,15 +5,15 @@ import { queueClient } from '../../../clients/queue.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import { hasCheckpoints } from '../../../protocol/jobs/job-manifest.ts';
 import type { ServiceContext } from '../../../service.ts';
-import type { ClaimedPart } from '../donor/claimed-part.ts';
-import type { ClaimedParts } from '../donor/claimed-parts.ts';
-import type { DonorView } from '../donor/donor-view.ts';
+import type { ClaimedPart } from './claimed-part.ts';
+import type { ClaimedParts } from './claimed-parts.ts';
+import type { DonorView } from './donor-view.ts';
 import {
   coreShareOf,
   partsBeyondShare,
   type HeldPart,
   type SubmitterDemand,
-} from './core-shares.ts';
+} from '../balancing/core-shares.ts';
 
 /** How long a submitter waits, and how long a run lasts, before one yields to the other. */
 export const patienceMs = 60_000;

@@ -1,10 +1,10 @@
 // Looks up which items of a claimed part are still undecided in the local ledger.
-import { ledgerClient } from '../../../clients/ledger.ts';
-import type { DonorTally, LongItem, LookupScope } from '../../../protocol/contracts/ledger.ts';
-import type { Claim } from '../../../protocol/contracts/queue.ts';
-import type { Range } from '../../../protocol/schemas.ts';
-import type { Bus } from '../../../service.ts';
-import type { UndecidedRange } from '../planning/append-plan.ts';
+import { ledgerClient } from '../../clients/ledger.ts';
+import type { DonorTally, LongItem, LookupScope } from '../../protocol/contracts/ledger.ts';
+import type { Claim } from '../../protocol/contracts/queue.ts';
+import type { Range } from '../../protocol/schemas.ts';
+import type { Bus } from '../../service.ts';
+import type { UndecidedRange } from './planning/append-plan.ts';
 
 export const undecidedSpansMax = 1_024;
 

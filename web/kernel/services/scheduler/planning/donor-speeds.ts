@@ -3,7 +3,7 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../../lib/ids.ts';
 import { groupPeersMax } from '../../../limits.ts';
-import type { PartTiming } from '../planning/part-sizing.ts';
+import type { PartTiming } from './part-sizing.ts';
 
 /** The span of the moving average. Machines slow down, and items change along the input. */
 const partsAveraged = 5;
