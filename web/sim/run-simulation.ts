@@ -1,10 +1,10 @@
 // One deterministic run: a group of full kernels goes through the plan generated from the seed.
 // Then the faults stop, and all work must finish.
 import { runFinalChecks } from './checkers/final-checks.ts';
-import { FaultInjector } from './scenario/fault-injector.ts';
+import { FaultInjector } from './drivers/fault-injector.ts';
 import { HistoryChecker } from './checkers/history-checker.ts';
 import { faultKindsOf, simPlanOf, type SimFaultKind } from './scenario/plan.ts';
-import type { Violation } from './checkers/violations.ts';
+import type { Violation } from './monitors/violations.ts';
 import { itemScriptOf } from './scenario/item-scripts.ts';
 import {
   appendRest,
@@ -13,7 +13,7 @@ import {
   putSource,
   submitSimJob,
   simJobsOf,
-} from './scenario/workload.ts';
+} from './drivers/workload.ts';
 import { SimWorld, type PlantedBug, type SimProcess, type SimTab } from './world/world.ts';
 import type { SimJob, SimObject } from './scenario/sim-job.ts';
 

@@ -18,7 +18,7 @@ import {
   checkLinearizable,
   type SequentialModel,
   type HistoryOperation,
-} from '../checkers/linearizability.ts';
+} from '../monitors/linearizability.ts';
 import { TabStorage } from '../world/tab-storage.ts';
 
 const donorCount = 5;

@@ -3,7 +3,7 @@
 import type { JobId, PeerId } from '../../kernel/lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
-import { abbreviateId } from './queue-checker.ts';
+import { abbreviateId } from '../monitors/queue-checker.ts';
 import { decodeWire, encodeWire } from '../../kernel/lib/encoding/wire-codec.ts';
 import { fetchJobSummaries, hasEnded } from './job-queries.ts';
 import type { CheckedWorld, TabProcess } from '../world/checked-world.ts';

@@ -6,10 +6,10 @@ import { resourcesContract } from '../../kernel/protocol/contracts/resources.ts'
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
 import type { Storage } from '../../kernel/platform.ts';
-import { abbreviateId } from './queue-checker.ts';
+import { abbreviateId } from '../monitors/queue-checker.ts';
 import { hash53 } from '../../kernel/lib/distributed/rendezvous-hashing.ts';
 import type { HistoryChecker, JobReplica } from './history-checker.ts';
-import { isNondeterministic } from '../sharded/checked-plan.ts';
+import { isNondeterministic } from '../scenario/plan.ts';
 import {
   fetchJobSummaries,
   fetchJobSummary,

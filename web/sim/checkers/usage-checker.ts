@@ -6,7 +6,7 @@ import { ledgerContract, type DecidedSpan } from '../../kernel/protocol/contract
 import { usageContract, type Statement } from '../../kernel/protocol/contracts/usage.ts';
 import type { UsageLine } from '../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
-import { fetchDecidedSpans } from '../scenario/workload.ts';
+import { fetchDecidedSpans } from '../drivers/workload.ts';
 import type { CheckedWorld } from '../world/checked-world.ts';
 import type { SimJob } from '../scenario/sim-job.ts';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { submitScaleJob } from './workload.ts';
 import { scalePlanOf, type ScaleOptions, plainJob } from './plan.ts';
 import { ScaleWorld } from './world.ts';
-import { fetchDecidedSpans, simJobsOf } from '../scenario/workload.ts';
+import { fetchDecidedSpans, simJobsOf } from '../drivers/workload.ts';
 import type { SimJob } from '../scenario/sim-job.ts';
 import { itemScriptOf } from '../scenario/item-scripts.ts';
 

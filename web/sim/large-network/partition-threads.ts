@@ -6,7 +6,7 @@ import {
   Worker,
   type MessagePort,
 } from 'node:worker_threads';
-import type { SimThreads } from './thread-partition.ts';
+import type { SimThreads } from '../world/thread-partition.ts';
 
 /** Garbage collection may pause a thread for seconds. One that is silent for this long has hung. */
 const silenceMsMax = 300_000;

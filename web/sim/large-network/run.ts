@@ -2,14 +2,14 @@
 // and partitions. Then the faults stop, and all work must finish.
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import type { Violation } from '../checkers/violations.ts';
+import type { Violation } from '../monitors/violations.ts';
 import { submitScaleJob } from './workload.ts';
 import { scalePlanOf, type PlannedPartition, type Departure, type ScaleOptions } from './plan.ts';
 import { ScaleWorld } from './world.ts';
-import { oneThread, type SimThreads } from './thread-partition.ts';
+import { oneThread, type SimThreads } from '../world/thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 import { runFinalChecks } from '../checkers/final-checks.ts';
-import { fetchDecidedSpans, simJobsOf } from '../scenario/workload.ts';
+import { fetchDecidedSpans, simJobsOf } from '../drivers/workload.ts';
 import type { SimJob } from '../scenario/sim-job.ts';
 import { itemScriptOf } from '../scenario/item-scripts.ts';
 import { HistoryChecker } from '../checkers/history-checker.ts';

@@ -1,6 +1,6 @@
 // The jobs of a large-scale run. If the planned submitter leaves, the next tab takes its place.
 import type { SimJob } from '../scenario/sim-job.ts';
-import { submitSimJob } from '../scenario/workload.ts';
+import { submitSimJob } from '../drivers/workload.ts';
 import type { ScaleWorld } from './world.ts';
 
 const retryMs = 700;

@@ -11,7 +11,7 @@ import { ObjectBinding } from './network/object-binding.ts';
 import { ScaleDirectory, type DirectoryChange } from './network/directory.ts';
 import { ScaleNetwork, type CrossThreadEvent } from './network/network.ts';
 import type { ScaleOptions, ScalePlan } from './plan.ts';
-import { inOrderOfStart, threadsOfTabs, type SimThreads } from './thread-partition.ts';
+import { inOrderOfStart, threadsOfTabs, type SimThreads } from '../world/thread-partition.ts';
 import { TrafficMeter } from './network/traffic-meter.ts';
 import { WheelClock } from './wheel-clock.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';

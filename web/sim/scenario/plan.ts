@@ -113,6 +113,8 @@ export interface JobPlan {
   readonly flaky?: { readonly share: number; readonly unsteady: ReadonlySet<number> };
 }
 
+export const isNondeterministic = ({ flaky }: JobPlan): boolean => flaky?.share === 1;
+
 /** A job's input object, uploaded by a tab that need not be the submitter. */
 export interface SourcePlan {
   readonly tab: number;

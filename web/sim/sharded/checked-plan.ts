@@ -15,8 +15,6 @@ const kinds = [
 ] as const;
 type Kind = (typeof kinds)[number];
 
-export const isNondeterministic = ({ flaky }: JobPlan): boolean => flaky?.share === 1;
-
 export function checkedPlanOf(seed: string): ShardedPlan {
   const draw = new SeededRng(`checked ${seed}`);
   const isSharded = draw.chance(0.4);

@@ -3,11 +3,11 @@
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { runFinalChecks } from '../checkers/final-checks.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { FaultInjector } from '../scenario/fault-injector.ts';
+import { FaultInjector } from '../drivers/fault-injector.ts';
 import { HistoryChecker } from '../checkers/history-checker.ts';
 import { itemScriptOf } from '../scenario/item-scripts.ts';
-import type { Violation } from '../checkers/violations.ts';
-import { appendRest, putSource, submitSimJob, simJobsOf } from '../scenario/workload.ts';
+import type { Violation } from '../monitors/violations.ts';
+import { appendRest, putSource, submitSimJob, simJobsOf } from '../drivers/workload.ts';
 import { SimWorld, type SimProcess, type SimWorldOptions } from '../world/world.ts';
 import { checkAccepted, CheckingReader } from '../checkers/sharded-results.ts';
 import { DisputeChecker } from '../checkers/dispute-checker.ts';

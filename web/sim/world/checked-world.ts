@@ -4,9 +4,9 @@ import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Platform, Storage } from '../../kernel/platform.ts';
 import type { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { World, type OpenTab } from '../../kernel/testing/world.ts';
-import { Violations, type Invariant } from '../checkers/violations.ts';
-import { allGather, oneThread } from '../large-network/thread-partition.ts';
-import { SimEventHash } from './event-hash.ts';
+import { Violations, type Invariant } from '../monitors/violations.ts';
+import { allGather, oneThread } from './thread-partition.ts';
+import { SimEventHash } from '../monitors/event-hash.ts';
 
 export const networkName = 'sim';
 export const quotaBytes = 64 * 1024 * 1024;

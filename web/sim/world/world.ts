@@ -18,16 +18,16 @@ import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { testSigner } from '../../kernel/testing/test-crypto.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { bootDocument } from '../boot-document.ts';
-import { CheckpointChecker } from '../checkers/checkpoint-checker.ts';
+import { CheckpointChecker } from '../monitors/checkpoint-checker.ts';
 import { SeededRng } from '../seeded-rng.ts';
-import { withForgedSlices } from '../scenario/slice-forger.ts';
-import { ForgeryChecker } from '../checkers/forgery-checker.ts';
-import { LedgerDurabilityChecker } from '../checkers/ledger-durability-checker.ts';
+import { withForgedSlices } from './slice-forger.ts';
+import { ForgeryChecker } from '../monitors/forgery-checker.ts';
+import { LedgerDurabilityChecker } from '../monitors/ledger-durability-checker.ts';
 import type { SimPlan, TabPlan } from '../scenario/plan.ts';
-import { QueueChecker } from '../checkers/queue-checker.ts';
+import { QueueChecker } from '../monitors/queue-checker.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { TabStorage, type StorageFaults } from './tab-storage.ts';
-import { instrumentedServices } from '../checkers/instrumented-services.ts';
+import { instrumentedServices } from '../monitors/instrumented-services.ts';
 import {
   CheckedWorld,
   networkName,

@@ -3,7 +3,7 @@ import type { PeerId, RecordId, StoreId } from '../../kernel/lib/ids.ts';
 import { leaseMs, suspectAfterMs } from '../../kernel/limits.ts';
 import type { Claim } from '../../kernel/protocol/contracts/queue.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
-import { SimEventHash } from '../world/event-hash.ts';
+import { SimEventHash } from './event-hash.ts';
 import { QueueChecker, type ObservedQueue, type PeerStatus } from './queue-checker.ts';
 import { Violations } from './violations.ts';
 

@@ -1,5 +1,5 @@
 // Collects invariant violations. The run continues after one; the first is the one to investigate.
-import type { SimEventHash } from '../world/event-hash.ts';
+import type { SimEventHash } from './event-hash.ts';
 
 /** Defined in docs/architecture.md, "Invariants". */
 export type Invariant =

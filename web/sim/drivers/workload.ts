@@ -12,12 +12,17 @@ import { acceptedSpansMax } from '../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { testDigest } from '../../kernel/testing/test-crypto.ts';
 import { seededRandom } from '../../kernel/testing/seeded-random.ts';
-import { initialItemsOf, jobOffsetOf, expectedValueOf, sourceBytes } from './item-scripts.ts';
-import { stoppableItemMs, type JobPlan, type PutPlan } from './plan.ts';
-import { abbreviateId } from '../checkers/queue-checker.ts';
+import {
+  initialItemsOf,
+  jobOffsetOf,
+  expectedValueOf,
+  sourceBytes,
+} from '../scenario/item-scripts.ts';
+import { stoppableItemMs, type JobPlan, type PutPlan } from '../scenario/plan.ts';
+import { abbreviateId } from '../monitors/queue-checker.ts';
 import type { SimProcess, SimTab, SimWorld } from '../world/world.ts';
 import type { CheckedTab, CheckedWorld, TabProcess } from '../world/checked-world.ts';
-import type { SimJob, SimObject } from './sim-job.ts';
+import type { SimJob, SimObject } from '../scenario/sim-job.ts';
 
 const lifeMs = 3_600_000;
 const retryMs = 700;

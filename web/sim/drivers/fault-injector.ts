@@ -2,10 +2,10 @@
 import { unreachable } from '../../kernel/lib/unreachable.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { hoardLocks } from './lock-hoarder.ts';
-import type { SimFault } from './plan.ts';
+import type { SimFault } from '../scenario/plan.ts';
 import { updateJobSettings } from './workload.ts';
 import type { SimTab, SimWorld } from '../world/world.ts';
-import type { SimJob } from './sim-job.ts';
+import type { SimJob } from '../scenario/sim-job.ts';
 
 const mutedNoticeMs = 6_000;
 const reloadMs = 300;

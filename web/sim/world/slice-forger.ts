@@ -2,7 +2,7 @@
 // that it serves.
 import type { AnyServiceFactory } from '../../kernel/service-catalogue.ts';
 import { WithBuffers, type Call, type Service } from '../../kernel/service.ts';
-import type { ForgeryChecker } from '../checkers/forgery-checker.ts';
+import type { ForgeryChecker } from '../monitors/forgery-checker.ts';
 
 type UntypedHandlers = Record<string, Record<string, (request: never, call: Call) => unknown>>;
 
