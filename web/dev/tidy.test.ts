@@ -290,6 +290,29 @@ test('imports form no cycle, not even those of types', () => {
   expect(cycles).toEqual([]);
 });
 
+test('no two folders import each other', () => {
+  // The folders of `web` count as siblings of `worker` and `signaling`.
+  const foldersOf = (file: string) =>
+    file
+      .replace(/^web\//, '')
+      .split('/')
+      .slice(0, -1);
+  const edges = code
+    .filter((file) => !isTest(file))
+    .flatMap(importsOf)
+    .flatMap(({ from, to }) => {
+      if (!/^(web|worker|signaling|e2e)\//.test(to)) return [];
+      const [here, there] = [foldersOf(from), foldersOf(to)];
+      const depth = here.findIndex((name, i) => name !== there[i]);
+      if (depth === -1 || depth === there.length) return [];
+      const [a, b] = [here, there].map((folders) => folders.slice(0, depth + 1).join('/'));
+      return [{ edge: `${a} -> ${b}`, reverse: `${b} -> ${a}`, from, to }];
+    });
+  const all = new Set(edges.map(({ edge }) => edge));
+  const wrong = edges.filter(({ reverse }) => all.has(reverse));
+  expect(wrong.map(({ from, to }) => `${from} -> ${to}`)).toEqual([]);
+});
+
 test("no service imports another service's folder", () => {
   const folderOf = (file: string) => /^web\/kernel\/services\/([^/]+)\//.exec(file)?.[1];
   const wrong = code
