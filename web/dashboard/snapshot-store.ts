@@ -1,6 +1,5 @@
 // The store that pages read, fed by the kernel's publications. It exposes no kernel objects.
 import { createStore, type StoreApi } from 'zustand/vanilla';
-import { shallow } from 'zustand/vanilla/shallow';
 import { abuseContract, type DeniedState } from '../kernel/protocol/contracts/abuse.ts';
 import { nameOf } from '../kernel/lib/identity/generated-names.ts';
 import { appsContract } from '../kernel/protocol/contracts/apps.ts';
@@ -20,14 +19,13 @@ import { resourcesContract, type ResourceState } from '../kernel/protocol/contra
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { Bus } from '../kernel/service.ts';
+import { countBusyCores, BusyCores } from './sources/busy-cores.ts';
 import {
   activitySample,
   activitySampleMs,
   withActivitySample,
   type ActivitySample,
 } from './sources/last-hour-samples.ts';
-import { countBusyCores } from './charts/busy-cores.ts';
-import { appendSample, BusyCores, emptySeries, type TimeSeries } from './charts/time-series.ts';
 
 export type JoinPhase =
   | { readonly kind: 'starting' }
@@ -95,21 +93,15 @@ export interface DashboardSnapshot {
   readonly storageClosed: string;
   /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly ActivitySample[];
-  /** Items per second of each unfinished job, over the last minutes. */
-  readonly jobRates: Readonly<Record<string, TimeSeries>>;
 }
 
 export type SnapshotStore = StoreApi<DashboardSnapshot>;
 
-const tickMs = 1_000;
 /**
  * A running job publishes dozens of times a second, and every render uses CPU time that was donated
  * to jobs.
  */
 export const drawEveryMs = 250;
-const rateSamplesMax = 180;
-/** How many jobs have their rate tracked, the newest first. */
-const rateJobsMax = 64;
 
 export function createSnapshotStore(): SnapshotStore {
   return createStore<DashboardSnapshot>(() => ({
@@ -139,7 +131,6 @@ export function createSnapshotStore(): SnapshotStore {
     storageError: '',
     storageClosed: '',
     lastHour: [],
-    jobRates: {},
   }));
 }
 
@@ -185,18 +176,11 @@ export function connectSnapshots(
     bus.watch(abuseContract, 'denied', (denied) => soon({ denied })),
     bus.watch(networkContract, 'links', ({ links }) => soon({ links })),
   ];
-  let sampledAtMs = performance.now();
   const timer = setInterval(() => {
-    const { lastHour, resources, jobs, jobRates } = store.getState();
-    const rates = sampleRates(jobRates, jobs ?? []);
-    if (!shallow(rates, jobRates)) set({ jobRates: rates });
-    const now = performance.now();
-    if (now - sampledAtMs < activitySampleMs - tickMs / 2) return;
-    set({
-      lastHour: withActivitySample(lastHour, activitySample(busy.mean(now), resources?.value)),
-    });
-    sampledAtMs = now;
-  }, tickMs);
+    const { lastHour, resources } = store.getState();
+    const sample = activitySample(busy.mean(performance.now()), resources?.value);
+    set({ lastHour: withActivitySample(lastHour, sample) });
+  }, activitySampleMs);
   return {
     store,
     disconnect: () => {
@@ -265,19 +249,4 @@ export function phaseOf({ members, signaling, signalingReason }: GroupView): Joi
   if (signalingReason === lookingForOthers) return { kind: 'starting' };
   if (signaling === 'refused') return { kind: 'refused', message: signalingReason };
   return { kind: 'alone', message: signalingReason };
-}
-
-/** Adds a sample for each unfinished job. Ended jobs retain their series; deleted jobs lose it. */
-function sampleRates(
-  rates: Readonly<Record<string, TimeSeries>>,
-  jobs: readonly JobSummary[],
-): Record<string, TimeSeries> {
-  const next: Record<string, TimeSeries> = {};
-  for (const { id, state, ratePerSecond } of jobs.slice(0, rateJobsMax)) {
-    const series = rates[id];
-    if (state === 'queued' || state === 'running' || state === 'paused')
-      next[id] = appendSample(series ?? emptySeries(tickMs, rateSamplesMax), ratePerSecond);
-    else if (series !== undefined) next[id] = series;
-  }
-  return next;
 }

@@ -1,8 +1,8 @@
 // Derives the Donate page's heading and status text from the kernel's resource state.
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
-import { countBusyCores } from '../charts/busy-cores.ts';
 import { plural, formatWholeSeconds } from '../../data/text/format.ts';
+import { countBusyCores } from '../sources/busy-cores.ts';
 
 export interface DonationStatus {
   readonly heading: string;

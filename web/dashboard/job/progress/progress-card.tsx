@@ -2,8 +2,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { count, percent, plural } from '../../../data/text/format.ts';
-import { formatEta, timeLeftOf } from './eta.ts';
+import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({
@@ -18,7 +17,6 @@ export function ProgressCard({
   idle: boolean;
 }) {
   const { items, committed, failed, etaSeconds } = job.progress;
-  const rates = useSnapshot((snapshot) => snapshot.jobRates[job.id]);
   // A donor that still holds a part of an ended job is stopping.
   const claimed = hasEnded(job) || idle ? 0 : job.progress.running;
   const of = (n: number) => (items === 0 ? 0 : n / items);
@@ -33,12 +31,10 @@ export function ProgressCard({
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && committed + failed >= items;
   const isStalled = job.activity.kind === 'waiting';
-  // A job's first parts are tiny, and say little about its rate.
-  const firstGuess = of(committed) >= 0.05 ? etaSeconds : null;
   const left = waits
     ? 'waiting for more input'
     : isActive && !idle && !isStalled && committed > 0
-      ? formatEta(timeLeftOf(items - committed - failed, rates?.values ?? []), firstGuess)
+      ? formatTimeLeft(etaSeconds)
       : '';
   return (
     <section className="card stack" aria-label="Progress">

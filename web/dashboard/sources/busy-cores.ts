@@ -1,24 +1,8 @@
-// Time series with a fixed step in bounded memory: the oldest values are dropped.
+import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 
-export interface TimeSeries {
-  readonly stepMs: number;
-  readonly max: number;
-  /** One value per step, oldest first. */
-  readonly values: readonly number[];
-}
-
-export const emptySeries = (stepMs: number, max: number): TimeSeries => ({
-  stepMs,
-  max,
-  values: [],
-});
-
-export function appendSample(series: TimeSeries, value: number): TimeSeries {
-  return {
-    ...series,
-    values: [...series.values.slice(Math.max(0, series.values.length + 1 - series.max)), value],
-  };
-}
+/** The cores computing in this tab. Parts that wait for a core or for their input do not count. */
+export const countBusyCores = (running: readonly Pick<Running, 'phase'>[]): number =>
+  running.filter(({ phase }) => phase === 'running').length;
 
 /** The time-weighted mean number of busy cores. */
 export class BusyCores {
