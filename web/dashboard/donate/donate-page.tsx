@@ -127,9 +127,9 @@ export function DonatePage() {
       )}
       <section className="card now-card" aria-label="Now">
         <div className="now">
-          <b className={`big ${status.tone}`}>{status.ring.text}</b>
+          <b className={`big ${status.tone}`}>{status.now.text}</b>
           <span className="mute sm">
-            {secondTab && !on ? 'the other tab may donate' : status.ring.below}
+            {secondTab && !on ? 'the other tab may donate' : status.now.below}
           </span>
         </div>
         <LastHourChart

@@ -15,8 +15,7 @@ describe('the Donate page', () => {
     expect(status.message).toBe(
       'Nobody is using this tab, so 3 of 4 cores are computing. Touch this page and they stop instantly.',
     );
-    expect(status.ring).toEqual({
-      share: 1,
+    expect(status.now).toEqual({
       text: '3 cores',
       below: 'computing · idle 4 min 12 s',
     });
@@ -43,7 +42,7 @@ describe('the Donate page', () => {
     );
   });
 
-  it('counts down to resuming, and fills the ring meanwhile', () => {
+  it('counts down to resuming', () => {
     const status = donationStatusOf(
       state({
         state: 'cooling',
@@ -56,7 +55,7 @@ describe('the Donate page', () => {
       '',
     );
     expect(status.heading).toBe('Somebody is using this machine, so Lull waits');
-    expect(status.ring).toEqual({ share: 0.6, text: 'waiting', below: 'resumes in 6 s' });
+    expect(status.now).toEqual({ text: 'waiting', below: 'resumes in 6 s' });
     expect(status.message).toBe(
       'Somebody was here a moment ago. Work resumes 15 s after the last touch.',
     );
@@ -72,8 +71,7 @@ describe('the Donate page', () => {
     expect(donationStatusOf(inUse, [], 0, '').message).toBe(
       'Work resumes 15 s after the last touch.',
     );
-    expect(donationStatusOf(state({}), [], 0, '').ring).toEqual({
-      share: 0,
+    expect(donationStatusOf(state({}), [], 0, '').now).toEqual({
       text: 'ready',
       below: 'idle 4 min',
     });
@@ -90,10 +88,10 @@ describe('the Donate page', () => {
       workersAllowed: 2,
     };
     const allowed = donationStatusOf(state(inUse), [run], 0, '');
-    expect([allowed.heading, allowed.message, allowed.ring]).toEqual([
+    expect([allowed.heading, allowed.message, allowed.now]).toEqual([
       'Lull computes while you use this machine',
       '1 of 4 cores is computing, as you allow.',
-      { share: 0.5, text: '1 core', below: 'computing' },
+      { text: '1 core', below: 'computing' },
     ]);
     const anyway = { job: jobId('a'.repeat(64)), alone: true };
     expect(donationStatusOf(state({ ...inUse, anyway }), [run], 0, '').message).toBe(
@@ -128,7 +126,7 @@ describe('the Donate page', () => {
       'This machine is on battery, and your settings do not allow computing on battery.',
     );
     expect(status.otherReasons).toEqual(['Somebody is using this machine, so Lull waits.']);
-    expect(status.ring.below).toBe('until that changes');
+    expect(status.now.below).toBe('until that changes');
   });
 
   it('explains why fewer cores are used than allowed', () => {
@@ -152,7 +150,7 @@ describe('the Donate page', () => {
       0,
       '',
     );
-    expect([finishing.heading, finishing.ring.below]).toEqual([
+    expect([finishing.heading, finishing.now.below]).toEqual([
       'Lull is about to stop',
       '1 part to go',
     ]);

@@ -10,14 +10,13 @@ export interface DonationStatus {
   readonly tone: 'tide' | 'dusk' | 'mute';
   /** The secondary reasons that limit work, one message each. */
   readonly otherReasons: readonly string[];
-  readonly ring: { readonly share: number; readonly text: string; readonly below: string };
+  /** The large figure beside the chart, and its caption. */
+  readonly now: { readonly text: string; readonly below: string };
 }
 
 export const secondTabHeading = 'Lull is already open in another tab';
 
 const pausingMessage = 'It pauses between parts, to stay within your share of time.';
-
-const cores = (n: number) => (n === 1 ? '1 core' : `${n} cores`);
 
 /** In whole minutes, so that a page with nothing to do is not painted every second. */
 function idleFor(ms: number): string {
@@ -50,44 +49,39 @@ function mainStatus(
   const { state, limits, reason } = resources;
   const busy = countBusyCores(running);
   const max = Math.min(limits.cores, resources.coresOfMachine);
+  const left = resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
   switch (state) {
     case 'stopped':
       return {
         heading: resources.finishing ? 'Lull is about to stop' : 'Lull is asleep',
         message: reason.sentence,
         tone: 'dusk',
-        ring: {
-          share: max === 0 ? 0 : busy / max,
+        now: {
           text: resources.finishing ? 'finishing' : 'asleep',
           below: busy > 0 ? `${plural(busy, 'part')} to go` : 'until this tab wakes up',
         },
       };
-    case 'constrained': {
-      const left =
-        resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+    case 'constrained':
       return {
         heading: 'Lull is waiting',
         message: reason.sentence,
         tone: 'dusk',
-        ring: {
-          share: 0,
+        now: {
           text: 'waiting',
           below: left === null ? 'until that changes' : `resumes in ${formatWholeSeconds(left)}`,
         },
       };
-    }
     case 'off':
       return {
         heading: 'This tab is not donating',
         message: 'Start whenever you like; stop whenever you like.',
         tone: 'mute',
-        ring: { share: 0, text: 'off', below: `${cores(max)} could help` },
+        now: { text: 'off', below: `${plural(max, 'core')} could help` },
       };
     case 'in use':
     case 'cooling': {
       if (resources.workersAllowed > 0) return statusWhileInUse(resources, busy, waitingFor);
-      const left =
-        resources.resumesInMs === null ? null : Math.max(0, resources.resumesInMs - ageMs);
+
       const wait = limits.idleAfterSeconds * 1000;
       const heading = 'Somebody is using this machine, so Lull waits';
       // Skip a reason that only repeats the heading.
@@ -101,8 +95,7 @@ function mainStatus(
           .filter((each) => each !== '')
           .join(' '),
         tone: 'dusk',
-        ring: {
-          share: left === null || wait === 0 ? 0 : 1 - Math.min(1, left / wait),
+        now: {
           text: 'waiting',
           below:
             left === null ? 'until nobody touches it' : `resumes in ${formatWholeSeconds(left)}`,
@@ -111,7 +104,7 @@ function mainStatus(
     }
     case 'idle': {
       const always = limits.whenBusy === 'ignore';
-      const computing = `${busy} of ${cores(resources.coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing`;
+      const computing = `${busy} of ${plural(resources.coresOfMachine, 'core')} ${busy === 1 ? 'is' : 'are'} computing`;
       const quietMs = resources.quietMs + ageMs;
       const message =
         busy > 0
@@ -125,9 +118,8 @@ function mainStatus(
         heading: 'This tab is donating its idle time',
         message,
         tone: 'tide',
-        ring: {
-          share: max === 0 ? 0 : busy / max,
-          text: busy > 0 ? cores(busy) : 'ready',
+        now: {
+          text: busy > 0 ? plural(busy, 'core') : 'ready',
           below: busy > 0 ? `computing · idle ${formatWholeSeconds(quietMs)}` : idleFor(quietMs),
         },
       };
@@ -153,12 +145,11 @@ function statusWhileInUse(
       : 'Lull computes while you use this machine',
     message:
       busy > 0
-        ? `${busy} of ${cores(coresOfMachine)} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
-        : `Lull may use ${cores(workersAllowed)} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,
+        ? `${busy} of ${plural(coresOfMachine, 'core')} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
+        : `Lull may use ${plural(workersAllowed, 'core')} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,
     tone: 'tide',
-    ring: {
-      share: busy / workersAllowed,
-      text: busy > 0 ? cores(busy) : 'ready',
+    now: {
+      text: busy > 0 ? plural(busy, 'core') : 'ready',
       below: busy > 0 ? 'computing' : 'while you are here',
     },
   };
