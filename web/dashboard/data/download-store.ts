@@ -7,6 +7,7 @@ import { save } from '../downloads/save-blob.ts';
 import { previewCharactersMax, previewKind, objectFileName } from '../formatting/object-names.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
 import { formatTransfer } from '../../data/text/format.ts';
+import { userMessageOf } from '../shell/deps.ts';
 
 export type Preview =
   | { readonly kind: 'image'; readonly url: string }
@@ -58,11 +59,7 @@ export const downloads = {
       set(id, { kind: 'got', preview: await previewOf(blob, type, size) });
     } catch (error) {
       if (controller.signal.aborted) set(id, null);
-      else
-        set(id, {
-          kind: 'failed',
-          message: error instanceof Error && error.message !== '' ? error.message : String(error),
-        });
+      else set(id, { kind: 'failed', message: userMessageOf(error) });
     } finally {
       controllers.delete(id);
     }

@@ -6,6 +6,7 @@ import { objectSegmentsMax, segmentBytes } from '../../kernel/limits.ts';
 import { uploadSizeError } from './storage-messages.ts';
 import { TransferMeter } from '../../kernel/lib/jobs/transfer-meter.ts';
 import { formatTransfer } from '../../data/text/format.ts';
+import { userMessageOf } from '../shell/deps.ts';
 
 export type UploadStep =
   | { readonly kind: 'waiting' }
@@ -69,11 +70,7 @@ export function createUploads() {
       update(key, { kind: 'put', id: object });
     } catch (error) {
       if (controller.signal.aborted) drop((each) => each.key === key);
-      else
-        update(key, {
-          kind: 'failed',
-          message: error instanceof Error && error.message !== '' ? error.message : String(error),
-        });
+      else update(key, { kind: 'failed', message: userMessageOf(error) });
     } finally {
       controllers.delete(key);
       files.delete(key);

@@ -3,6 +3,7 @@ import { useMemo } from 'react';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../client/api/types.ts';
+import { isHex64 } from '../../kernel/lib/ids.ts';
 import { GuideStep } from '../guide/first-job-guide.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
@@ -38,8 +39,6 @@ import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
 
-const jobId = /^[0-9a-f]{64}$/;
-
 export function JobPage({ id }: { id: string }) {
   const found = useJob(id);
   switch (found.kind) {
@@ -65,7 +64,7 @@ export function JobPage({ id }: { id: string }) {
 function MissingJob({ id, message }: { id: string; message: string }) {
   const denied = useSnapshot((snapshot) => jobDenialMessage(snapshot.denied, id));
   const { network } = useDeps().profile;
-  const isId = jobId.test(id);
+  const isId = isHex64(id);
   return (
     <>
       <div>

@@ -6,6 +6,7 @@ import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerClient } from '../../kernel/clients/scheduler.ts';
 import type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
 import type { JobId } from '../../kernel/lib/ids.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { ReportReason } from '../../kernel/protocol/operator/deny-list.ts';
 import type { Bus } from '../../kernel/service.ts';
 
@@ -49,37 +50,31 @@ export interface JobReportInput {
 export function donorSource(bus: () => Bus): DonorSource {
   return {
     async limit(change) {
-      const reply = await resourcesClient.setLimits(bus(), change);
-      if (!reply.ok) throw new Error(reply.fault.message);
+      unwrap(await resourcesClient.setLimits(bus(), change));
     },
     async pause(ms) {
-      const reply = await resourcesClient.pause(bus(), { ms });
-      if (!reply.ok) throw new Error(reply.fault.message);
+      unwrap(await resourcesClient.pause(bus(), { ms }));
     },
     async anyway(job) {
-      const reply = await resourcesClient.computeAnyway(bus(), { job });
-      if (!reply.ok) throw new Error(reply.fault.message);
+      unwrap(await resourcesClient.computeAnyway(bus(), { job }));
     },
     async handOver() {
       await schedulerClient.handOverStates(bus());
     },
     async receipts() {
       const reply = await schedulerClient.listReceipts(bus());
-      if (!reply.ok) throw new Error(reply.fault.message);
-      return reply.value.body.receipts;
+      return unwrap(reply).body.receipts;
     },
     async report(job, report) {
       const jobsReply = await ledgerClient.listJobs(bus(), { job });
-      if (!jobsReply.ok) throw new Error(jobsReply.fault.message);
-      const manifest = jobsReply.value.body.jobs.find(({ id }) => id === job)?.manifest;
+      const manifest = unwrap(jobsReply).body.jobs.find(({ id }) => id === job)?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
       const reply = await abuseClient.reportJob(
         bus(),
         { job, manifest, ...report },
         { timeoutMs: reportTimeoutMs },
       );
-      if (!reply.ok) throw new Error(reply.fault.message);
-      return reply.value.body.reason;
+      return unwrap(reply).body.reason;
     },
   };
 }

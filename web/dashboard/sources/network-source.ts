@@ -119,8 +119,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
       }),
     async clockOf(job) {
       const reply = await ledgerClient.getFold(bus(), { job: jobId(job) });
-      if (!reply.ok) throw new Error(reply.fault.message);
-      return reply.value.body.clock;
+      return unwrap(reply).body.clock;
     },
     async ways() {
       const [links, ways, others] = await Promise.all([

@@ -2,9 +2,10 @@
 import { isHex64, objectId, type ObjectId } from '../../kernel/lib/ids.ts';
 import { blocksClient } from '../../kernel/clients/blocks.ts';
 import type { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
-import type { ReplyOf, RequestOf } from '../../kernel/protocol/contract.ts';
+import type { ReplyOf } from '../../kernel/protocol/contract.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { ObjectRef } from '../../client/api/types.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
 
 type Page = ReplyOf<typeof blocksContract, 'objects', 'query'>;
 export type ObjectInfo = Page['objects'][number];
@@ -20,17 +21,7 @@ export interface SliceHealth {
   readonly online: number;
 }
 
-export interface ObjectLookup extends SliceHealth {
-  readonly id: string;
-  readonly name: string;
-  readonly type: string;
-  readonly size: number;
-  readonly expires: number;
-  readonly by: string;
-  readonly lossEstimate: number;
-  readonly heldHereBytes: number;
-  readonly repairing: boolean;
-}
+export type ObjectLookup = Omit<ObjectInfo, 'job' | 'mine'>;
 
 export interface ObjectListing {
   readonly objects: readonly ObjectInfo[];
@@ -63,13 +54,6 @@ const yieldToPage = () => new Promise<void>((resolve) => setTimeout(resolve));
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function objectSource(bus: () => Bus): ObjectSource {
-  const pageOf = async (
-    request: RequestOf<typeof blocksContract, 'objects', 'query'>,
-  ): Promise<Page> => {
-    const reply = await blocksClient.listObjects(bus(), request);
-    if (!reply.ok) throw new Error(reply.fault.message);
-    return reply.value.body;
-  };
   const healthOf = (id: ObjectId) =>
     blocksClient.getHealth(bus(), { id, remote: true }, { timeoutMs: lookupTimeoutMs });
   /** Replaces the health of unreadable objects with what a neighbouring group reports. */
@@ -91,8 +75,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
     if (!isHex64(text)) throw new Error('Invalid object reference: expected 64 hex digits.');
     const id = objectId(text);
     const found = await blocksClient.getManifest(bus(), { id }, { timeoutMs: lookupTimeoutMs });
-    if (!found.ok) throw new Error(found.fault.message);
-    return { id, manifest: found.value.body.manifest };
+    return { id, manifest: unwrap(found).body.manifest };
   };
   return {
     async list(of, max, named = false) {
@@ -100,12 +83,13 @@ export function objectSource(bus: () => Bus): ObjectSource {
       let next: Page['next'] = null;
       do {
         if (next !== null) await yieldToPage();
-        const page = await pageOf({
+        const reply = await blocksClient.listObjects(bus(), {
           of,
           named,
           max: Math.min(pageSize, max - objects.length),
           ...(next !== null && { after: next }),
         });
+        const page: Page = unwrap(reply).body;
         objects.push(...page.objects);
         next = page.next;
       } while (next !== null && objects.length < max);
@@ -122,8 +106,7 @@ export function objectSource(bus: () => Bus): ObjectSource {
         { object: id, segment: 0 },
         { timeoutMs: lookupTimeoutMs },
       );
-      if (!first.ok) throw new Error(first.fault.message);
-      const { body, buffers } = first.value;
+      const { body, buffers } = unwrap(first);
       return {
         bytes: buffers[body.data] ?? new Uint8Array(0),
         size: manifest.size,
@@ -133,9 +116,8 @@ export function objectSource(bus: () => Bus): ObjectSource {
     async look(text) {
       const { id, manifest } = await manifestOf(text);
       const held = await healthOf(id);
-      if (!held.ok) throw new Error(held.fault.message);
       const { name, type, size, expires, by } = manifest;
-      const { copies: _, ...health } = held.value.body;
+      const { copies: _, ...health } = unwrap(held).body;
       return { id, name, type, size, expires, by, ...health };
     },
   };

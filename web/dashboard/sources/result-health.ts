@@ -5,6 +5,7 @@ import { blocksClient } from '../../kernel/clients/blocks.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
 import { count, plural } from '../../data/text/format.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SliceHealth } from './object-source.ts';
 
 export interface ObjectHealth extends SliceHealth {
@@ -69,8 +70,7 @@ export function resultHealthSource(bus: () => Bus): ResultHealthSource {
         max: spansPerRequest,
         view: 'root',
       });
-      if (!reply.ok) throw new Error(reply.fault.message);
-      const { spans } = reply.value.body;
+      const { spans } = unwrap(reply).body;
       for (const { result } of spans) results.add(result);
       const end = spans.at(-1)?.range[1];
       if (spans.length < spansPerRequest || end === undefined) return [...results];

@@ -15,6 +15,7 @@ import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { semanticsOf } from '../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../kernel/service.ts';
 import type { JobSpec } from '../../client/api/types.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { SharedFile } from '../../kernel/protocol/jobs/job-manifest.ts';
 import { generatorModule } from './generator-code.ts';
 import { readFileBytes } from './read-file-bytes.ts';
@@ -132,8 +133,7 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
         timeoutMs: trialItemMsMax * (indices.length + 2),
       },
     );
-    if (!reply.ok) throw new Error(reply.fault.message);
-    const { body, buffers: results } = reply.value;
+    const { body, buffers: results } = unwrap(reply);
     return {
       ...body,
       items: body.items.map(({ index, tookMs, error, data }) => ({
@@ -154,10 +154,10 @@ export const trialSource = (bus: () => Bus): TrialSource => ({
       { code: generatorModule(body), args: encodeValue(args), values: [], itemMs: generateMsMax },
       { timeoutMs: generateMsMax + 10_000 },
     );
-    if (!reply.ok) throw new Error(reply.fault.message);
-    const { ok, message, data } = reply.value.body;
+    const { body: evaluated, buffers } = unwrap(reply);
+    const { ok, message, data } = evaluated;
     if (!ok || data === null) throw new Error(`The input generator failed. ${message}`);
-    const items = decodeValue(reply.value.buffers[data]!);
+    const items = decodeValue(buffers[data]!);
     if (!Array.isArray(items) || items.length === 0)
       throw new Error('The input generator yielded no items: there is nothing to run.');
     return items;

@@ -1,5 +1,6 @@
 // Derives this machine's contribution from its receipts: totals, time per day, a shareable summary
 // and a CSV file.
+import { csvLine } from '../../data/text/csv/write-csv.ts';
 import type { Receipt } from '../sources/donor-source.ts';
 import { count, duration, plural } from '../../data/text/format.ts';
 
@@ -113,11 +114,6 @@ export function formatShareText(
 
 /** One row per job, RFC 4180. */
 export function receiptsCsv(receipts: readonly Receipt[]): string {
-  const cell = (value: string | number) => {
-    const text = String(value);
-    const safe = typeof value === 'string' && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
-    return /[",\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
-  };
   const rows = receipts.map((each) => [
     each.job,
     each.name,
@@ -144,5 +140,5 @@ export function receiptsCsv(receipts: readonly Receipt[]): string {
     'cpu_seconds',
     'result_bytes',
   ];
-  return [head, ...rows].map((row) => `${row.map(cell).join(',')}\r\n`).join('');
+  return [head, ...rows].map((row) => csvLine(row)).join('');
 }

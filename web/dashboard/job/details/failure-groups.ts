@@ -1,5 +1,6 @@
 // Groups failed items by cause.
 import type { Result } from '../../../client/api/types.ts';
+import { groupBy } from '../../sources/timeline-tasks.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;
 
@@ -27,14 +28,7 @@ export function causeOf({ error }: FailedResult): string {
 
 /** Largest group first; ties go to the group with the earliest item. */
 export function failureGroups(failed: readonly FailedResult[]): FailureGroup[] {
-  const groups = new Map<string, FailedResult[]>();
-  for (const each of failed) {
-    const key = causeOf(each);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
-  return [...groups]
+  return [...groupBy(failed, causeOf)]
     .map(([key, items]) => ({
       key,
       name: items[0]!.error.name || 'Error',

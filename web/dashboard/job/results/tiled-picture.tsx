@@ -4,8 +4,8 @@ import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
 import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
+import { union } from '../../../kernel/lib/collections/range-list.ts';
 import { save } from '../../downloads/save-blob.ts';
-import { mergeRanges } from './use-columns.ts';
 
 const tilesPerRead = 16;
 /** Unavailable tiles are retried after this delay, even when the job is done. */
@@ -24,17 +24,7 @@ export function TiledPicture({
   height: number;
 }) {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const painted = useRef<{
-    ranges: (readonly [number, number])[];
-    busy: boolean;
-    mounted: boolean;
-    latest: Overview;
-  }>({
-    ranges: [],
-    busy: false,
-    mounted: true,
-    latest: overview,
-  });
+  const painted = useRef({ ranges: union([]), busy: false, mounted: true, latest: overview });
   const [tiles, setTiles] = useState(0);
   const [attempt, paintAgain] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {
@@ -65,7 +55,7 @@ export function TiledPicture({
             );
         }
         // An incomplete range stays unseen, so it is retried.
-        if (results.length === stop - at) state.ranges = mergeRanges([...state.ranges, [at, stop]]);
+        if (results.length === stop - at) state.ranges = union([...state.ranges, [at, stop]]);
         setTiles(itemsInRanges(state.ranges));
       }
     };

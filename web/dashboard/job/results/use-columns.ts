@@ -2,6 +2,7 @@ import { useEffect, useState } from 'react';
 import type { Job, Span } from '../../../client/api/types.ts';
 import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
+import { union } from '../../../kernel/lib/collections/range-list.ts';
 
 const perRead = 500;
 /** A pause between reads that lets the page render. */
@@ -22,7 +23,7 @@ export interface LoadedColumns {
 /** Loads decided results into columns, page by page, while enabled. */
 export class ColumnLoader {
   #columns = new NumericColumns();
-  #seen: Range[] = [];
+  #seen: readonly Range[] = [];
   #spans: readonly Span[] = [];
   #enabled = false;
   #busy = false;
@@ -63,7 +64,7 @@ export class ColumnLoader {
   #missing(): Range | undefined {
     return this.#columns.size >= columnRowsMax
       ? undefined
-      : unseenRanges(mergeRanges(decidedRanges(this.#spans)), this.#seen)[0];
+      : unseenRanges(union(decidedRanges(this.#spans)), this.#seen)[0];
   }
 
   async #load(): Promise<void> {
@@ -88,7 +89,7 @@ export class ColumnLoader {
           results,
           results.map(({ index }) => inputs[index - first]),
         );
-        this.#seen = mergeRanges([
+        this.#seen = union([
           ...this.#seen,
           ...results.map(({ index }): Range => [index, index + 1]),
         ]);
@@ -140,14 +141,4 @@ export function useColumns(
     return () => loader.update(spans ?? [], false);
   }, [loader, spans, enabled]);
   return loaded;
-}
-
-export function mergeRanges(ranges: readonly Range[]): Range[] {
-  const out: [number, number][] = [];
-  for (const [first, end] of ranges.toSorted((a, b) => a[0] - b[0])) {
-    const last = out.at(-1);
-    if (last !== undefined && first <= last[1]) last[1] = Math.max(last[1], end);
-    else out.push([first, end]);
-  }
-  return out;
 }

@@ -11,7 +11,7 @@ import {
 } from '../draft/checking-draft.ts';
 import { describeChecking, percentOf, recommendsAudit } from './checking-summary.ts';
 import { codeOf, type Draft } from '../draft/draft.ts';
-import { validateInput, isBlank } from '../draft/input-draft.ts';
+import { itemCount } from '../draft/input-draft.ts';
 import type { Trial } from '../trial/trial-bar.tsx';
 
 interface Props {
@@ -23,7 +23,7 @@ interface Props {
 export function CheckingField({ trial, ...props }: Props & { readonly trial: Trial | undefined }) {
   const { draft, onChange } = props;
   const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
-  const items = itemsOf(draft) || (current?.items ?? 0);
+  const items = itemCount(draft) || (current?.items ?? 0);
   const isAudited = draft.checked && redundancyOf(draft) === 'audited';
   return (
     <div className="check">
@@ -174,11 +174,3 @@ const hints: Readonly<Record<CheckingDraft['compare'], string>> = {
   close: 'A relative tolerance, for every number in a result.',
   module: 'A JavaScript module that gets two results of one item, and returns true or false.',
 };
-
-/** 0 if the form cannot know the count. */
-function itemsOf(draft: Draft): number {
-  if (isBlank(draft)) return 0;
-  const inputs = validateInput(draft);
-  if ('range' in inputs) return inputs.range[1] - inputs.range[0];
-  return 'items' in inputs ? inputs.items.length : 0;
-}

@@ -1,6 +1,8 @@
 // Saves a draft as a JSON file or a link, and reads it back. The contents of local files are not
 // included.
 import * as v from 'valibot';
+import { base64Of } from '../../../data/text/json/plain-json.ts';
+import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { defaultRuntime, runtimes } from '../../../kernel/lib/jobs/runtimes.ts';
 import { sharedFileSchema } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { byRuntime, codeOf, emptyDraft, activeFilesOf, type Draft } from './draft.ts';
@@ -120,10 +122,7 @@ export async function draftToFragment(draft: Draft): Promise<string> {
     new CompressionStream('deflate-raw'),
     new TextEncoder().encode(draftToText(draft)),
   );
-  let binary = '';
-  for (let at = 0; at < bytes.length; at += 8_192)
-    binary += String.fromCharCode(...bytes.subarray(at, at + 8_192));
-  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return base64Of(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
 /** Guards against decompression bombs. */
@@ -158,11 +157,5 @@ async function pipeBytes(
     if (size > inflatedBytesMax) throw new Error('The decompressed draft is too large.');
     parts.push(value);
   }
-  const whole = new Uint8Array(size);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  return concatBytes(parts);
 }

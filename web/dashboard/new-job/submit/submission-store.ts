@@ -2,6 +2,7 @@
 import { useStore } from 'zustand';
 import { createStore } from 'zustand/vanilla';
 import type { Job, JobSpec, Lull } from '../../../client/api/types.ts';
+import { userMessageOf } from '../../shell/deps.ts';
 import type { DraftFile } from '../draft/draft-files.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { fileOptionsOf } from './file-options.ts';
@@ -86,11 +87,7 @@ export const submissions = {
       return job;
     } catch (error) {
       if (signal.aborted) drop(key);
-      else
-        setStep(key, {
-          kind: 'failed',
-          message: error instanceof Error && error.message !== '' ? error.message : String(error),
-        });
+      else setStep(key, { kind: 'failed', message: userMessageOf(error) });
       return null;
     }
   },
