@@ -1,10 +1,12 @@
 // A confirmation dialog for actions that are irreversible or take the user elsewhere.
-import { useId, useLayoutEffect, useRef, type FormEvent, type ReactNode } from 'react';
+import type { FormEvent, ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
+import { Dialog } from './dialog.tsx';
+import { ErrorMessage } from './form-fields.tsx';
 
 /**
- * Modal, and open while mounted. Escape and "Not now" call `onNo`. `yes` runs once at a time; if it
- * rejects, the error is shown and the dialog stays open.
+ * Escape and "Not now" call `onNo`. `yes` runs once at a time; if it rejects, the error is shown
+ * and the dialog stays open.
  */
 export function ConfirmDialog({
   title,
@@ -21,40 +23,16 @@ export function ConfirmDialog({
   onNo: () => void;
   children: ReactNode;
 }) {
-  const ref = useRef<HTMLDialogElement>(null);
-  const id = useId();
   const { run, busy, error } = useCommand();
-  // Close before unmounting, so that the browser restores the previous focus.
-  useLayoutEffect(() => {
-    const dialog = ref.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   const submit = (event: FormEvent) => {
     event.preventDefault();
     run(yes);
   };
   return (
-    <dialog
-      ref={ref}
-      className="card confirm"
-      aria-labelledby={id}
-      onCancel={(event) => {
-        // React controls visibility, so the browser must not close the dialog itself.
-        event.preventDefault();
-        onNo();
-      }}
-    >
+    <Dialog title={title} onClose={onNo}>
       <form className="stack" onSubmit={submit} noValidate>
-        <p id={id} className="confirm-title">
-          {title}
-        </p>
         {children}
-        {error === '' ? null : (
-          <p className="sm wrong" role="alert">
-            {error}
-          </p>
-        )}
+        <ErrorMessage>{error}</ErrorMessage>
         <div className="actions">
           <button type="button" className="btn ghost" onClick={onNo}>
             {no}
@@ -64,6 +42,6 @@ export function ConfirmDialog({
           </button>
         </div>
       </form>
-    </dialog>
+    </Dialog>
   );
 }

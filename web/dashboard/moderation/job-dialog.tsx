@@ -1,8 +1,9 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
-import { useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
+import { useEffect, useState } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
+import { Dialog } from '../components/dialog.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
@@ -12,8 +13,6 @@ import { withId, withoutId } from './id-lists.ts';
 import { ReportForm } from './report-form.tsx';
 
 export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => void }) {
-  const ref = useRef<HTMLDialogElement>(null);
-  const title = useId();
   const { donor } = useDeps();
   const { run, busy, error } = useCommand();
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
@@ -25,12 +24,6 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
   const [reporting, setReporting] = useState(false);
   const code = useCode(job);
-  // Close before unmounting, so that the browser restores the focus.
-  useLayoutEffect(() => {
-    const dialog = ref.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   const { submitter } = job.manifest;
   const change = (limit: Partial<Limits>, then: () => void = () => undefined) =>
     run(async () => {
@@ -38,19 +31,15 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       then();
     });
   const followed = limits?.follow.includes(submitter) === true;
+  const blockable = [
+    [job.id, 'Never run this job'] as const,
+    [submitter, 'Never run their jobs or apps'] as const,
+    ...(job.home === ownGroup
+      ? []
+      : [[job.home, `Never run jobs from group ${groupNameOf(job.home)}`] as const]),
+  ];
   return (
-    <dialog
-      ref={ref}
-      className="card confirm job-dialog stack"
-      aria-labelledby={title}
-      onCancel={(event) => {
-        event.preventDefault();
-        onClose();
-      }}
-    >
-      <p id={title} className="confirm-title">
-        {job.manifest.name}
-      </p>
+    <Dialog wide title={job.manifest.name} onClose={onClose}>
       <p className="sm">
         <span className="mute">Submitted by </span>
         {submitter === own ? 'you' : nameOf(submitter)}{' '}
@@ -60,8 +49,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       <Purpose manifest={job.manifest} />
       {reporting ? (
         <ReportForm job={job} onBack={() => setReporting(false)} onClose={onClose} />
-      ) : null}
-      {reporting ? null : (
+      ) : (
         <>
           <h2>Code</h2>
           {code === null ? (
@@ -94,36 +82,17 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
                 >
                   {followed ? 'Unfollow' : 'Follow'} {nameOf(submitter)}
                 </button>
-                <button
-                  type="button"
-                  className="btn ghost"
-                  disabled={busy}
-                  onClick={() => change({ never: withId(limits.never, job.id, neverMax) }, onClose)}
-                >
-                  Never run this job
-                </button>
-                <button
-                  type="button"
-                  className="btn ghost"
-                  disabled={busy}
-                  onClick={() =>
-                    change({ never: withId(limits.never, submitter, neverMax) }, onClose)
-                  }
-                >
-                  Never run their jobs or apps
-                </button>
-                {job.home === ownGroup ? null : (
+                {blockable.map(([id, label]) => (
                   <button
+                    key={id}
                     type="button"
                     className="btn ghost"
                     disabled={busy}
-                    onClick={() =>
-                      change({ never: withId(limits.never, job.home, neverMax) }, onClose)
-                    }
+                    onClick={() => change({ never: withId(limits.never, id, neverMax) }, onClose)}
                   >
-                    Never run jobs from group {groupNameOf(job.home)}
+                    {label}
                   </button>
-                )}
+                ))}
                 {takesReports ? (
                   <button type="button" className="btn ghost" onClick={() => setReporting(true)}>
                     Report this job
@@ -137,7 +106,7 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
           </div>
         </>
       )}
-    </dialog>
+    </Dialog>
   );
 }
 

@@ -4,6 +4,7 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { save } from '../downloads/save-blob.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -96,11 +97,7 @@ function Export({ identity }: { identity: string }) {
           ))}
         </ol>
       )}
-      {error === '' ? null : (
-        <p className="sm wrong" role="alert">
-          {error}
-        </p>
-      )}
+      <ErrorMessage>{error}</ErrorMessage>
     </>
   );
 }

@@ -1,7 +1,8 @@
 // Dialogs that share a link, as text to copy and as a QR code.
-import { useId, useLayoutEffect, useRef, useState, type ReactNode } from 'react';
+import { useId, useState, type ReactNode } from 'react';
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { CopyButton } from '../components/copy-button.tsx';
+import { Dialog } from '../components/dialog.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps } from '../shell/deps.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
@@ -122,39 +123,18 @@ export function ShareDialog({
   onClose: () => void;
   children?: ReactNode;
 }) {
-  const ref = useRef<HTMLDialogElement>(null);
-  const id = useId();
-  // Close before unmounting, so that the browser restores the focus.
-  useLayoutEffect(() => {
-    const dialog = ref.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   return (
-    <dialog
-      ref={ref}
-      className="card confirm share"
-      aria-labelledby={id}
-      onCancel={(event) => {
-        event.preventDefault();
-        onClose();
-      }}
-    >
-      <div className="stack">
-        <p id={id} className="confirm-title">
-          {title}
-        </p>
-        <LoopbackNotice />
-        <QrCode text={link} label="QR code of the link" />
-        <code className="share-link">{link}</code>
-        {children}
-        <div className="actions">
-          <button type="button" className="btn ghost" onClick={onClose}>
-            Close
-          </button>
-          <CopyButton label={copy} text={link} small={false} />
-        </div>
+    <Dialog title={title} onClose={onClose}>
+      <LoopbackNotice />
+      <QrCode text={link} label="QR code of the link" />
+      <code className="share-link">{link}</code>
+      {children}
+      <div className="actions">
+        <button type="button" className="btn ghost" onClick={onClose}>
+          Close
+        </button>
+        <CopyButton label={copy} text={link} small={false} />
       </div>
-    </dialog>
+    </Dialog>
   );
 }
