@@ -8,6 +8,7 @@ import {
   Field,
   pastedId,
   ErrorMessage,
+  Checkbox,
   type FormValues,
 } from '../components/form-fields.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
@@ -161,14 +162,11 @@ export function OwnerButtons({ app, info }: OwnedAppProps) {
         >
           <p>{destructiveActions[pendingAction].warning}</p>
           {pendingAction === 'end' ? null : (
-            <label className="tick">
-              <input
-                type="checkbox"
-                checked={fromSnapshot}
-                onChange={({ target }) => setFromSnapshot(target.checked)}
-              />{' '}
-              If no keeper is online, use the last snapshot and lose all calls since
-            </label>
+            <Checkbox
+              label="If no keeper is online, use the last snapshot and lose all calls since"
+              on={fromSnapshot}
+              onChange={setFromSnapshot}
+            />
           )}
         </ConfirmDialog>
       )}

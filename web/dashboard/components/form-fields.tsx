@@ -1,4 +1,4 @@
-// Components for short, uncontrolled forms that the browser validates.
+// Labelled controls, and short forms that the browser validates.
 import { useId, type InputHTMLAttributes, type ReactNode } from 'react';
 import { useCommand } from '../shell/deps.ts';
 
@@ -23,6 +23,49 @@ export function Field({
           {hint}
         </span>
       )}
+    </div>
+  );
+}
+
+/** Without a `hint` it fits into a line of other controls. */
+export function Checkbox({
+  label,
+  hint,
+  on,
+  onChange,
+  children,
+}: {
+  label: string;
+  hint?: ReactNode;
+  on: boolean;
+  onChange: (on: boolean) => void;
+  /** Further controls below the hint. */
+  children?: ReactNode;
+}) {
+  const id = useId();
+  const input = (
+    <input
+      id={id}
+      type="checkbox"
+      checked={on}
+      aria-describedby={hint === undefined ? undefined : `${id}-hint`}
+      onChange={(event) => onChange(event.target.checked)}
+    />
+  );
+  if (hint === undefined)
+    return (
+      <label className="tick">
+        {input} {label}
+      </label>
+    );
+  return (
+    <div className="check">
+      {input}
+      <label htmlFor={id}>{label}</label>
+      <span id={`${id}-hint`} className="hint">
+        {hint}
+      </span>
+      {children}
     </div>
   );
 }

@@ -1,10 +1,11 @@
 // Upload controls: the button, the drop target, the progress list, and the field for opening an
 // object link.
-import { useEffect, useId, useRef, useState, type FormEvent } from 'react';
+import { useEffect, useId, useRef, useState } from 'react';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
 import { CopyButton } from '../components/copy-button.tsx';
+import { LineForm } from '../components/line-form.tsx';
 import { pathOfObject, findObjectId, objectDisplayName } from '../formatting/object-names.ts';
 import { uploads, useUploads, type Upload } from './upload-queue.ts';
 
@@ -213,43 +214,23 @@ const CancelButton = ({ upload, describedBy }: { upload: number; describedBy: st
 );
 
 export function OpenReference() {
-  const id = useId();
   const [text, setText] = useState('');
-  const [error, setError] = useState('');
-  const open = (event: FormEvent) => {
-    event.preventDefault();
+  const open = () => {
     const reference = findObjectId(text);
     if (reference === null)
-      setError('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
-    else navigate(pathOfObject(reference));
+      throw new Error('No reference found. Paste a link to this site, or an object’s 64-digit ID.');
+    navigate(pathOfObject(reference));
   };
   return (
-    <form className="field open-reference" onSubmit={open} noValidate>
-      <label htmlFor={id}>Open a reference</label>
-      <div className="open-line">
-        <input
-          id={id}
-          type="text"
-          value={text}
-          placeholder="a link or ID"
-          autoComplete="off"
-          spellCheck={false}
-          aria-invalid={error !== ''}
-          aria-describedby={error === '' ? undefined : `${id}-problem`}
-          onChange={(event) => {
-            setText(event.target.value);
-            setError('');
-          }}
-        />
-        <button type="submit" className="btn ghost" disabled={text.trim() === ''}>
-          Open
-        </button>
-      </div>
-      {error === '' ? null : (
-        <span id={`${id}-problem`} className="hint wrong" role="alert">
-          {error}
-        </span>
-      )}
-    </form>
+    <LineForm
+      label="Open a reference"
+      placeholder="a link or ID"
+      spellCheck={false}
+      value={text}
+      onChange={setText}
+      action="Open"
+      isReady={text.trim() !== ''}
+      run={open}
+    />
   );
 }

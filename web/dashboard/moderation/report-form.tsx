@@ -8,6 +8,7 @@ import {
   type ReportReason,
 } from '../../kernel/protocol/operator/deny-list.ts';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { Checkbox } from '../components/form-fields.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 
@@ -80,14 +81,11 @@ export function ReportForm({
           onChange={(event) => setWords(event.target.value)}
         />
       </label>
-      <label className="tick">
-        <input
-          type="checkbox"
-          checked={blockSubmitter}
-          onChange={(event) => setBlockSubmitter(event.target.checked)}
-        />{' '}
-        Never run anything from {submitter} here, either
-      </label>
+      <Checkbox
+        label={`Never run anything from ${submitter} here, either`}
+        on={blockSubmitter}
+        onChange={setBlockSubmitter}
+      />
       <p className="mute sm">
         The operator of this site receives the job, its code’s fingerprint, who submitted it, and
         your public key. The job stops here immediately.

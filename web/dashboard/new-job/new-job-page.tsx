@@ -1,5 +1,7 @@
 // The New job page: lays out the form, validates it, and submits it.
 import { useRef, useState, type FormEvent } from 'react';
+import { takesOption } from '../../client/api/runtimes.ts';
+import { Checkbox } from '../components/form-fields.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
 import { useDeps } from '../shell/deps.ts';
@@ -9,7 +11,6 @@ import { CodeCard } from './form/code-card.tsx';
 import { validateDraft, codeOf, forTrial, type DraftField } from './draft/draft.ts';
 import { draftStore, isPristine, useDraft, type DraftState } from './draft/draft-store.ts';
 import { resolveDraftFiles } from './submit/resolve-files.ts';
-import { FileAccessLogField } from './form/file-access-log-field.tsx';
 import { InputField } from './input/input-field.tsx';
 import { DraftActions } from './form/draft-actions.tsx';
 import { CheckingField } from './checking/checking-field.tsx';
@@ -118,20 +119,20 @@ export function NewJobPage() {
           <div className="card stack">
             <InputField draft={draft} error={wrong('Input')} onChange={change} />
             <PurposeField draft={draft} wrong={wrong} onChange={change} />
-            <div className="check">
-              <input
-                id="job-open"
-                type="checkbox"
-                checked={draft.open}
-                aria-describedby="job-open-hint"
-                onChange={(event) => change({ open: event.target.checked })}
+            <Checkbox
+              label="Keep open"
+              hint="Append more input and close the job on its page. The job can start without input."
+              on={draft.open}
+              onChange={(open) => change({ open })}
+            />
+            {takesOption(draft.runtime, 'layers') ? (
+              <Checkbox
+                label="Log file access"
+                hint="The job’s page shows under Logs what each item opened, read and wrote."
+                on={draft.logsFileUse}
+                onChange={(logsFileUse) => change({ logsFileUse })}
               />
-              <label htmlFor="job-open">Keep open</label>
-              <span id="job-open-hint" className="hint">
-                Append more input and close the job on its page. The job can start without input.
-              </span>
-            </div>
-            <FileAccessLogField draft={draft} onChange={change} />
+            ) : null}
             <CheckingField
               draft={draft}
               trial={trial}

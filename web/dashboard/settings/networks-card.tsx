@@ -5,7 +5,7 @@ import {
   type SavedNetwork,
 } from '../../kernel/lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
-import { CreateForm } from '../components/create-form.tsx';
+import { LineForm } from '../components/line-form.tsx';
 import { Pill } from '../components/widgets.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { InviteDialog } from '../share/share-dialog.tsx';
@@ -170,14 +170,18 @@ function Row({
 
 function CreateNetwork({ onMade }: { onMade: (network: SavedNetwork) => void }) {
   const { profile } = useDeps();
+  const [name, setName] = useState('');
   return (
-    <CreateForm
+    <LineForm
       label="Create a private network"
       placeholder="a class, a lab, a family"
       hint="Its name stays in this browser and in your invite links; the server learns neither it nor the key."
       maxLength={networkTitleCharsMax}
-      isName={(name) => networkTitleOf(name) !== ''}
-      make={async (name) => onMade(await profile.make(name))}
+      value={name}
+      onChange={setName}
+      action="Create"
+      isReady={networkTitleOf(name) !== ''}
+      run={async () => onMade(await profile.make(name))}
     />
   );
 }

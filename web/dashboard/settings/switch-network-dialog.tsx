@@ -1,11 +1,12 @@
 // Dialogs that confirm switching to another network, which interrupts donating.
-import { useId, useState } from 'react';
+import { useState } from 'react';
 import {
   networkTitleCharsMax,
   networkTitleOf,
   type SavedNetwork,
 } from '../../kernel/lib/identity/invite-link.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Field } from '../components/form-fields.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
@@ -87,7 +88,6 @@ export function InvitePrompt() {
 function JoinDialog({ network, inUse }: { network: SavedNetwork; inUse: boolean }) {
   const { profile } = useDeps();
   const computeRequest = useComputeRequest(inUse);
-  const id = useId();
   const [name, setName] = useState(network.name);
   const named = { ...network, name: networkTitleOf(name) };
   return (
@@ -97,22 +97,13 @@ function JoinDialog({ network, inUse }: { network: SavedNetwork; inUse: boolean 
       yes={async () => profile.moveTo(named, computeRequest.accepted())}
       onNo={() => profile.invite.refuse()}
     >
-      <div className="field">
-        <label htmlFor={id}>Network name</label>
-        <input
-          id={id}
-          type="text"
-          value={name}
-          maxLength={networkTitleCharsMax}
-          autoComplete="off"
-          aria-describedby={`${id}-hint`}
-          onChange={(event) => setName(event.target.value)}
-        />
-        <span id={`${id}-hint`} className="hint">
-          The link suggests this name; only you see the one you choose. Anyone with the link can
-          join the network, so join only if you know who sent it.
-        </span>
-      </div>
+      <Field
+        label="Network name"
+        hint="The link suggests this name; only you see the one you choose. Anyone with the link can join the network, so join only if you know who sent it."
+        value={name}
+        maxLength={networkTitleCharsMax}
+        onChange={(event) => setName(event.target.value)}
+      />
       <SwitchConsequences to={named} />
       {computeRequest.question}
     </ConfirmDialog>

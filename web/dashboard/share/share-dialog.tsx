@@ -1,8 +1,9 @@
 // Dialogs that share a link, as text to copy and as a QR code.
-import { useId, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
+import { Checkbox } from '../components/form-fields.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps } from '../shell/deps.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
@@ -52,7 +53,7 @@ export function PageLinkDialog({
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (
         <>
-          <Check
+          <Checkbox
             label={`Also let people into ${networkDisplayName(network)}`}
             hint={`Only members of that network can see the ${what}. Anyone with this link can join and invite others.`}
             on={withInvite}
@@ -72,42 +73,13 @@ const ComputeRequestField = ({
   on: boolean;
   onChange: (on: boolean) => void;
 }) => (
-  <Check
+  <Checkbox
     label="Ask them to compute while they use their machines"
     hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
     on={on}
     onChange={onChange}
   />
 );
-
-function Check({
-  label,
-  hint,
-  on,
-  onChange,
-}: {
-  label: string;
-  hint: string;
-  on: boolean;
-  onChange: (on: boolean) => void;
-}) {
-  const id = useId();
-  return (
-    <div className="check">
-      <input
-        id={id}
-        type="checkbox"
-        checked={on}
-        aria-describedby={`${id}-hint`}
-        onChange={(event) => onChange(event.target.checked)}
-      />
-      <label htmlFor={id}>{label}</label>
-      <span id={`${id}-hint`} className="hint">
-        {hint}
-      </span>
-    </div>
-  );
-}
 
 /** Shows `link` as text and as a QR code; `children` are options that change it. */
 export function ShareDialog({

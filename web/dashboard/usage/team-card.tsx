@@ -2,13 +2,13 @@ import { useCallback, useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { usePolled } from '../shell/use-polled.ts';
-import { CreateForm } from '../components/create-form.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { count, plural } from '../../data/text/format.ts';
+import { LineForm } from '../components/line-form.tsx';
 import { useTeam } from './use-team.ts';
 import { teamTotalOf } from './team-totals.ts';
 import { teamDisplayName } from './team-messages.ts';
@@ -79,14 +79,18 @@ export function TeamCard({ self }: { self: string }) {
 
 function CreateTeam() {
   const { team: source } = useDeps();
+  const [name, setName] = useState('');
   return (
-    <CreateForm
+    <LineForm
       label="Create a team"
       placeholder="such as a school"
       hint="Its name stays in this browser and in the link. Strangers see neither the team nor who is in it."
       maxLength={teamTitleCharsMax}
-      isName={(name) => name.trim() !== ''}
-      make={(name) => source.make(name)}
+      value={name}
+      onChange={setName}
+      action="Create"
+      isReady={name.trim() !== ''}
+      run={() => source.make(name)}
     />
   );
 }

@@ -1,7 +1,8 @@
-import { useId, useState } from 'react';
+import { useState } from 'react';
 import { networkTitleOf } from '../../kernel/lib/identity/invite-link.ts';
 import { teamTitleCharsMax, type Team } from '../../kernel/lib/identity/team-link-and-mark.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
+import { Field } from '../components/form-fields.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { useTeam } from './use-team.ts';
@@ -34,7 +35,6 @@ function JoinTeam({
   before: Team | null;
 }) {
   const { team: source } = useDeps();
-  const id = useId();
   const [name, setName] = useState(invited.name);
   return (
     <ConfirmDialog
@@ -43,17 +43,12 @@ function JoinTeam({
       yes={async () => source.join({ ...invited, name: networkTitleOf(name) })}
       onNo={() => source.refuse()}
     >
-      <div className="field">
-        <label htmlFor={id}>Team name</label>
-        <input
-          id={id}
-          type="text"
-          value={name}
-          maxLength={teamTitleCharsMax}
-          autoComplete="off"
-          onChange={(event) => setName(event.target.value)}
-        />
-      </div>
+      <Field
+        label="Team name"
+        value={name}
+        maxLength={teamTitleCharsMax}
+        onChange={(event) => setName(event.target.value)}
+      />
       <ul className="confirm-words sm">
         {teamJoinMessages({ here, before }).map((line) => (
           <li key={line}>{line}</li>

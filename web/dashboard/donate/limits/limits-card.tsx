@@ -3,6 +3,7 @@ import type { Limits, ResourceState } from '../../../kernel/protocol/contracts/r
 import { useCommand, useDeps } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural, formatWholeSeconds } from '../../../data/text/format.ts';
+import { Checkbox } from '../../components/form-fields.tsx';
 import { RelayOnlyField } from './relay-only-field.tsx';
 import { ScheduleField } from './schedule-field.tsx';
 import { IdleDetectionField } from './idle-detection-field.tsx';
@@ -142,22 +143,5 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
       </details>
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
     </section>
-  );
-}
-
-function Checkbox({
-  label,
-  on,
-  onChange,
-}: {
-  label: string;
-  on: boolean;
-  onChange: (on: boolean) => void;
-}) {
-  return (
-    <label className="tick">
-      <input type="checkbox" checked={on} onChange={(event) => onChange(event.target.checked)} />{' '}
-      {label}
-    </label>
   );
 }

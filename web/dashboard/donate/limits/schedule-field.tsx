@@ -1,4 +1,5 @@
 import type { Hours } from '../../../kernel/protocol/contracts/resources.ts';
+import { Checkbox } from '../../components/form-fields.tsx';
 import {
   weekdays,
   defaultHours,
@@ -25,14 +26,11 @@ export function ScheduleField({
   return (
     <fieldset className="hours">
       <legend className="h2">Hours</legend>
-      <label className="tick">
-        <input
-          type="checkbox"
-          checked={hours !== undefined}
-          onChange={(event) => onChange(event.target.checked ? [defaultHours] : [])}
-        />{' '}
-        Only in these hours
-      </label>
+      <Checkbox
+        label="Only in these hours"
+        on={hours !== undefined}
+        onChange={(on) => onChange(on ? [defaultHours] : [])}
+      />
       {hours === undefined ? (
         <span className="sm">at any time</span>
       ) : (

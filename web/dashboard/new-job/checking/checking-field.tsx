@@ -1,5 +1,6 @@
 // The form field for checking results, with the estimated cost for the donors who are online.
 import { useEffect, useState } from 'react';
+import { Checkbox } from '../../components/form-fields.tsx';
 import { useDeps, useSnapshot } from '../../shell/deps.ts';
 import { joinedMembers } from '../../snapshot-store.ts';
 import {
@@ -25,28 +26,27 @@ export function CheckingField({ trial, ...props }: Props & { readonly trial: Tri
   const current = trial !== undefined && codeOf(trial.draft) === codeOf(draft) ? trial : undefined;
   const items = itemCount(draft) || (current?.items ?? 0);
   const isAudited = draft.checked && redundancyOf(draft) === 'audited';
+  const hint = (
+    <>
+      {draft.checked ? (
+        <CheckingCost draft={draft} trial={current} items={items} />
+      ) : (
+        'Each item is computed once, and its result is not verified.'
+      )}
+      {recommendsAudit(items) && !isAudited
+        ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
+        : null}
+    </>
+  );
   return (
-    <div className="check">
-      <input
-        id="job-checked"
-        type="checkbox"
-        checked={draft.checked}
-        aria-describedby="job-checked-hint"
-        onChange={(event) => onChange({ checked: event.target.checked })}
-      />
-      <label htmlFor="job-checked">Check the results</label>
-      <span id="job-checked-hint" className="hint">
-        {draft.checked ? (
-          <CheckingCost draft={draft} trial={current} items={items} />
-        ) : (
-          'Each item is computed once, and its result is not verified.'
-        )}
-        {recommendsAudit(items) && !isAudited
-          ? ' For thousands of items an audit is recommended: it costs little, and holds however many donors lie.'
-          : null}
-      </span>
+    <Checkbox
+      label="Check the results"
+      hint={hint}
+      on={draft.checked}
+      onChange={(checked) => onChange({ checked })}
+    >
       {draft.checked ? <CheckingChoices {...props} /> : null}
-    </div>
+    </Checkbox>
   );
 }
 
