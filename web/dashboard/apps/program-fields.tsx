@@ -1,8 +1,8 @@
 // Form fields for an app's code: JavaScript, or a command line with its programs.
 import { CodeField } from '../new-job/editor/code-field.tsx';
-import { ChooseFiles } from '../new-job/files/file-list.tsx';
 import { Field } from '../components/form-fields.tsx';
 import { bytes } from '../../data/text/format.ts';
+import { ChooseFiles } from '../components/choose-files.tsx';
 
 type Files = Readonly<Record<string, File>>;
 

@@ -1,6 +1,7 @@
 // Upload controls: the button, the drop target, the progress list, and the field for opening an
 // object link.
 import { useEffect, useId, useRef, useState } from 'react';
+import { ChooseFiles } from '../components/choose-files.tsx';
 import { SegmentedBar } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link, navigate } from '../shell/router.tsx';
@@ -25,25 +26,13 @@ function useUploadFiles(): (files: readonly File[]) => void {
 
 export function UploadButton() {
   const put = useUploadFiles();
-  const input = useRef<HTMLInputElement>(null);
   return (
-    <>
-      <button type="button" className="btn" onClick={() => input.current?.click()}>
-        Upload a file
-      </button>
-      <input
-        ref={input}
-        type="file"
-        multiple
-        hidden
-        aria-label="Upload a file"
-        onChange={({ currentTarget }) => {
-          put([...(currentTarget.files ?? [])]);
-          // The same file may be chosen again.
-          currentTarget.value = '';
-        }}
-      />
-    </>
+    <ChooseFiles
+      words="Upload a file"
+      label="Upload a file"
+      className="btn"
+      onFiles={(chosen) => put(chosen.map(({ file }) => file))}
+    />
   );
 }
 

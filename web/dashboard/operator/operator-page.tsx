@@ -1,7 +1,7 @@
 // The operator's console, unlocked with the operator's key file.
 import { useState } from 'react';
 import { create } from 'zustand';
-import { ChooseFiles } from '../new-job/files/file-list.tsx';
+import { ChooseFiles } from '../components/choose-files.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';

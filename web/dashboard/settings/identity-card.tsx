@@ -1,6 +1,7 @@
 // Cards for viewing, exporting, importing and switching identities.
-import { useId, useRef, useState, type FormEvent } from 'react';
+import { useId, useState, type FormEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { ChooseFiles } from '../components/choose-files.tsx';
 import { CopyButton } from '../components/copy-button.tsx';
 import { save } from '../downloads/save-blob.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
@@ -204,7 +205,6 @@ function BecomeDialog({
 export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const { profile } = useDeps();
   const id = useId();
-  const file = useRef<HTMLInputElement>(null);
   const [text, setText] = useState('');
   const [error, setError] = useState('');
   const [found, setFound] = useState<{
@@ -226,8 +226,7 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
     if (!read.ok) setError(read.message);
     else offer(read.seed).catch((error: unknown) => setError(userMessageOf(error)));
   };
-  const open = async (chosen: File | undefined) => {
-    if (chosen === undefined) return;
+  const open = async (chosen: File) => {
     setError('');
     // Do not read a file that is too large to be an identity: it may be gigabytes.
     const read = readIdentityFile(
@@ -270,22 +269,17 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
           <button type="submit" className="btn" disabled={text.trim() === ''}>
             Bring in
           </button>
-          <button type="button" className="btn ghost" onClick={() => file.current?.click()}>
-            Choose a file
-          </button>
+          <ChooseFiles
+            words="Choose a file"
+            label="Identity file"
+            className="btn ghost"
+            accept=".json,application/json"
+            multiple={false}
+            onFiles={([chosen]) =>
+              void open(chosen!.file).catch(() => setError('The file could not be read.'))
+            }
+          />
         </div>
-        <input
-          ref={file}
-          type="file"
-          accept=".json,application/json"
-          hidden
-          aria-label="Identity file"
-          onChange={({ currentTarget }) => {
-            open(currentTarget.files?.[0]).catch(() => setError('The file could not be read.'));
-            // The same file may be chosen again.
-            currentTarget.value = '';
-          }}
-        />
       </form>
       {found === null ? null : (
         <BecomeDialog

@@ -1,13 +1,7 @@
 // Collects dropped or chosen files with their relative paths.
 import { isHiddenPath } from '../../../kernel/lib/jobs/validate-shared-path.ts';
 import { sharedFilesMax } from '../../../kernel/limits.ts';
-import type { PickedFile } from './picked-file.ts';
-
-/** Leaves out the hidden files inside a chosen folder. */
-export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
-  [...files]
-    .map((file) => ({ path: file.webkitRelativePath || file.name, file }))
-    .filter(({ path }) => !isHiddenPath(path.replace(/^[^/]*/, '')));
+import { chosenFiles, type PickedFile } from '../../components/choose-files.tsx';
 
 /** Hidden files, caches and folder metadata, which are neither code nor input. */
 export const isSystemPath = (path: string): boolean =>

@@ -1,8 +1,6 @@
-import { useRef, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { bytes, plural } from '../../../data/text/format.ts';
 import type { DraftFile } from '../draft/draft-files.ts';
-import { chosenFiles } from './dropped-files.ts';
-import type { PickedFile } from './picked-file.ts';
 
 const rowsAtFirst = 10;
 
@@ -62,50 +60,3 @@ export function FileList({
 
 /** A wheel's file name starts with the package's name and version. */
 const formatPackageName = (path: string) => path.split('-', 2).join(' ');
-
-/** A button that opens a picker for any number of files, or for a folder. */
-export function ChooseFiles({
-  words,
-  label,
-  accept,
-  folder = false,
-  wrong = false,
-  onFiles,
-}: {
-  words: string;
-  label: string;
-  accept?: string;
-  folder?: boolean;
-  /** Marks the button as invalid, so that a failed submit focuses it. */
-  wrong?: boolean;
-  onFiles: (files: readonly PickedFile[]) => void;
-}) {
-  const pick = useRef<HTMLInputElement>(null);
-  return (
-    <>
-      <button
-        type="button"
-        className="btn ghost small"
-        data-wrong={wrong}
-        onClick={() => pick.current?.click()}
-      >
-        {words}
-      </button>
-      <input
-        ref={pick}
-        type="file"
-        multiple
-        hidden
-        aria-label={label}
-        {...(accept !== undefined && { accept })}
-        {...(folder && { webkitdirectory: '' })}
-        onChange={({ currentTarget }) => {
-          const chosen = chosenFiles(currentTarget.files ?? []);
-          // Reset, so that the same file can be chosen again.
-          currentTarget.value = '';
-          if (chosen.length > 0) onFiles(chosen);
-        }}
-      />
-    </>
-  );
-}

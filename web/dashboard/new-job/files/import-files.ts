@@ -1,6 +1,7 @@
 // Sorts opened or dropped files into code, programs, packages, input and shared files.
 import { runtimeOfFile, type Runtime } from '../../../client/api/runtimes.ts';
 import { textIn } from '../../../data/text/split-lines.ts';
+import type { PickedFile } from '../../components/choose-files.tsx';
 import { inputFromFiles } from './input-from-files.ts';
 import type { Draft } from '../draft/draft.ts';
 import { draftFileOf, withFiles, type DraftFile } from '../draft/draft-files.ts';
@@ -8,7 +9,6 @@ import { isSystemPath } from './dropped-files.ts';
 import { isUntouched } from '../draft/input-draft.ts';
 import { codeOfNotebook } from './notebook-to-python.ts';
 import { hasDefaultExport, pythonError } from '../draft/code-validation.ts';
-import type { PickedFile } from './picked-file.ts';
 
 export interface ImportedFiles {
   readonly change: Partial<Draft>;

@@ -1,8 +1,8 @@
 // Turns files that are dropped on the input field, or chosen for it, into an input.
+import type { PickedFile } from '../../components/choose-files.tsx';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { isSystemPath } from './dropped-files.ts';
 import type { InputDraft } from '../draft/input-draft.ts';
-import type { PickedFile } from './picked-file.ts';
 
 /** Larger inputs should be one file, split into lines or chunks. */
 export const filesMax = 20_000;

@@ -1,11 +1,11 @@
 import { useId, useState } from 'react';
 import { takesOption, type Runtime } from '../../../client/api/runtimes.ts';
+import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
 import { CopyButton } from '../../components/copy-button.tsx';
 import { findObjectId } from '../../formatting/object-names.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import { draftFileOf, sharedPathOf, type DraftFile } from '../draft/draft-files.ts';
-import { ChooseFiles, FileList } from './file-list.tsx';
-import type { PickedFile } from './picked-file.ts';
+import { FileList } from './file-list.tsx';
 import { runtimeForms } from '../draft/runtime-forms.ts';
 
 /**

@@ -1,5 +1,6 @@
 import { useState, type ReactNode } from 'react';
 import { takesSource } from '../../../client/api/runtimes.ts';
+import type { PickedFile } from '../../components/choose-files.tsx';
 import { useDeps } from '../../shell/deps.ts';
 import { CodeField } from '../editor/code-field.tsx';
 import { codeOf, activeFilesOf, type Draft, type DraftField } from '../draft/draft.ts';
@@ -10,7 +11,6 @@ import { useMissingPackages } from '../submit/resolve-files.ts';
 import { ProgramField } from './program-field.tsx';
 import { editors } from '../draft/runtime-forms.ts';
 import { SharedFilesField } from '../files/shared-files-field.tsx';
-import type { PickedFile } from '../files/picked-file.ts';
 import { RuntimeField } from './runtime-field.tsx';
 
 /** The card with the job's name, runtime, code and files. Accepts dropped files. */

@@ -1,7 +1,8 @@
-import { useRef } from 'react';
 import { textIn } from '../../../data/text/split-lines.ts';
+import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
 import { save } from '../../downloads/save-blob.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
+import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import { activeFilesOf, type Draft } from '../draft/draft.ts';
 import {
   draftFromText,
@@ -9,9 +10,8 @@ import {
   draftToText,
   linkCharactersMax,
 } from '../draft/draft-serialization.ts';
-import { chosenFiles } from '../files/dropped-files.ts';
 import { usesLocalFile } from '../draft/input-draft.ts';
-import type { PickedFile } from '../files/picked-file.ts';
+import type { FormMessage } from './use-draft-editing.ts';
 
 /** Buttons that open files into the form, and export the form as a file or a link. */
 export function DraftActions({
@@ -24,9 +24,16 @@ export function DraftActions({
   onDraft: (load: () => Promise<{ draft: Draft; from: string }>) => void;
   /** Called for files other than a saved job. */
   onFiles: (files: readonly PickedFile[]) => void;
-  onMessage: (message: { tone: 'coral' | 'dusk' | 'tide'; message: string }) => void;
+  onMessage: (message: FormMessage) => void;
 }) {
-  const pick = useRef<HTMLInputElement>(null);
+  const open = (files: readonly PickedFile[]) => {
+    const { file } = files[0]!;
+    if (files.length > 1 || !/\.json$/i.test(file.name)) return onFiles(files);
+    onDraft(async () => ({
+      draft: draftFromText(textIn(await readFileBytes(file))),
+      from: `Opened from ${file.name}.`,
+    }));
+  };
   const link = async () => {
     const fragment = await draftToFragment(draft);
     if (fragment.length > linkCharactersMax) {
@@ -54,27 +61,7 @@ export function DraftActions({
   };
   return (
     <div className="actions" role="group" aria-label="Draft actions">
-      <button type="button" className="btn ghost small" onClick={() => pick.current?.click()}>
-        Open files
-      </button>
-      <input
-        ref={pick}
-        type="file"
-        multiple
-        hidden
-        aria-label="Code, a program or a saved job"
-        onChange={(event) => {
-          const files = [...(event.target.files ?? [])];
-          event.target.value = '';
-          const [file] = files;
-          if (file === undefined) return;
-          if (files.length > 1 || !/\.json$/i.test(file.name)) return onFiles(chosenFiles(files));
-          onDraft(async () => ({
-            draft: draftFromText(textIn(new Uint8Array(await file.arrayBuffer()))),
-            from: `Opened from ${file.name}.`,
-          }));
-        }}
-      />
+      <ChooseFiles words="Open files" label="Code, a program or a saved job" onFiles={open} />
       <button
         type="button"
         className="btn ghost small"

@@ -1,7 +1,7 @@
 import { useId, type ReactNode } from 'react';
-import { ChooseFiles, FileList } from '../files/file-list.tsx';
+import { ChooseFiles, type PickedFile } from '../../components/choose-files.tsx';
+import { FileList } from '../files/file-list.tsx';
 import type { DraftFile } from '../draft/draft-files.ts';
-import type { PickedFile } from '../files/picked-file.ts';
 
 /** The compiled programs of a job, and its command line. */
 export function ProgramField({

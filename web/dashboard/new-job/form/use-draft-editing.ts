@@ -1,5 +1,6 @@
 // Changes the draft from edits, files, samples and the URL, and holds the form's messages.
 import { useEffect, useState } from 'react';
+import type { PickedFile } from '../../components/choose-files.tsx';
 import type { Sample } from '../../samples/sample.ts';
 import { userMessageOf, useDeps } from '../../shell/deps.ts';
 import type { Draft, FieldError } from '../draft/draft.ts';
@@ -9,7 +10,6 @@ import { waitForJobSummary } from '../draft/wait-for-job-summary.ts';
 import { draftOfJob, draftOfSample } from '../draft/prefill.ts';
 import { sampleById } from './sample-picker.tsx';
 import { importFiles } from '../files/import-files.ts';
-import type { PickedFile } from '../files/picked-file.ts';
 
 export interface FormMessage {
   readonly tone: 'coral' | 'dusk' | 'tide';

@@ -1,13 +1,13 @@
 import { useId, useState, type DragEvent } from 'react';
 import { userMessageOf } from '../../shell/deps.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
+import type { PickedFile } from '../../components/choose-files.tsx';
 import { droppedFiles } from '../files/dropped-files.ts';
 import { InputFilesField } from './input-files-field.tsx';
 import { inputKinds, itemCount, type InputDraft, type InputKind } from '../draft/input-draft.ts';
 import { inputFromFiles, filesMax } from '../files/input-from-files.ts';
 import { TableField } from './table-field.tsx';
 import { useLastParsedTable } from '../draft/parse-table.ts';
-import type { PickedFile } from '../files/picked-file.ts';
 
 const kinds: Record<InputKind, { label: string; hint: string; placeholder: string }> = {
   lines: {
@@ -74,7 +74,7 @@ export function InputField({
   useLastParsedTable();
   const items = itemCount(draft);
   const [readError, setReadError] = useState('');
-  const take = async (picked: Promise<readonly PickedFile[]>) => {
+  const take = async (picked: readonly PickedFile[] | Promise<readonly PickedFile[]>) => {
     setReadError('');
     try {
       onChange(await inputFromFiles(draft, await picked));

@@ -1,9 +1,7 @@
 import { Notice } from '../../shell/shell.tsx';
 import { bytes, plural } from '../../../data/text/format.ts';
-import { chosenFiles } from '../files/dropped-files.ts';
-import { ChooseFiles } from '../files/file-list.tsx';
+import { ChooseFiles, onChosen, type PickedFile } from '../../components/choose-files.tsx';
 import { itemFileBytesMax, oversizedFiles } from '../draft/input-draft.ts';
-import type { PickedFile } from '../files/picked-file.ts';
 
 /** Attributes that tie a control to its label and hint. */
 export interface ControlProps {
@@ -22,23 +20,12 @@ export function InputFilesField({
   control: ControlProps;
   files: readonly File[];
   onFiles: (files: readonly File[]) => void;
-  onPick: (picked: Promise<readonly PickedFile[]>) => void;
+  onPick: (picked: readonly PickedFile[]) => void;
 }) {
   const large = oversizedFiles(files);
-  const take = (input: HTMLInputElement) => {
-    const chosen = chosenFiles(input.files ?? []);
-    // Reset, so that the same files can be chosen again.
-    input.value = '';
-    if (chosen.length > 0) onPick(Promise.resolve(chosen));
-  };
   return (
     <div className="drop">
-      <input
-        {...control}
-        type="file"
-        multiple
-        onChange={({ currentTarget }) => take(currentTarget)}
-      />
+      <input {...control} type="file" multiple onChange={onChosen(onPick)} />
       {files.length === 0 ? (
         <span>or drop them here, or a folder</span>
       ) : (
@@ -49,12 +36,7 @@ export function InputFilesField({
         </span>
       )}
       <div className="actions">
-        <ChooseFiles
-          words="Choose a folder"
-          label="Folder of items"
-          folder
-          onFiles={(chosen) => onPick(Promise.resolve(chosen))}
-        />
+        <ChooseFiles words="Choose a folder" label="Folder of items" folder onFiles={onPick} />
         {files.length === 0 ? null : (
           <button type="button" className="btn ghost small" onClick={() => onFiles([])}>
             Remove all

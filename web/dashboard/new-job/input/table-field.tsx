@@ -4,12 +4,11 @@ import type { TableOptions } from '../../../data/text/table/options.ts';
 import type { TableSummary, UnreadableTable } from '../../../data/text/table/summary.ts';
 import type { ReportedQuestion } from '../../../data/text/table/read-table.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
-import { chosenFiles } from '../files/dropped-files.ts';
+import { onChosen, type PickedFile } from '../../components/choose-files.tsx';
 import type { ControlProps } from './input-files-field.tsx';
 import { isBlank, type InputDraft } from '../draft/input-draft.ts';
 import { TablePreview } from './table-preview.tsx';
 import { stillParsing, useTable } from '../draft/parse-table.ts';
-import type { PickedFile } from '../files/picked-file.ts';
 
 const accepted = '.csv,.tsv,.tab,.txt,.xlsx,.xlsm,text/csv,text/tab-separated-values,text/plain';
 
@@ -30,7 +29,7 @@ export function TableField({
   rows: number;
   placeholder: string;
   onChange: (change: Partial<InputDraft>) => void;
-  onPick: (picked: Promise<readonly PickedFile[]>) => void;
+  onPick: (picked: readonly PickedFile[]) => void;
 }) {
   const { tableFile, text, tableOptions } = draft;
   const read = useTable(draft);
@@ -43,12 +42,7 @@ export function TableField({
   const isSet = Object.entries(tableOptions).some(
     ([option, value]) => option !== 'encoding' && value !== undefined,
   );
-  const take = (input: HTMLInputElement) => {
-    const chosen = chosenFiles(input.files ?? []);
-    // Reset, so that the same file can be chosen again.
-    input.value = '';
-    if (chosen.length > 0) onPick(Promise.resolve(chosen));
-  };
+  const take = onChosen(onPick);
   // Row and type options of one sheet do not apply to another.
   const setOptions = (option: TableOptions) =>
     onChange({ tableOptions: 'sheet' in option ? option : { ...tableOptions, ...option } });
@@ -67,12 +61,7 @@ export function TableField({
             onChange={(event) => onChange({ text: { ...text, table: event.target.value } })}
           />
           <div className="drop">
-            <input
-              type="file"
-              aria-label="Table file"
-              accept={accepted}
-              onChange={({ currentTarget }) => take(currentTarget)}
-            />
+            <input type="file" aria-label="Table file" accept={accepted} onChange={take} />
             <span>or drop a CSV, TSV or .xlsx file here, or paste rows above</span>
           </div>
         </>
@@ -82,12 +71,7 @@ export function TableField({
             <b>{tableFile.name}</b> <span className="mute">{bytes(tableFile.bytes.length)}</span>
           </span>
           <span className="actions">
-            <input
-              {...named}
-              type="file"
-              accept={accepted}
-              onChange={({ currentTarget }) => take(currentTarget)}
-            />
+            <input {...named} type="file" accept={accepted} onChange={take} />
             <button
               type="button"
               className="btn ghost small"
