@@ -1,44 +1,35 @@
+import { useState } from 'react';
 import { count } from '../../data/text/format.ts';
 
-/** Paging buttons; renders nothing for a single page. `page` is zero-based. */
-export function Pager({
-  rows,
-  pageRows,
-  page,
-  turn,
-}: {
-  rows: number;
-  pageRows: number;
-  page: number;
-  turn: (page: number) => void;
-}) {
-  if (rows <= pageRows) return null;
-  return (
-    <div className="pager sm">
-      <button
-        type="button"
-        className="btn ghost small"
-        disabled={page === 0}
-        onClick={() => turn(page - 1)}
-      >
-        Back
-      </button>
-      <span className="mute nowrap">
-        {count(page * pageRows + 1)} – {count(Math.min(rows, (page + 1) * pageRows))} of{' '}
-        {count(rows)}
-      </span>
-      <button
-        type="button"
-        className="btn ghost small"
-        disabled={(page + 1) * pageRows >= rows}
-        onClick={() => turn(page + 1)}
-      >
-        Next
-      </button>
-    </div>
-  );
+/** The rows [first, end) of the current page, and its buttons, which a single page lacks. */
+export function usePager(rows: number, pageRows: number) {
+  const [requested, turn] = useState(0);
+  // The list may have shrunk.
+  const page = Math.min(requested, Math.max(0, Math.ceil(rows / pageRows) - 1));
+  const [first, end] = [page * pageRows, Math.min(rows, (page + 1) * pageRows)];
+  const pager =
+    rows <= pageRows ? null : (
+      <div className="pager sm">
+        <button
+          type="button"
+          className="btn ghost small"
+          disabled={page === 0}
+          onClick={() => turn(page - 1)}
+        >
+          Back
+        </button>
+        <span className="mute nowrap">
+          {count(first + 1)} – {count(end)} of {count(rows)}
+        </span>
+        <button
+          type="button"
+          className="btn ghost small"
+          disabled={end >= rows}
+          onClick={() => turn(page + 1)}
+        >
+          Next
+        </button>
+      </div>
+    );
+  return { first, end, pager, turn };
 }
-
-/** Clamps a page number, because the list may have shrunk. */
-export const clampPage = (rows: number, pageRows: number, requested: number) =>
-  Math.min(requested, Math.max(0, Math.ceil(rows / pageRows) - 1));

@@ -1,9 +1,10 @@
-import { useId, useState } from 'react';
+import { useId } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { Selectable, type Selection } from '../components/deletion.tsx';
+import { usePager } from '../components/pager.tsx';
 import { useDownload } from './download-store.ts';
 import { DownloadButton, DownloadOutcome, hasDownloadOutcome } from './download-button.tsx';
 import { HealthCells } from './health-cells.tsx';
@@ -12,7 +13,6 @@ import type { ObjectInfo } from '../sources/object-source.ts';
 import { pathOfObject, objectDisplayName } from '../formatting/object-names.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { mediaTypeLabel } from './storage-messages.ts';
-import { Pager, clampPage } from '../components/pager.tsx';
 import { TableHead } from '../components/table-head.tsx';
 
 const pageRows = 10;
@@ -30,9 +30,8 @@ export function ObjectTable({
   selection?: Selection;
 }) {
   const now = useWallClock();
-  const [requestedPage, setPage] = useState(0);
-  // Objects expire while the page is open, so the last page may be gone.
-  const page = clampPage(objects.length, pageRows, requestedPage);
+
+  const { first, end, pager } = usePager(objects.length, pageRows);
   return (
     <>
       <table className="objects" aria-label={label}>
@@ -47,12 +46,12 @@ export function ObjectTable({
           ]}
         />
         <tbody>
-          {objects.slice(page * pageRows, (page + 1) * pageRows).map((object) => (
+          {objects.slice(first, end).map((object) => (
             <Row key={object.id} object={object} from={from} now={now} selection={selection} />
           ))}
         </tbody>
       </table>
-      <Pager rows={objects.length} pageRows={pageRows} page={page} turn={setPage} />
+      {pager}
     </>
   );
 }

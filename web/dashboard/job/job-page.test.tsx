@@ -169,12 +169,12 @@ test('results are sorted, inspected, paged through and plotted', async () => {
   await card.stopsShowing('Item 58');
 
   await card.click('JSON', 'tab');
-  await card.shows(/JSON\{"index":0,.*\{"index":49,[^\n]*page 1 of 2/s);
-  await card.click('Later items');
-  await card.shows(/JSON\{"index":50,.*\{"index":59,[^\n]*page 2 of 2/s);
-  expect(await card.find('button', 'Later items')).toHaveProperty('disabled', true);
-  await card.click('Earlier items');
-  await card.shows('page 1 of 2');
+  await card.shows(/JSON\{"index":0,.*\{"index":49,[^\n]*1 – 50 of 60/s);
+  await card.click('Next');
+  await card.shows(/JSON\{"index":50,.*\{"index":59,[^\n]*51 – 60 of 60/s);
+  expect(await card.find('button', 'Next')).toHaveProperty('disabled', true);
+  await card.click('Back');
+  await card.shows('1 – 50 of 60');
 
   fireEvent.keyDown(await card.find('tablist'), { key: 'ArrowLeft' });
   await card.shows(/min 0 · median 870.5 · mean 1\s170 · max 3\s481/);

@@ -10,13 +10,13 @@ import {
   type Selection,
 } from '../components/deletion.tsx';
 import { FilterField } from '../components/filter-field.tsx';
-import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
 import { bytes, count, duration, rate, formatTimeLeft } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
+import { usePager } from '../components/pager.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
 import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
@@ -37,10 +37,10 @@ export function JobTable({
   stored?: StorageUse['jobs'] | undefined;
 }) {
   const [filter, setFilter] = useState('');
-  const [requestedPage, setPage] = useState(0);
+
   const now = useWallClock();
   const found = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter]);
-  const page = clampPage(found.length, pageRows, requestedPage);
+  const { first, end, pager, turn } = usePager(found.length, pageRows);
   const selection = useSelection(found);
   return (
     <div className="stack">
@@ -49,7 +49,7 @@ export function JobTable({
           value={filter}
           change={(value) => {
             setFilter(value);
-            setPage(0);
+            turn(0);
           }}
           placeholder="job name"
           found={found.length}
@@ -80,7 +80,7 @@ export function JobTable({
                 </td>
               </tr>
             ) : null}
-            {found.slice(page * pageRows, (page + 1) * pageRows).map((job) => (
+            {found.slice(first, end).map((job) => (
               <Row
                 key={job.id}
                 job={job}
@@ -94,7 +94,7 @@ export function JobTable({
           </tbody>
         </table>
       </div>
-      <Pager rows={found.length} pageRows={pageRows} page={page} turn={setPage} />
+      {pager}
     </div>
   );
 }

@@ -4,12 +4,12 @@ import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Census } from '../../kernel/protocol/contracts/census.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { FilterField } from '../components/filter-field.tsx';
-import { Pager, clampPage } from '../components/pager.tsx';
 import { SegmentedBar, PeerName, Pill, Skeleton } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { count } from '../../data/text/format.ts';
+import { usePager } from '../components/pager.tsx';
 import { coresLabel, peerStatusOf } from './peer-status.ts';
 
 const pollMs = 3_000;
@@ -66,7 +66,7 @@ interface GroupTableProps {
 
 function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: GroupTableProps) {
   const [filter, setFilter] = useState('');
-  const [requestedPage, setPage] = useState(0);
+
   // Not by load, which would move the rows under the pointer on every poll.
   const rank = ({ group, stats }: Census['groups'][number]) =>
     group === own ? 0 : stats?.jobs ? 1 : 2;
@@ -74,7 +74,7 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
     .map((row) => ({ ...row, name: groupNameOf(row.group) }))
     .filter(({ name }) => name.toLowerCase().includes(filter.trim().toLowerCase()))
     .toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
-  const page = clampPage(rows.length, pageRows, requestedPage);
+  const { first, end, pager } = usePager(rows.length, pageRows);
   return (
     <>
       {groups.length <= pageRows && filter === '' ? null : (
@@ -100,43 +100,39 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
             ]}
           />
           <tbody>
-            {rows
-              .slice(page * pageRows, (page + 1) * pageRows)
-              .map(({ group, name, members, stats }) => {
-                const load = stats?.cores ? stats.busy / stats.cores : 0;
-                return (
-                  <tr key={group} className={group === chosen ? 'chosen' : undefined}>
-                    <td>
-                      <button
-                        type="button"
-                        className="link nowrap"
-                        aria-pressed={group === chosen}
-                        onClick={() => onChoose(group === chosen ? null : group)}
-                      >
-                        {name}
-                      </button>
-                      {group === own ? <span className="mute"> (yours)</span> : null}
-                    </td>
-                    <td className="num wide">{members}</td>
-                    <td className="num wide">{stats?.donors ?? '–'}</td>
-                    <td className="num">
-                      {stats === null ? '–' : `${stats.busy} / ${stats.cores}`}
-                    </td>
-                    <td className="wide">
-                      <SegmentedBar
-                        label={`Load of ${name}`}
-                        value={load}
-                        shares={[{ tone: 'tide', share: load }]}
-                      />
-                    </td>
-                    <td className="num">{stats?.jobs ?? '–'}</td>
-                  </tr>
-                );
-              })}
+            {rows.slice(first, end).map(({ group, name, members, stats }) => {
+              const load = stats?.cores ? stats.busy / stats.cores : 0;
+              return (
+                <tr key={group} className={group === chosen ? 'chosen' : undefined}>
+                  <td>
+                    <button
+                      type="button"
+                      className="link nowrap"
+                      aria-pressed={group === chosen}
+                      onClick={() => onChoose(group === chosen ? null : group)}
+                    >
+                      {name}
+                    </button>
+                    {group === own ? <span className="mute"> (yours)</span> : null}
+                  </td>
+                  <td className="num wide">{members}</td>
+                  <td className="num wide">{stats?.donors ?? '–'}</td>
+                  <td className="num">{stats === null ? '–' : `${stats.busy} / ${stats.cores}`}</td>
+                  <td className="wide">
+                    <SegmentedBar
+                      label={`Load of ${name}`}
+                      value={load}
+                      shares={[{ tone: 'tide', share: load }]}
+                    />
+                  </td>
+                  <td className="num">{stats?.jobs ?? '–'}</td>
+                </tr>
+              );
+            })}
           </tbody>
         </table>
       </div>
-      <Pager rows={rows.length} pageRows={pageRows} page={page} turn={setPage} />
+      {pager}
     </>
   );
 }

@@ -13,11 +13,11 @@ import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { AddForm, Field, pastedId, ErrorMessage } from '../components/form-fields.tsx';
-import { Pager, clampPage } from '../components/pager.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { plural } from '../../data/text/format.ts';
+import { usePager } from '../components/pager.tsx';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { addDenyEntry, DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
 import type { OperatorSession } from '../sources/operator-session.ts';
@@ -41,9 +41,9 @@ export function ReportsTab({ session, entries }: Props) {
     useCallback(() => session.reports().then(reportsByJob), [session]),
     pollEveryMs,
   );
-  const [requestedPage, setPage] = useState(0);
+
   const jobs = value ?? [];
-  const page = clampPage(jobs.length, pageRows, requestedPage);
+  const { first, end, pager } = usePager(jobs.length, pageRows);
   return (
     <>
       <section className="card stack" aria-label="Reports">
@@ -51,7 +51,7 @@ export function ReportsTab({ session, entries }: Props) {
         <ErrorMessage>{error}</ErrorMessage>
         {value === null && error === '' ? <Skeleton lines={2} label="Loading reports" /> : null}
         {value?.length === 0 ? <p className="mute">No reports.</p> : null}
-        {jobs.slice(page * pageRows, (page + 1) * pageRows).map((reports) => (
+        {jobs.slice(first, end).map((reports) => (
           <ReportedJob
             key={reports[0]!.job}
             session={session}
@@ -59,7 +59,7 @@ export function ReportsTab({ session, entries }: Props) {
             reports={reports}
           />
         ))}
-        <Pager rows={jobs.length} pageRows={pageRows} page={page} turn={setPage} />
+        {pager}
       </section>
       <Denials session={session} entries={entries} />
     </>

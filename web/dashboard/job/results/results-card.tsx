@@ -7,6 +7,7 @@ import { useSnapshot } from '../../shell/deps.ts';
 import { count, plural } from '../../../data/text/format.ts';
 import { columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.ts';
+import { usePager } from '../../components/pager.tsx';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
 import { useColumns, type LoadedColumns } from './use-columns.ts';
@@ -35,6 +36,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
+  const Figure = tab === 'Plot' ? ResultsPlot : ResultsHistogram;
   return (
     <section className="card stack results-card" aria-label="Results">
       <div className="between">
@@ -68,21 +70,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
         ) : (
           <>
             <Loading loaded={loaded} of={rows.count} doing="drawn" />
-            {tab === 'Plot' ? (
-              <ResultsPlot
-                columns={columns}
-                version={version}
-                reading={!loaded.all}
-                name={job.name}
-              />
-            ) : (
-              <ResultsHistogram
-                columns={columns}
-                version={version}
-                reading={!loaded.all}
-                name={job.name}
-              />
-            )}
+            <Figure columns={columns} version={version} reading={!loaded.all} name={job.name} />
           </>
         )}
       </div>
@@ -150,11 +138,8 @@ function ResultsJson({
   job: Job;
   rows: { readonly count: number; itemAt(row: number): number };
 }) {
-  const [page, setPage] = useState(0);
   const [text, setText] = useState<string | null>(null);
-  const pages = Math.max(1, Math.ceil(rows.count / jsonItems));
-  const first = Math.min(page, pages - 1) * jsonItems;
-  const end = Math.min(rows.count, first + jsonItems);
+  const { first, end, pager } = usePager(rows.count, jsonItems);
   useEffect(() => {
     let isActive = true;
     const read = async () => {
@@ -190,29 +175,7 @@ function ResultsJson({
             : 'No results yet.'
           : (text ?? 'Fetching the results …')}
       </pre>
-      {pages > 1 ? (
-        <div className="pager sm">
-          <button
-            type="button"
-            className="btn ghost small"
-            disabled={first === 0}
-            onClick={() => setPage(page - 1)}
-          >
-            Earlier items
-          </button>
-          <span className="mute nowrap">
-            page {count(page + 1)} of {count(pages)}
-          </span>
-          <button
-            type="button"
-            className="btn ghost small"
-            disabled={page + 1 >= pages}
-            onClick={() => setPage(page + 1)}
-          >
-            Later items
-          </button>
-        </div>
-      ) : null}
+      {pager}
     </div>
   );
 }

@@ -18,6 +18,7 @@ import { count, duration, formatMultiline, formatInline } from '../../../data/te
 import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
 import { tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
+import { usePager } from '../../components/pager.tsx';
 import { ImageValue } from './image-value.tsx';
 import { RowCache } from './row-cache.ts';
 import type { ResultRow } from './result-row.ts';
@@ -68,7 +69,6 @@ export function ResultsTable({
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const cache = useMemo(() => new RowCache(job), [job]);
   const [, redraw] = useReducer((n: number) => n + 1, 0);
-  const [page, setPage] = useState(0);
   const [open, setOpen] = useState<number | null>(null);
   const phone = usePhone();
   useEffect(() => {
@@ -85,8 +85,8 @@ export function ResultsTable({
     previousCount.current = rows.count;
   }, [cache, rows.count]);
   const total = order?.length ?? rows.count;
-  const from = Math.min(page, Math.max(0, Math.ceil(total / rowsPerPage) - 1)) * rowsPerPage;
-  const shown = Math.min(rowsPerPage, total - from);
+  const { first: from, end, pager } = usePager(total, rowsPerPage);
+  const shown = end - from;
   const heightPx = phone ? rowPhonePx : rowPx;
   const [visibleRows, scroller] = useVisibleRows(shown, heightPx);
   const itemAt = (row: number) => {
@@ -223,29 +223,7 @@ export function ResultsTable({
           </div>
         </div>
       </div>
-      {total > rowsPerPage ? (
-        <div className="pager sm">
-          <button
-            type="button"
-            className="btn ghost small"
-            disabled={from === 0}
-            onClick={() => setPage(page - 1)}
-          >
-            Previous rows
-          </button>
-          <span className="mute nowrap">
-            {count(from + 1)} to {count(from + shown)} of {count(total)}
-          </span>
-          <button
-            type="button"
-            className="btn ghost small"
-            disabled={from + shown >= total}
-            onClick={() => setPage(page + 1)}
-          >
-            Next rows
-          </button>
-        </div>
-      ) : null}
+      {pager}
       <LogsNote
         result={indices
           .map((item) => cache.get(item)?.result)
