@@ -1,12 +1,13 @@
 // Shows an app's code, and lets its owner upgrade it.
-import { useEffect, useState, type FormEvent } from 'react';
+import { useState, useCallback, type FormEvent } from 'react';
 import { splitLibrary } from '../samples/apps/app-sample.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
-import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
+import { useCommand, useDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { bytes } from '../../data/text/format.ts';
+import { useLoaded } from '../shell/use-loaded.ts';
 import { ProgramFields, type AppProgram } from './program-fields.tsx';
 
 const shownCharsMax = 100_000;
@@ -14,15 +15,10 @@ const shownCharsMax = 100_000;
 /** If `owned` is given, renders the upgrade form. */
 export function AppCode({ info, owned }: { info: AppInfo; owned?: App }) {
   const { lull } = useDeps();
-  const [text, setText] = useState<string>();
-  const [error, setError] = useState('');
-  useEffect(() => {
-    lull
-      .get(info.code)
-      .then((blob) => blob.text())
-      .then(setText, (error: unknown) => setError(userMessageOf(error)));
-  }, [lull, info.code]);
-  if (text === undefined)
+  const { value: text, error } = useLoaded(
+    useCallback(async () => (await lull.get(info.code)).text(), [lull, info.code]),
+  );
+  if (text === null)
     return error === '' ? (
       <Skeleton label="Loading the code" />
     ) : (

@@ -91,6 +91,15 @@ function useOwnObjects(): Polled<ObjectListing> {
   return usePolled(load, 1_500);
 }
 
+function useStoredObjects(of: 'mine' | 'kept'): Polled<ObjectListing> {
+  const { objects, lull } = useDeps();
+  const load = useCallback(async () => {
+    await lull.ready;
+    return objects.list(of, storedObjectsMax);
+  }, [objects, lull, of]);
+  return usePolled(load, storedPollMs);
+}
+
 function useStoreKind(): StoreKind {
   const broken = useSnapshot(
     (snapshot) => snapshot.storageError !== '' || snapshot.storageClosed !== '',
@@ -262,12 +271,7 @@ function MyFiles({ files }: { files: readonly ObjectInfo[] }) {
  * it.
  */
 function MyResults() {
-  const { objects, lull } = useDeps();
-  const load = useCallback(async () => {
-    await lull.ready;
-    return objects.list('mine', storedObjectsMax);
-  }, [objects, lull]);
-  const { value } = usePolled(load, storedPollMs);
+  const { value } = useStoredObjects('mine');
   const sums = useMemo(
     () => sumByOwner(value?.objects.filter(({ name }) => name === '') ?? []),
     [value],
@@ -276,13 +280,8 @@ function MyResults() {
 }
 
 function StoredForOthers() {
-  const { objects, lull } = useDeps();
   const store = useStoreKind();
-  const load = useCallback(async () => {
-    await lull.ready;
-    return objects.list('kept', storedObjectsMax);
-  }, [objects, lull]);
-  const { value, error } = usePolled(load, storedPollMs);
+  const { value, error } = useStoredObjects('kept');
   const parts = useMemo(() => (value === null ? null : summarize(value.objects)), [value]);
   return (
     <section className="card stack" aria-label="Stored for others">

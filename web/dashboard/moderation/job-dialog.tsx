@@ -1,19 +1,20 @@
 // A dialog that shows a job's submitter and code, and lets the donor follow, block or report.
-import { useEffect, useState } from 'react';
+import { useState, useCallback } from 'react';
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { followMax, neverMax, type Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { Dialog } from '../components/dialog.tsx';
 import { Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
-import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { useLoaded } from '../shell/use-loaded.ts';
 import { withId, withoutId } from './id-lists.ts';
 import { ReportForm } from './report-form.tsx';
 
 export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => void }) {
-  const { donor } = useDeps();
+  const { donor, lull } = useDeps();
   const { run, busy, error } = useCommand();
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const limits = useSnapshot((snapshot) => snapshot.resources?.value.limits);
@@ -23,7 +24,8 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
   );
   const ownGroup = useSnapshot((snapshot) => snapshot.group?.group);
   const [reporting, setReporting] = useState(false);
-  const code = useCode(job);
+  const { code: object } = job.manifest;
+  const code = useLoaded(useCallback(async () => (await lull.get(object)).text(), [lull, object]));
   const { submitter } = job.manifest;
   const change = (limit: Partial<Limits>, then: () => void = () => undefined) =>
     run(async () => {
@@ -52,12 +54,12 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       ) : (
         <>
           <h2>Code</h2>
-          {code === null ? (
+          {code.error !== '' ? (
+            <p className="mute sm">Could not load the code: {code.error}</p>
+          ) : code.value === null ? (
             <Skeleton lines={5} />
-          ) : code.ok ? (
-            <pre className="code-read">{code.text}</pre>
           ) : (
-            <p className="mute sm">{code.text}</p>
+            <pre className="code-read">{code.value.slice(0, 100_000)}</pre>
           )}
           {error === '' ? null : <Notice tone="coral">{error}</Notice>}
           {takesReports === false && submitter !== own ? (
@@ -108,28 +110,4 @@ export function JobDialog({ job, onClose }: { job: JobSummary; onClose: () => vo
       )}
     </Dialog>
   );
-}
-
-/** The job's code as text; null while it loads. */
-function useCode(job: JobSummary): { readonly ok: boolean; readonly text: string } | null {
-  const { lull, objects } = useDeps();
-  const [code, setCode] = useState<{ readonly ok: boolean; readonly text: string } | null>(null);
-  const { code: object } = job.manifest;
-  useEffect(() => {
-    let cancelled = false;
-    const finish = (ok: boolean, text: string) =>
-      cancelled || setCode({ ok, text: text.slice(0, 100_000) });
-    objects
-      .reference(object)
-      .then((reference) => lull.get(reference))
-      .then((blob) => blob.text())
-      .then(
-        (text) => finish(true, text),
-        (error: unknown) => finish(false, `Could not load the code: ${userMessageOf(error)}`),
-      );
-    return () => {
-      cancelled = true;
-    };
-  }, [lull, objects, object]);
-  return code;
 }

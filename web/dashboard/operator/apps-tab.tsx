@@ -1,5 +1,5 @@
 // The console's Apps tab: the apps that belong to the operator's key, and those that others host.
-import { useEffect, useState } from 'react';
+import { useState, useCallback } from 'react';
 import type { DeniedState } from '../../kernel/protocol/contracts/abuse.ts';
 import type { AppInfo, Apps } from '../../client/api/app-types.ts';
 import { AppStatusPill, AppTable } from '../apps/app-table.tsx';
@@ -10,9 +10,9 @@ import type { AppTemplate } from '../apps/templates.ts';
 import { useApps } from '../apps/use-apps.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Pill, Skeleton } from '../components/widgets.tsx';
-import { userMessageOf } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
+import { useLoaded } from '../shell/use-loaded.ts';
 import { DenyDialog, isDenied, type DenyTarget } from './deny-dialog.tsx';
 import type { OperatorSession } from '../sources/operator-session.ts';
 
@@ -22,12 +22,8 @@ interface Props {
 }
 
 export function AppsTab({ session, denied }: Props) {
-  const [apps, setApps] = useState<Apps>();
-  const [error, setError] = useState('');
-  useEffect(() => {
-    session.apps().then(setApps, (error: unknown) => setError(userMessageOf(error)));
-  }, [session]);
-  if (apps !== undefined) return <AppList session={session} denied={denied} apps={apps} />;
+  const { value: apps, error } = useLoaded(useCallback(() => session.apps(), [session]));
+  if (apps !== null) return <AppList session={session} denied={denied} apps={apps} />;
   return (
     <div className="card">
       {error === '' ? (

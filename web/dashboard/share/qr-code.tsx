@@ -1,34 +1,23 @@
-import { useEffect, useState } from 'react';
+import { useCallback } from 'react';
+import { useLoaded } from '../shell/use-loaded.ts';
 
 /** Light modules around the code: readers need them to find it. */
 const quietModules = 4;
 
-interface Drawing {
-  readonly size: number;
-  readonly path: string;
+async function draw(text: string): Promise<{ size: number; path: string }> {
+  // Loaded on demand: most pages never show a QR code.
+  const { encode } = await import('uqr');
+  const { size, data } = encode(text, { border: quietModules });
+  const path = data
+    .flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : '')))
+    .join('');
+  return { size, path };
 }
 
 /** Always dark on white, even in dark mode, because many cameras read nothing else. */
 export function QrCode({ text, label }: { text: string; label: string }) {
-  const [drawing, setDrawing] = useState<Drawing | 'absent' | null>(null);
-  useEffect(() => {
-    let cancelled = false;
-    // Loaded on demand: most pages never show a QR code.
-    import('uqr').then(
-      ({ encode }) => {
-        const { size, data } = encode(text, { border: quietModules });
-        const path = data
-          .flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : '')))
-          .join('');
-        if (!cancelled) setDrawing({ size, path });
-      },
-      () => cancelled || setDrawing('absent'),
-    );
-    return () => {
-      cancelled = true;
-    };
-  }, [text]);
-  if (drawing === 'absent')
+  const { value: drawing, error } = useLoaded(useCallback(() => draw(text), [text]));
+  if (error !== '')
     return <p className="sm mute">The QR code could not be loaded. The link works without it.</p>;
   return (
     <svg

@@ -3,8 +3,7 @@ import type { Job } from '../../../client/api/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/draft/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
-import type { SubmissionStep } from '../../new-job/submit/submission-store.ts';
-import { userMessageOf, useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { plural } from '../../../data/text/format.ts';
 
@@ -13,13 +12,11 @@ export function AppendInputCard({ job }: { job: Job }) {
   const { objects, trials } = useDeps();
   const [draft, setDraft] = useState(emptyInput);
   const [error, setError] = useState<string>();
-  const [step, setStep] = useState<SubmissionStep | null>(null);
   const [appended, setAppended] = useState('');
+  const { run, busy, error: failure } = useCommand();
   const closing = useCommand();
   const { runtime } =
     useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
-  const isAppending = step !== null && step.kind !== 'failed';
-
   const append = async () => {
     const inputs = validateInput(draft, runtime);
     if ('message' in inputs) {
@@ -27,25 +24,18 @@ export function AppendInputCard({ job }: { job: Job }) {
       return;
     }
     setAppended('');
-    setStep({ kind: 'reading' });
-    try {
-      const ready = await resolveInputs(
-        {
-          lookUp: (object) => objects.reference(object),
-          generate: (body) => trials.generate(body, job.args),
-        },
-        inputs,
-      );
-      setStep({ kind: 'handing-over' });
-      await job.append(ready);
-      // Keep the input type for the next append, and any edits made in the meantime.
-      setDraft((now) => (now === draft ? { ...emptyInput, kind: now.kind } : now));
-      const items = 'items' in ready ? ready.items.length : itemCount(draft);
-      setAppended(`${items === null ? 'File' : plural(items, 'item')} appended.`);
-      setStep(null);
-    } catch (error) {
-      setStep({ kind: 'failed', message: userMessageOf(error) });
-    }
+    const ready = await resolveInputs(
+      {
+        lookUp: (object) => objects.reference(object),
+        generate: (body) => trials.generate(body, job.args),
+      },
+      inputs,
+    );
+    await job.append(ready);
+    // Keep the input type for the next append, and any edits made in the meantime.
+    setDraft((now) => (now === draft ? { ...emptyInput, kind: now.kind } : now));
+    const items = 'items' in ready ? ready.items.length : itemCount(draft);
+    setAppended(`${items === null ? 'File' : plural(items, 'item')} appended.`);
   };
 
   return (
@@ -55,7 +45,7 @@ export function AppendInputCard({ job }: { job: Job }) {
         <button
           type="button"
           className="btn ghost small"
-          disabled={closing.busy || isAppending}
+          disabled={closing.busy || busy}
           onClick={() => closing.run(() => job.close())}
         >
           Close job
@@ -69,7 +59,7 @@ export function AppendInputCard({ job }: { job: Job }) {
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          void append();
+          run(append);
         }}
       >
         <InputField
@@ -80,23 +70,19 @@ export function AppendInputCard({ job }: { job: Job }) {
             setDraft((before) => ({ ...before, ...change }));
             setError(undefined);
             setAppended('');
-            setStep((now) => (now?.kind === 'failed' ? null : now));
           }}
         />
         <div className="actions end">
           <span className="sm mute" aria-live="polite">
-            {isAppending ? formatStep(step) : appended}
+            {busy ? 'Appending …' : appended}
           </span>
-          <button type="submit" className="btn" disabled={isAppending}>
+          <button type="submit" className="btn" disabled={busy}>
             Append
           </button>
         </div>
       </form>
-      {step?.kind === 'failed' ? <Notice tone="coral">{step.message}</Notice> : null}
+      {failure === '' ? null : <Notice tone="coral">{failure}</Notice>}
       {closing.error === '' ? null : <Notice tone="coral">{closing.error}</Notice>}
     </section>
   );
 }
-
-const formatStep = (step: SubmissionStep): string =>
-  (step.kind === 'handing-over' && step.doing) || 'Appending …';

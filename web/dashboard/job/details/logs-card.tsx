@@ -3,10 +3,10 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { FilterField } from '../../components/filter-field.tsx';
 import { EmptyState } from '../../components/widgets.tsx';
-import { userMessageOf } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count } from '../../../data/text/format.ts';
 import { decidedRanges } from '../../../client/api/decided-ranges.ts';
+import { useCommand } from '../../shell/deps.ts';
 import { downloadLogs } from '../results/download-results.ts';
 
 interface Line {
@@ -24,28 +24,19 @@ const perRead = 500;
  */
 export function LogsCard({ job, overview }: { job: Job; overview: Overview | null }) {
   const [lines, setLines] = useState<readonly Line[] | null>(null);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState('');
+  const { run, busy, error } = useCommand();
   const [filter, setFilter] = useState('');
   const read = async () => {
-    setBusy(true);
-    setError('');
     const found: Line[] = [];
-    try {
-      for (const [first, end] of decidedRanges(overview?.spans ?? [])) {
-        for (let at = first; at < end && found.length < linesMax; at += perRead) {
-          const results = await job.peek(at, Math.min(perRead, end - at));
-          for (const { index, logs } of results)
-            for (const text of logs ?? []) found.push({ index, text });
-          setLines([...found]);
-        }
+    for (const [first, end] of decidedRanges(overview?.spans ?? [])) {
+      for (let at = first; at < end && found.length < linesMax; at += perRead) {
+        const results = await job.peek(at, Math.min(perRead, end - at));
+        for (const { index, logs } of results)
+          for (const text of logs ?? []) found.push({ index, text });
+        setLines([...found]);
       }
-      setLines(found);
-    } catch (error) {
-      setError(userMessageOf(error));
-    } finally {
-      setBusy(false);
     }
+    setLines(found);
   };
   const terms = filter.toLowerCase().split(/\s+/).filter(Boolean);
   const item = /^#(\d+)$/.exec(filter.trim())?.[1];
@@ -59,7 +50,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
     <details
       className="card fold"
       onToggle={(event) => {
-        if (event.currentTarget.open && lines === null && !busy && !isEmpty) void read();
+        if (event.currentTarget.open && lines === null && !busy && !isEmpty) run(read);
       }}
     >
       <summary>
@@ -97,9 +88,8 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
               <button
                 type="button"
                 className="btn ghost small"
-                onClick={() =>
-                  void downloadLogs(job).catch((error: unknown) => setError(userMessageOf(error)))
-                }
+                disabled={busy}
+                onClick={() => run(() => downloadLogs(job))}
               >
                 Download all logs
               </button>
@@ -112,7 +102,7 @@ export function LogsCard({ job, overview }: { job: Job; overview: Overview | nul
               type="button"
               className="btn ghost small"
               disabled={busy}
-              onClick={() => void read()}
+              onClick={() => run(read)}
             >
               Refresh
             </button>

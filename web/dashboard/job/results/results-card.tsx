@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, useState, type KeyboardEvent } from 'react';
+import { useMemo, useRef, useState, useCallback, type KeyboardEvent } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview, Result } from '../../../client/api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
@@ -8,6 +8,7 @@ import { count, plural } from '../../../data/text/format.ts';
 import { columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.ts';
 import { usePager } from '../../components/pager.tsx';
+import { useLoaded } from '../../shell/use-loaded.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
 import { useColumns, type LoadedColumns } from './use-columns.ts';
@@ -138,34 +139,21 @@ function ResultsJson({
   job: Job;
   rows: { readonly count: number; itemAt(row: number): number };
 }) {
-  const [text, setText] = useState<string | null>(null);
   const { first, end, pager } = usePager(rows.count, jsonItems);
-  useEffect(() => {
-    let isActive = true;
-    const read = async () => {
-      const found: Result[] = [];
-      for (let row = first; row < end;) {
-        const from = rows.itemAt(row);
-        let more = 1;
-        while (row + more < end && rows.itemAt(row + more) === from + more) more++;
-        found.push(...(await job.peek(from, more)));
-        row += more;
-      }
-      if (isActive)
-        setText(
-          found
-            .map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000))
-            .join('\n'),
-        );
-    };
-    read().catch(() => {
-      if (isActive)
-        setText('The results cannot be fetched right now: their holders are not responding.');
-    });
-    return () => {
-      isActive = false;
-    };
+  const read = useCallback(async () => {
+    const found: Result[] = [];
+    for (let row = first; row < end;) {
+      const from = rows.itemAt(row);
+      let more = 1;
+      while (row + more < end && rows.itemAt(row + more) === from + more) more++;
+      found.push(...(await job.peek(from, more)));
+      row += more;
+    }
+    return found
+      .map((result) => JSON.stringify(result, plainJsonReplacer).slice(0, 4_000))
+      .join('\n');
   }, [job, rows, first, end]);
+  const { value: text, error } = useLoaded(read);
   return (
     <div className="stack">
       <pre className="json" tabIndex={0} aria-label="Results as JSON">
@@ -173,7 +161,9 @@ function ResultsJson({
           ? hasEnded(job)
             ? 'There are no results.'
             : 'No results yet.'
-          : (text ?? 'Fetching the results …')}
+          : error !== ''
+            ? 'The results cannot be fetched right now: their holders are not responding.'
+            : (text ?? 'Fetching the results …')}
       </pre>
       {pager}
     </div>

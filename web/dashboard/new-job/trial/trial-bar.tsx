@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { itemMsDefault } from '../../../kernel/limits.ts';
 import { shownValue } from '../../../data/text/json/python-json.ts';
 import { EmptyState } from '../../components/widgets.tsx';
@@ -58,20 +58,10 @@ export function TrialBar({
   const deps = useDeps();
   const { trials, objects } = deps;
   const [state, setState] = useState<State>({ kind: 'none' });
-  const isMounted = useRef(true);
-  useEffect(() => {
-    isMounted.current = true;
-    return () => {
-      isMounted.current = false;
-    };
-  }, []);
-  const update = (next: State) => {
-    if (isMounted.current) setState(next);
-  };
   const run = async () => {
     const checked = check();
     if (!checked.ok) return;
-    update({ kind: 'under', stamp: draft });
+    setState({ kind: 'under', stamp: draft });
     try {
       const chosen = await pickTrialItems(
         checked.inputs,
@@ -91,7 +81,7 @@ export function TrialBar({
         chosen.values,
       );
       onTried({ draft, tried, items: chosen.of });
-      update({
+      setState({
         kind: 'tried',
         stamp: draft,
         tried,
@@ -99,7 +89,7 @@ export function TrialBar({
         of: chosen.of,
       });
     } catch (error) {
-      update({ kind: 'wrong', stamp: draft, message: userMessageOf(error) });
+      setState({ kind: 'wrong', stamp: draft, message: userMessageOf(error) });
     }
   };
   const isRunning = state.kind === 'under';
