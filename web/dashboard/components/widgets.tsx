@@ -49,12 +49,12 @@ export interface BarSegment {
 export function SegmentedBar({
   label,
   value,
-  shares,
+  shares = [{ tone: 'tide', share: value }],
   thick = false,
 }: {
   label: string;
   value: number;
-  shares: readonly BarSegment[];
+  shares?: readonly BarSegment[];
   thick?: boolean;
 }) {
   return (

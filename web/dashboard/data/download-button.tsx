@@ -22,11 +22,7 @@ export function DownloadButton({
     const share = object.size === 0 ? 0 : download.doneBytes / object.size;
     return (
       <span className={small ? 'getting' : 'getting large'}>
-        <SegmentedBar
-          label={`${object.name}, download progress`}
-          value={share}
-          shares={[{ tone: 'tide', share }]}
-        />
+        <SegmentedBar label={`${object.name}, download progress`} value={share} />
         <span className="sm nowrap mute" aria-hidden="true">
           {percent(share)}
         </span>

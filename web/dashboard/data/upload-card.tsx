@@ -153,11 +153,7 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
             {name}
           </span>
           <span className="upload-bar">
-            <SegmentedBar
-              label={`${name}, upload progress`}
-              value={share}
-              shares={[{ tone: 'tide', share }]}
-            />
+            <SegmentedBar label={`${name}, upload progress`} value={share} />
             <span className="mute sm">{step.status}</span>
           </span>
           <CancelButton upload={key} describedBy={id} />

@@ -292,7 +292,6 @@ function RunningTable() {
                   <SegmentedBar
                     label={`${job?.manifest.name ?? 'job'}, ${formatItemRange(run.range)}`}
                     value={share}
-                    shares={[{ tone: 'tide', share }]}
                   />
                 </td>
                 <td className="num">

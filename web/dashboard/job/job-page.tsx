@@ -9,7 +9,7 @@ import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { jobDenialMessage } from '../moderation/deny-list-messages.ts';
-import { useDeps, useSnapshot } from '../shell/deps.ts';
+import { useDeps, useSnapshot, useJobSummary } from '../shell/deps.ts';
 import { Heading, Link } from '../shell/router.tsx';
 import { JobActions } from './actions/job-actions.tsx';
 import { FailuresCard } from './details/failures-card.tsx';
@@ -100,7 +100,7 @@ const unclaimed = (span: Span): Span => ({ ...span, state: 'waiting', by: '' });
 
 function FoundJob({ job }: { job: Job }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
+  const summary = useJobSummary(job.id);
   const manifest = summary?.manifest;
   const overview = useOverview(job);
   const { status, idle } = useGroupStatus(job);

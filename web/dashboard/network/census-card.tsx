@@ -119,11 +119,7 @@ function GroupTable({ census: { groups, totals }, own, chosen, onChoose }: Group
                   <td className="num wide">{stats?.donors ?? '–'}</td>
                   <td className="num">{stats === null ? '–' : `${stats.busy} / ${stats.cores}`}</td>
                   <td className="wide">
-                    <SegmentedBar
-                      label={`Load of ${name}`}
-                      value={load}
-                      shares={[{ tone: 'tide', share: load }]}
-                    />
+                    <SegmentedBar label={`Load of ${name}`} value={load} />
                   </td>
                   <td className="num">{stats?.jobs ?? '–'}</td>
                 </tr>

@@ -1,7 +1,7 @@
 // The dependencies that pages get through React context, and the hooks that most pages use.
 import { createContext, useContext, useEffect, useState } from 'react';
 import { useStore } from 'zustand';
-import type { JobSelection } from '../../kernel/protocol/contracts/ledger.ts';
+import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { pythonPackages } from '../../client/sdk/runtimes/python-packages.ts';
 import type { Lull } from '../../client/api/types.ts';
 import type { summarizeTable } from '../../data/text/table/summary.ts';
@@ -75,6 +75,9 @@ export function useDeps(): DashboardDeps {
  */
 export const useSnapshot = <T>(select: (snapshot: DashboardSnapshot) => T): T =>
   useStore(useDeps().snapshots, select);
+
+export const useJobSummary = (id: string | null): JobSummary | undefined =>
+  useSnapshot(({ jobs }) => jobs?.find((job) => job.id === id));
 
 /** performance.now(), updated every `everyMs` while `on` and the page is visible. */
 export function useNow(everyMs: number, on = true): number {

@@ -3,7 +3,7 @@ import type { Job } from '../../../client/api/types.ts';
 import { validateInput, emptyInput, itemCount } from '../../new-job/draft/input-draft.ts';
 import { InputField } from '../../new-job/input/input-field.tsx';
 import { resolveInputs } from '../../new-job/submit/resolve-inputs.ts';
-import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { useCommand, useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { plural } from '../../../data/text/format.ts';
 
@@ -15,8 +15,7 @@ export function AppendInputCard({ job }: { job: Job }) {
   const [appended, setAppended] = useState('');
   const { run, busy, error: failure } = useCommand();
   const closing = useCommand();
-  const { runtime } =
-    useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest) ?? {};
+  const runtime = useJobSummary(job.id)?.manifest.runtime;
   const append = async () => {
     const inputs = validateInput(draft, runtime);
     if ('message' in inputs) {

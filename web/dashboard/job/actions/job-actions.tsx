@@ -5,7 +5,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
-import { useCommand, useSnapshot } from '../../shell/deps.ts';
+import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
 import { downloadResults, type DownloadKind } from '../results/download-results.ts';
@@ -13,18 +13,14 @@ import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ShareJob } from './share-job.tsx';
 
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
+  const manifest = useJobSummary(job.id)?.manifest;
   const { run, busy, error } = useCommand();
   const { committed, failed } = job.progress;
-  const usual = useSnapshot((snapshot) =>
-    defaultDownloadKind(snapshot.jobs?.find(({ id }) => id === job.id)?.manifest),
-  );
+  const usual = defaultDownloadKind(manifest);
   const nothing = committed + failed === 0;
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
-  const columns = useSnapshot((snapshot) => {
-    const manifest = snapshot.jobs?.find(({ id }) => id === job.id)?.manifest;
-    return manifest?.columns;
-  });
+  const columns = manifest?.columns;
   const [transfer, setTransfer] = useState('');
   const [isDeleting, setDeleting] = useState(false);
   const download = (kind: DownloadKind) =>
@@ -154,9 +150,7 @@ function MoreMenu({
   onDelete: () => void;
 }) {
   const menu = useRef<HTMLDetailsElement>(null);
-  const priority = useSnapshot(
-    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.priority ?? 0,
-  );
+  const priority = useJobSummary(job.id)?.priority ?? 0;
   const { run, error } = useCommand();
   const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
   useEffect(() => {

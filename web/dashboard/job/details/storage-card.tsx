@@ -11,7 +11,7 @@ import { usePolled } from '../../shell/use-polled.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
 import { usePersistenceState } from '../../data/use-persistence-state.ts';
 import { identityLossWarning } from '../../data/storage-messages.ts';
-import { useDeps, useSnapshot } from '../../shell/deps.ts';
+import { useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { formatResultHealth } from '../../sources/result-health.ts';
 
@@ -19,12 +19,8 @@ const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', 
 /** The expiry date and replication health of a job's results. */
 export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
-  const expires = useSnapshot(
-    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.manifest.expires ?? null,
-  );
-  const release = useSnapshot(
-    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.release,
-  );
+  const { manifest, release } = useJobSummary(job.id) ?? {};
+  const expires = manifest?.expires ?? null;
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, error } = usePolled(fetchHealth, 6_000);

@@ -1,8 +1,8 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
-import { useSnapshot } from '../../shell/deps.ts';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
+import { useJobSummary } from '../../shell/deps.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({
@@ -25,9 +25,7 @@ export function ProgressCard({
   );
   // Donors in other groups are anonymous here, and a count without them would mislead.
   const runners = claimants.has('') ? 0 : claimants.size;
-  const isAudited = useSnapshot(
-    (snapshot) => snapshot.jobs?.find(({ id }) => id === job.id)?.audit !== undefined,
-  );
+  const isAudited = useJobSummary(job.id)?.audit !== undefined;
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && committed + failed >= items;
   const isStalled = job.activity.kind === 'waiting';

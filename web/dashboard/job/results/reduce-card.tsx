@@ -126,11 +126,7 @@ function ReduceProgress({ read, of, items }: { read: number; of: number; items: 
           ? 'The reduce step is running in this tab …'
           : `Fetching the results, ${count(read)} of ${count(of || items)} …`}
       </p>
-      <SegmentedBar
-        label="Results fetched"
-        value={of === 0 ? 0 : read / of}
-        shares={[{ tone: 'tide', share: of === 0 ? 0 : read / of }]}
-      />
+      <SegmentedBar label="Results fetched" value={of === 0 ? 0 : read / of} />
       <Skeleton lines={5} label="The result of the reduce step" />
     </>
   );

@@ -3,11 +3,11 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview, Result } from '../../../client/api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
 import { plainJsonReplacer } from '../../../data/text/json/plain-json.ts';
-import { useSnapshot } from '../../shell/deps.ts';
 import { count, plural } from '../../../data/text/format.ts';
 import { columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.ts';
 import { usePager } from '../../components/pager.tsx';
+import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
@@ -21,10 +21,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const [tab, setTab] = useState<Tab>('Table');
   const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
   const spans = overview?.spans ?? null;
-  const overTable = useSnapshot(({ jobs }) => {
-    const manifest = jobs?.find(({ id }) => id === job.id)?.manifest;
-    return manifest?.columns !== undefined;
-  });
+  const overTable = useJobSummary(job.id)?.manifest.columns !== undefined;
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, overTable);
   const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);

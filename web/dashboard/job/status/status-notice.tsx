@@ -1,7 +1,7 @@
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { useCommand, useDeps, useSnapshot } from '../../shell/deps.ts';
+import { useCommand, useDeps, useSnapshot, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
@@ -36,7 +36,7 @@ export function StatusNotice({
   const { lull, durable } = useDeps();
   const { run, busy, error } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
-  const summary = useSnapshot((snapshot) => snapshot.jobs?.find(({ id }) => id === job.id));
+  const summary = useJobSummary(job.id);
   // This group's donors say nothing about a job that other groups compute.
   const runsElsewhere =
     summary?.away === true || (summary?.sharding !== undefined && waitsFor === '');

@@ -44,26 +44,30 @@ const draftSchema = v.strictObject({
   input: savedInputSchema,
 });
 
+/** Saved only if they differ from an empty draft's. */
+const optionalKeys = [
+  'purpose',
+  'purposeLink',
+  'runtime',
+  'reduce',
+  'args',
+  'open',
+  'totalMinutes',
+  'itemMinutes',
+  'memoryMiB',
+  'priority',
+  'keepDays',
+  'seed',
+  'logsFileUse',
+] as const;
+
 /** Some apps truncate longer links. */
 export const linkCharactersMax = 30_000;
 
 /** Readable, editable JSON. `whole` includes the code and files of the other runtimes. */
 export function draftToText(draft: Draft, whole = false): string {
-  const {
-    name,
-    purpose,
-    purposeLink,
-    runtime,
-    reduce,
-    args,
-    open,
-    checked,
-    totalMinutes,
-    itemMinutes,
-    memoryMiB,
-    priority,
-    keepDays,
-  } = draft;
+  const { name, runtime, checked } = draft;
+  const edited = optionalKeys.filter((key) => draft[key] !== emptyDraft[key]);
   const files = (whole ? draft.files : activeFilesOf(draft)).map(({ from, ...file }) => ({
     ...file,
     ...(typeof from === 'string' && { object: from }),
@@ -72,23 +76,11 @@ export function draftToText(draft: Draft, whole = false): string {
     lull: 'job',
     v: 1,
     name,
-    ...(purpose !== '' && { purpose }),
-    ...(purposeLink !== '' && { purposeLink }),
-    ...(runtime !== defaultRuntime && { runtime }),
+    ...Object.fromEntries(edited.map((key) => [key, draft[key]])),
     code: codeOf(draft),
     ...(whole && { otherCode: { ...draft.code, [runtime]: undefined } }),
     ...(files.length > 0 && { files }),
-    ...(reduce !== '' && { reduce }),
-    ...(args !== '' && { args }),
-    ...(open && { open }),
     ...(checked && { checked, checking: draft.checking }),
-    ...(totalMinutes !== '' && { totalMinutes }),
-    ...(itemMinutes !== '' && { itemMinutes }),
-    ...(memoryMiB !== '' && { memoryMiB }),
-    ...(priority !== '' && { priority }),
-    ...(keepDays !== '' && { keepDays }),
-    ...(draft.seed !== '' && { seed: draft.seed }),
-    ...(draft.logsFileUse && { logsFileUse: true }),
     input: savedInput(draft),
   };
   return `${JSON.stringify(json, null, 2)}\n`;
