@@ -19,37 +19,25 @@ import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
 export { renderErrorPage } from './error-page.tsx';
 
 // A visitor loads only the pages that they open.
-const DataPage = lazyPage(() => import('./data/data-page.tsx').then((module) => module.DataPage));
-const ObjectPage = lazyPage(() =>
-  import('./data/object-page.tsx').then((module) => module.ObjectPage),
+const DataPage = lazyPage(async () => (await import('./data/data-page.tsx')).DataPage);
+const ObjectPage = lazyPage(async () => (await import('./data/object-page.tsx')).ObjectPage);
+const ExamplesPage = lazyPage(
+  async () => (await import('./examples/examples-page.tsx')).ExamplesPage,
 );
-const ExamplesPage = lazyPage(() =>
-  import('./examples/examples-page.tsx').then((module) => module.ExamplesPage),
+const JobPage = lazyPage(async () => (await import('./job/job-page.tsx')).JobPage);
+const JobsPage = lazyPage(async () => (await import('./jobs/jobs-page.tsx')).JobsPage);
+const NetworkPage = lazyPage(async () => (await import('./network/network-page.tsx')).NetworkPage);
+const NewJobPage = lazyPage(async () => (await import('./new-job/new-job-page.tsx')).NewJobPage);
+const SamplesPage = lazyPage(async () => (await import('./gallery/samples-page.tsx')).SamplesPage);
+const SettingsPage = lazyPage(
+  async () => (await import('./settings/settings-page.tsx')).SettingsPage,
 );
-const JobPage = lazyPage(() => import('./job/job-page.tsx').then((module) => module.JobPage));
-const JobsPage = lazyPage(() => import('./jobs/jobs-page.tsx').then((module) => module.JobsPage));
-const NetworkPage = lazyPage(() =>
-  import('./network/network-page.tsx').then((module) => module.NetworkPage),
-);
-const NewJobPage = lazyPage(() =>
-  import('./new-job/new-job-page.tsx').then((module) => module.NewJobPage),
-);
-const SamplesPage = lazyPage(() =>
-  import('./gallery/samples-page.tsx').then((module) => module.SamplesPage),
-);
-const SettingsPage = lazyPage(() =>
-  import('./settings/settings-page.tsx').then((module) => module.SettingsPage),
-);
-const UsagePage = lazyPage(() =>
-  import('./usage/usage-page.tsx').then((module) => module.UsagePage),
-);
-const AppsPage = lazyPage(() => import('./apps/apps-page.tsx').then((module) => module.AppsPage));
-const AppPage = lazyPage(() => import('./apps/app-page.tsx').then((module) => module.AppPage));
-const NewAppPage = lazyPage(() =>
-  import('./apps/new-app-page.tsx').then((module) => module.NewAppPage),
-);
-const OperatorPage = lazyPage(() =>
-  import('./operator/operator-page.tsx').then((module) => module.OperatorPage),
+const UsagePage = lazyPage(async () => (await import('./usage/usage-page.tsx')).UsagePage);
+const AppsPage = lazyPage(async () => (await import('./apps/apps-page.tsx')).AppsPage);
+const AppPage = lazyPage(async () => (await import('./apps/app-page.tsx')).AppPage);
+const NewAppPage = lazyPage(async () => (await import('./apps/new-app-page.tsx')).NewAppPage);
+const OperatorPage = lazyPage(
+  async () => (await import('./operator/operator-page.tsx')).OperatorPage,
 );
 
 /**

@@ -2,6 +2,7 @@
 import { useMemo, useState, useSyncExternalStore } from 'react';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import { credentialIn } from '../../data/text/app-link-credential.ts';
+import { CollapsibleCard } from '../components/collapsible-card.tsx';
 import { CopyButton } from '../components/copy-button.tsx';
 import { formatExpiresIn } from '../data/object-health-status.ts';
 import { usePolled } from '../shell/use-polled.ts';
@@ -17,7 +18,6 @@ import { StatementCard } from '../usage/statement-card.tsx';
 import { AppCode } from './app-code.tsx';
 import { AppStatusPill, AppOwnerName } from './app-table.tsx';
 import { AppsBreadcrumb } from './apps-breadcrumb.tsx';
-import { CollapsibleCard } from './collapsible-card.tsx';
 import { KeepersCard } from './keepers-card.tsx';
 import { LinePrompt } from './line-prompt.tsx';
 import { NoDonorNotice } from './no-donor-notice.tsx';

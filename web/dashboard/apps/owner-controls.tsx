@@ -14,8 +14,9 @@ import {
 import { ShareDialog } from '../share/share-dialog.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
+import { CollapsibleCard } from '../components/collapsible-card.tsx';
+import { ActionRow } from '../components/widgets.tsx';
 import { AppCode } from './app-code.tsx';
-import { CollapsibleCard } from './collapsible-card.tsx';
 import { AppSettingsFields, parseAppSettings } from './settings-fields.tsx';
 
 interface OwnedAppProps {
@@ -85,18 +86,15 @@ function Callers({ app, info }: OwnedAppProps) {
       {info.callers.length === 0 ? null : (
         <ul className="file-list">
           {info.callers.map((name) => (
-            <li key={name}>
-              <span className="file-name">{name}</span>
-              <button
-                type="button"
-                className="btn ghost small"
-                aria-label={`Revoke ${name}`}
-                disabled={busy}
-                onClick={() => run(() => app.revoke(name))}
-              >
-                Revoke
-              </button>
-            </li>
+            <ActionRow
+              key={name}
+              action="Revoke"
+              name={name}
+              disabled={busy}
+              onClick={() => run(() => app.revoke(name))}
+            >
+              {name}
+            </ActionRow>
           ))}
         </ul>
       )}

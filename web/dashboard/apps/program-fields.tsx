@@ -3,6 +3,7 @@ import { CodeField } from '../new-job/editor/code-field.tsx';
 import { Field } from '../components/form-fields.tsx';
 import { bytes } from '../../data/text/format.ts';
 import { ChooseFiles } from '../components/choose-files.tsx';
+import { ActionRow } from '../components/widgets.tsx';
 
 type Files = Readonly<Record<string, File>>;
 
@@ -96,19 +97,14 @@ function FilesField({
       {entries.length === 0 ? null : (
         <ul className="file-list">
           {entries.map(([name, { size }]) => (
-            <li key={name}>
-              <span className="file-name">
-                <b>{name}</b> <span className="mute sm">{bytes(size)}</span>
-              </span>
-              <button
-                type="button"
-                className="btn ghost small"
-                aria-label={`Remove ${name}`}
-                onClick={() => change(entries.filter(([other]) => other !== name))}
-              >
-                Remove
-              </button>
-            </li>
+            <ActionRow
+              key={name}
+              action="Remove"
+              name={name}
+              onClick={() => change(entries.filter(([other]) => other !== name))}
+            >
+              <b>{name}</b> <span className="mute sm">{bytes(size)}</span>
+            </ActionRow>
           ))}
         </ul>
       )}

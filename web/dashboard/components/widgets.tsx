@@ -153,3 +153,31 @@ export const Skeleton = ({ lines = 3, label = 'Loading' }: { lines?: number; lab
     ))}
   </div>
 );
+
+/** A row of a `file-list`, with a button. `name` tells the buttons apart for screen readers. */
+export const ActionRow = ({
+  action,
+  name,
+  disabled = false,
+  onClick,
+  children,
+}: {
+  action: string;
+  name?: string;
+  disabled?: boolean;
+  onClick: () => void;
+  children: ReactNode;
+}) => (
+  <li>
+    <span className="file-name">{children}</span>
+    <button
+      type="button"
+      className="btn ghost small"
+      aria-label={name && `${action} ${name}`}
+      disabled={disabled}
+      onClick={onClick}
+    >
+      {action}
+    </button>
+  </li>
+);

@@ -136,30 +136,33 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
   const id = useId();
   switch (step.kind) {
     case 'waiting':
+    case 'putting':
       return (
         <li>
           <span id={id} className="upload-name">
             {name}
           </span>
-          <span className="mute sm">queued</span>
-          <CancelButton upload={key} describedBy={id} />
+          {step.kind === 'waiting' ? (
+            <span className="mute sm">queued</span>
+          ) : (
+            <span className="upload-bar">
+              <SegmentedBar
+                label={`${name}, upload progress`}
+                value={size === 0 ? 0 : step.doneBytes / size}
+              />
+              <span className="mute sm">{step.status}</span>
+            </span>
+          )}
+          <button
+            type="button"
+            className="btn ghost small"
+            aria-describedby={id}
+            onClick={() => uploads.cancel(key)}
+          >
+            Cancel
+          </button>
         </li>
       );
-    case 'putting': {
-      const share = size === 0 ? 0 : step.doneBytes / size;
-      return (
-        <li>
-          <span id={id} className="upload-name">
-            {name}
-          </span>
-          <span className="upload-bar">
-            <SegmentedBar label={`${name}, upload progress`} value={share} />
-            <span className="mute sm">{step.status}</span>
-          </span>
-          <CancelButton upload={key} describedBy={id} />
-        </li>
-      );
-    }
     case 'put':
       return (
         <li>
@@ -186,17 +189,6 @@ function UploadRow({ upload: { key, name, size, step } }: { upload: Upload }) {
       );
   }
 }
-
-const CancelButton = ({ upload, describedBy }: { upload: number; describedBy: string }) => (
-  <button
-    type="button"
-    className="btn ghost small"
-    aria-describedby={describedBy}
-    onClick={() => uploads.cancel(upload)}
-  >
-    Cancel
-  </button>
-);
 
 export function OpenReference() {
   const [text, setText] = useState('');

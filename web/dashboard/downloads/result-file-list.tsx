@@ -3,6 +3,7 @@ import { objectFileName } from '../formatting/object-names.ts';
 import { save } from './save-blob.ts';
 import { bytes } from '../../data/text/format.ts';
 import { blobOf } from '../../data/text/program-output.ts';
+import { ActionRow } from '../components/widgets.tsx';
 
 const shownMax = 50;
 
@@ -16,19 +17,14 @@ export function ResultFileList({
   return (
     <ul className="file-list">
       {files.slice(0, shownMax).map(([path, file], i) => (
-        <li key={`${i} ${path}`}>
-          <span className="file-name">
-            {path} <span className="mute sm">{bytes(file.size)}</span>
-          </span>
-          <button
-            type="button"
-            className="btn ghost small"
-            aria-label={`Save ${path}`}
-            onClick={() => save(blobOf(file), objectFileName(path.split('/').at(-1)!, 'file'))}
-          >
-            Save
-          </button>
-        </li>
+        <ActionRow
+          key={`${i} ${path}`}
+          action="Save"
+          name={path}
+          onClick={() => save(blobOf(file), objectFileName(path.split('/').at(-1)!, 'file'))}
+        >
+          {path} <span className="mute sm">{bytes(file.size)}</span>
+        </ActionRow>
       ))}
       {files.length > shownMax ? (
         <li className="mute sm">and {files.length - shownMax} more: the ZIP has all of them.</li>

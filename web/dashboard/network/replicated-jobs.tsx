@@ -9,6 +9,7 @@ import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
 import { plural } from '../../data/text/format.ts';
+import { TableHead } from '../components/table-head.tsx';
 import {
   clockLines,
   formatEventCounts,
@@ -73,16 +74,7 @@ export function ReplicatedJobs({ group, neighbours }: ReplicatedJobsProps) {
       ) : (
         <div className="scroll">
           <table>
-            <thead>
-              <tr>
-                <th scope="col">Job</th>
-                <th scope="col">State here</th>
-                <th scope="col" className="wide">
-                  Home
-                </th>
-                <th scope="col">Ledger compared with</th>
-              </tr>
-            </thead>
+            <TableHead columns={['Job', 'State here', ['Home', 'wide'], 'Ledger compared with']} />
             <tbody>
               {shared.map((job) => (
                 <tr key={job.id} className={job.id === selected ? 'chosen' : undefined}>

@@ -19,7 +19,7 @@ import {
   ErrorMessage,
   type FormValues,
 } from '../components/form-fields.tsx';
-import { PeerName } from '../components/widgets.tsx';
+import { PeerName, ActionRow } from '../components/widgets.tsx';
 import { useCommand, useSnapshot } from '../shell/deps.ts';
 import type { OperatorSession } from '../sources/operator-session.ts';
 
@@ -66,20 +66,15 @@ function Rules({ list, change }: Props) {
         {rights.map((right) => {
           const isOpen = !list.restricted.includes(right);
           return (
-            <li key={right}>
-              <span>
-                <b>{isOpen ? 'Anybody' : 'Only people with a credential'}</b> may{' '}
-                {rightLabels[right]}.
-              </span>
-              <button
-                type="button"
-                className="btn ghost small"
-                disabled={busy}
-                onClick={() => (isOpen ? setPendingRight(right) : run(() => open(right)))}
-              >
-                {isOpen ? 'Restrict' : 'Open to all'}
-              </button>
-            </li>
+            <ActionRow
+              key={right}
+              action={isOpen ? 'Restrict' : 'Open to all'}
+              disabled={busy}
+              onClick={() => (isOpen ? setPendingRight(right) : run(() => open(right)))}
+            >
+              <b>{isOpen ? 'Anybody' : 'Only people with a credential'}</b> may {rightLabels[right]}
+              .
+            </ActionRow>
           );
         })}
       </ul>
@@ -142,20 +137,15 @@ function Credentials({ list, change }: Props) {
       ) : (
         <ul className="file-list">
           {list.credentials.map(({ identity, may }) => (
-            <li key={identity}>
-              <span>
-                <PeerName identity={identity} />{' '}
-                <span className="mute sm">may {formatRights(may)}</span>
-              </span>
-              <button
-                type="button"
-                className="btn ghost small"
-                aria-label={`Revoke ${nameOf(identity)}`}
-                onClick={() => setRevoking(identity)}
-              >
-                Revoke
-              </button>
-            </li>
+            <ActionRow
+              key={identity}
+              action="Revoke"
+              name={nameOf(identity)}
+              onClick={() => setRevoking(identity)}
+            >
+              <PeerName identity={identity} />{' '}
+              <span className="mute sm">may {formatRights(may)}</span>
+            </ActionRow>
           ))}
         </ul>
       )}

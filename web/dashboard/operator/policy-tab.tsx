@@ -16,6 +16,7 @@ import {
   ErrorMessage,
   type FormValues,
 } from '../components/form-fields.tsx';
+import { ActionRow } from '../components/widgets.tsx';
 import { useCommand, useDeps } from '../shell/deps.ts';
 import type { OperatorSession } from '../sources/operator-session.ts';
 
@@ -62,21 +63,15 @@ function Approvals({ policy, change }: Props) {
       {policy.approved.length === 0 ? null : (
         <ul className="file-list">
           {policy.approved.map(({ hash, note }) => (
-            <li key={hash}>
-              <span>
-                <code title={hash}>{abbreviated(hash)}</code>{' '}
-                <span className="mute sm">{note}</span>
-              </span>
-              <button
-                type="button"
-                className="btn ghost small"
-                aria-label={`Withdraw ${note || abbreviated(hash)}`}
-                disabled={busy}
-                onClick={() => run(() => change((before) => withoutApproval(before, hash)))}
-              >
-                Withdraw
-              </button>
-            </li>
+            <ActionRow
+              key={hash}
+              action="Withdraw"
+              name={note || abbreviated(hash)}
+              disabled={busy}
+              onClick={() => run(() => change((before) => withoutApproval(before, hash)))}
+            >
+              <code title={hash}>{abbreviated(hash)}</code> <span className="mute sm">{note}</span>
+            </ActionRow>
           ))}
         </ul>
       )}
@@ -113,24 +108,19 @@ function MinimumVersions({ policy, change }: Props) {
             const info = apps.find(({ id }) => id === app);
             const name = info?.name ?? abbreviated(app);
             return (
-              <li key={app}>
-                <span>
-                  <b title={app}>{name}</b>{' '}
-                  <span className="mute sm">
-                    needs version {version}
-                    {info && `, has ${info.version}`}
-                  </span>
+              <ActionRow
+                key={app}
+                action="Clear"
+                name={`requirement for ${name}`}
+                disabled={busy}
+                onClick={() => run(() => set(app, 1))}
+              >
+                <b title={app}>{name}</b>{' '}
+                <span className="mute sm">
+                  needs version {version}
+                  {info && `, has ${info.version}`}
                 </span>
-                <button
-                  type="button"
-                  className="btn ghost small"
-                  aria-label={`Clear requirement for ${name}`}
-                  disabled={busy}
-                  onClick={() => run(() => set(app, 1))}
-                >
-                  Clear
-                </button>
-              </li>
+              </ActionRow>
             );
           })}
         </ul>

@@ -13,7 +13,7 @@ import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { AddForm, Field, pastedId, ErrorMessage } from '../components/form-fields.tsx';
-import { Pill, Skeleton } from '../components/widgets.tsx';
+import { Pill, Skeleton, ActionRow } from '../components/widgets.tsx';
 import { useCommand } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { plural } from '../../data/text/format.ts';
@@ -125,22 +125,17 @@ function Denials({ session, entries }: Props) {
       ) : (
         <ul className="file-list">
           {entries.map(({ what, id, reason }) => (
-            <li key={id}>
-              <span className="file-name">
-                {reason}{' '}
-                <span className="mute sm nowrap" title={id}>
-                  {kindLabels[what]} {what === 'identity' ? nameOf(id) : `${id.slice(0, 12)}…`}
-                </span>
+            <ActionRow
+              key={id}
+              action="Allow again"
+              disabled={busy}
+              onClick={() => run(() => allow(id))}
+            >
+              {reason}{' '}
+              <span className="mute sm nowrap" title={id}>
+                {kindLabels[what]} {what === 'identity' ? nameOf(id) : `${id.slice(0, 12)}…`}
               </span>
-              <button
-                type="button"
-                className="btn ghost small"
-                disabled={busy}
-                onClick={() => run(() => allow(id))}
-              >
-                Allow again
-              </button>
-            </li>
+            </ActionRow>
           ))}
         </ul>
       )}

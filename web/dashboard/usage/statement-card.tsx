@@ -1,12 +1,13 @@
 // Collapsible usage statements. They may have to fetch measurements from other tabs, so they poll
 // only while expanded.
-import { useCallback, useMemo, useState, type ReactNode } from 'react';
+import { useCallback, useMemo, useState } from 'react';
 import type { Usage, UsageOptions } from '../../client/api/usage-types.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
 import { usageRowTitles } from '../../client/api/statement-format.ts';
+import { CollapsibleCard } from '../components/collapsible-card.tsx';
 import { useTeam } from './use-team.ts';
 import { UsageTable } from './usage-table.tsx';
 
@@ -21,37 +22,17 @@ const scopes = {
 
 /** The usage of one job or app. */
 export const StatementCard = ({ of }: { of: string }) => (
-  <Collapsible title="Resource usage" hint="processor, memory, data and files">
+  <CollapsibleCard resets title="Resource usage" note="processor, memory, data and files">
     <Statement of={of} />
-  </Collapsible>
+  </CollapsibleCard>
 );
 
 /** The usage of all jobs and apps that this browser has seen. */
 export const OverallUsageCard = () => (
-  <Collapsible title="Usage statements" hint="by job, person, team and month">
+  <CollapsibleCard resets title="Usage statements" note="by job, person, team and month">
     <Statement of={undefined} />
-  </Collapsible>
+  </CollapsibleCard>
 );
-
-function Collapsible({
-  title,
-  hint,
-  children,
-}: {
-  title: string;
-  hint: string;
-  children: ReactNode;
-}) {
-  const [open, setOpen] = useState(false);
-  return (
-    <details className="card fold" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>
-        {title} <span className="mute">{hint}</span>
-      </summary>
-      {open ? children : null}
-    </details>
-  );
-}
 
 function Statement({ of }: { of: string | undefined }) {
   const { lull, team: teams } = useDeps();

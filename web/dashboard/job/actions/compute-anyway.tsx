@@ -9,7 +9,8 @@ export function ComputeAnywayButton({
   job,
   label = 'Compute anyway',
 }: {
-  job: string;
+  /** null undoes it. */
+  job: string | null;
   label?: string;
 }) {
   const { donor } = useDeps();
@@ -20,7 +21,7 @@ export function ComputeAnywayButton({
         type="button"
         className="link"
         disabled={busy}
-        onClick={() => run(() => donor.anyway(job as JobId))}
+        onClick={() => run(() => donor.anyway(job as JobId | null))}
       >
         {label}
       </button>
@@ -30,21 +31,9 @@ export function ComputeAnywayButton({
 }
 
 /** Reports that "Compute anyway" is on, with a button to turn it off. */
-export function ComputeAnywayNotice({ name }: { name: string }) {
-  const { donor } = useDeps();
-  const { run, busy, error } = useCommand();
-  return (
-    <>
-      This tab computes {name} until it ends, even while you use the machine.{' '}
-      <button
-        type="button"
-        className="link"
-        disabled={busy}
-        onClick={() => run(() => donor.anyway(null))}
-      >
-        Only while I am away
-      </button>
-      {error === '' ? null : <span className="wrong"> {error}</span>}
-    </>
-  );
-}
+export const ComputeAnywayNotice = ({ name }: { name: string }) => (
+  <>
+    This tab computes {name} until it ends, even while you use the machine.{' '}
+    <ComputeAnywayButton job={null} label="Only while I am away" />
+  </>
+);

@@ -1,5 +1,5 @@
 import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
-import { PeerName, Pill, Skeleton, type Tone } from '../../components/widgets.tsx';
+import { PeerName, Pill, Skeleton } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
 
 /** What each member of the group reports doing for the job, or why it is idle. */
@@ -54,14 +54,9 @@ export function MembersCard({
   );
 }
 
-const allocations: Readonly<Record<string, readonly [tone: Tone, word: string]>> = {
-  true: ['tide', 'yes'],
-  false: ['mute', 'no'],
-};
-
 function MemberRow({ member, own }: { member: MemberStatus; own: string | undefined }) {
   const { tone, word, more } = memberActivityOf(member);
-  const allocated = allocations[String(member.allocated)];
+  const { allocated } = member;
   return (
     <tr>
       <td className="nowrap">
@@ -71,10 +66,10 @@ function MemberRow({ member, own }: { member: MemberStatus; own: string | undefi
         <Pill tone={tone}>{word}</Pill> <span className="sm mute">{more}</span>
       </td>
       <td className="wide">
-        {allocated === undefined ? (
+        {allocated === null ? (
           <span className="mute">–</span>
         ) : (
-          <Pill tone={allocated[0]}>{allocated[1]}</Pill>
+          <Pill tone={allocated ? 'tide' : 'mute'}>{allocated ? 'yes' : 'no'}</Pill>
         )}
       </td>
     </tr>

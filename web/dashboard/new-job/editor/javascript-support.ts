@@ -1,5 +1,5 @@
 // JavaScript support for the code editor: completion, hover help and diagnostics.
-import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
+import { autocompletion, type CompletionContext } from '@codemirror/autocomplete';
 import {
   javascript,
   localCompletionSource,
@@ -9,7 +9,12 @@ import type { Diagnostic } from '@codemirror/lint';
 import type { EditorView } from '@codemirror/view';
 import { taskMembers } from 'virtual:task-members';
 import { moduleError } from '../draft/code-validation.ts';
-import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
+import {
+  memberHelp,
+  syntaxErrors,
+  memberCompletions,
+  type EditorLanguage,
+} from './language-support.ts';
 import { analyseTask } from './task-analysis.ts';
 import { globalDiagnostics, sandboxScope } from './sandbox-globals.ts';
 import { ParsedModule } from '../../../data/text/code/parsed-module.ts';
@@ -25,14 +30,6 @@ function analysisOf(code: string) {
   }
 }
 
-const completions = taskMembers.map(({ name, type, about, parameters }): Completion => ({
-  label: name,
-  detail: parameters === null ? `: ${type}` : type.replace(/ => .*/, ''),
-  info: about,
-  type: parameters === null ? 'property' : 'function',
-  boost: 1,
-}));
-
 /** Completes members after a dot on the task, whatever the code names it. */
 export function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/[\w$]+\??\.\w*/);
@@ -41,11 +38,7 @@ export function completeTask(context: CompletionContext) {
   const { state, pos } = context;
   const analysis = analysisOf(`${state.sliceDoc(0, pos)}_${state.sliceDoc(pos)}`);
   if (!(analysis?.isTask(before.from) ?? /^task\b/.test(before.text))) return null;
-  return {
-    from: before.from + before.text.lastIndexOf('.') + 1,
-    options: completions,
-    validFor: /^\w*$/,
-  };
+  return memberCompletions(before, taskMembers);
 }
 
 const completeGlobals = scopeCompletionSource(sandboxScope());

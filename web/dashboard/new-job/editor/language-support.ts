@@ -1,4 +1,5 @@
 // The editor's interface to a language, helpers shared by all languages, and JSON support.
+import type { CompletionResult } from '@codemirror/autocomplete';
 import { javascript } from '@codemirror/lang-javascript';
 import type { Diagnostic } from '@codemirror/lint';
 import type { EditorState, Extension } from '@codemirror/state';
@@ -66,3 +67,19 @@ export const memberHelp = (
       },
     };
   });
+
+/** Completes the text `before` the cursor, from its last dot, with a member of `task`. */
+export const memberCompletions = (
+  before: { from: number; text: string },
+  members: readonly TaskMember[],
+): CompletionResult => ({
+  from: before.from + before.text.lastIndexOf('.') + 1,
+  options: members.map(({ name, type, about, parameters }) => ({
+    label: name,
+    detail: parameters === null ? `: ${type}` : type.replace(/ [=-]> .*/, ''),
+    info: about,
+    type: parameters === null ? 'property' : 'function',
+    boost: 1,
+  })),
+  validFor: /^\w*$/,
+});

@@ -1,10 +1,15 @@
 // Python support for the code editor: completion, hover help and diagnostics.
-import { autocompletion, type Completion, type CompletionContext } from '@codemirror/autocomplete';
+import { autocompletion, type CompletionContext } from '@codemirror/autocomplete';
 import { globalCompletion, localCompletionSource, python } from '@codemirror/lang-python';
 import type { EditorState } from '@codemirror/state';
 import { taskMembers, type TaskMember } from 'virtual:task-members';
 import { pythonError } from '../draft/code-validation.ts';
-import { memberHelp, syntaxErrors, type EditorLanguage } from './language-support.ts';
+import {
+  memberHelp,
+  syntaxErrors,
+  memberCompletions,
+  type EditorLanguage,
+} from './language-support.ts';
 import { analysePython } from './python-analysis.ts';
 import { fullSyntaxTree } from './full-syntax-tree.ts';
 
@@ -26,23 +31,11 @@ const members = taskMembers
 const analysisOf = (state: EditorState) =>
   analysePython(fullSyntaxTree(state), state.doc.toString(), members);
 
-const completions = members.map(({ name, type, about, parameters }): Completion => ({
-  label: name,
-  detail: parameters === null ? `: ${type}` : type.replace(/ -> .*/, ''),
-  info: about,
-  type: parameters === null ? 'property' : 'function',
-  boost: 1,
-}));
-
 function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/\w+\.\w*/);
   if (before === null || !analysisOf(context.state).tasks.has(before.text.split('.', 1)[0]!))
     return null;
-  return {
-    from: before.from + before.text.indexOf('.') + 1,
-    options: completions,
-    validFor: /^\w*$/,
-  };
+  return memberCompletions(before, members);
 }
 
 /** `name`: the function that the code must define. */

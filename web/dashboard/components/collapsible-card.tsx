@@ -2,20 +2,25 @@ import { useState, type ReactNode } from 'react';
 
 /**
  * A collapsible card. Its content is mounted on first opening and stays mounted, so that typed text
- * survives.
+ * survives. With `resets` it is unmounted on closing.
  */
 export function CollapsibleCard({
   title,
   note,
+  resets = false,
   children,
 }: {
   title: string;
   note: string;
+  resets?: boolean;
   children: ReactNode;
 }) {
   const [opened, setOpened] = useState(false);
   return (
-    <details className="card fold" onToggle={() => setOpened(true)}>
+    <details
+      className="card fold"
+      onToggle={({ currentTarget }) => setOpened(currentTarget.open || !resets)}
+    >
       <summary>
         {title} <span className="mute">{note}</span>
       </summary>
