@@ -58,7 +58,7 @@ function Statement({ of }: { of: string | undefined }) {
     .filter((key) => (key !== 'job' || of === undefined) && (key !== 'team' || team !== null))
     .map((key): [string, string] => [key, usageRowTitles[key]]);
   return (
-    <div className="stack statement-body">
+    <div className="stack">
       <div className="statement-choices">
         <Choice label="Rows" value={by} choices={rowChoices} onChange={setBy} />
         {of === undefined ? (

@@ -91,7 +91,7 @@ function SharedFiles({ files }: { files: readonly SharedFile[] }) {
     return shown.length === 0 ? null : (
       <div key={role}>
         <h3>{title}</h3>
-        <ul className="plain-list">
+        <ul className="plain">
           {shown.map(({ path, object, bytes: size }) => (
             <li key={path}>
               <Link to={pathOfObject(object)}>{objectDisplayName(path, object)}</Link>{' '}
