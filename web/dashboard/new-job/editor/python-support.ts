@@ -31,6 +31,17 @@ const members = taskMembers
 const analysisOf = (state: EditorState) =>
   analysePython(fullSyntaxTree(state), state.doc.toString(), members);
 
+/** Lezer's grammar lacks floats such as `1.`, so it checks `10`, which is as long, in their place. */
+function withoutTrailingPoints(state: EditorState): EditorState {
+  const points = state.doc.toString().matchAll(/(?<![\w.])\d[\d_]*\.(?!\w)/g);
+  const changes = [...points].map(({ index, 0: float }) => ({
+    from: index + float.length - 1,
+    to: index + float.length,
+    insert: '0',
+  }));
+  return state.update({ changes }).state;
+}
+
 function completeTask(context: CompletionContext) {
   const before = context.matchBefore(/\w+\.\w*/);
   if (before === null || !analysisOf(context.state).tasks.has(before.text.split('.', 1)[0]!))
@@ -48,13 +59,12 @@ export const pythonLanguage = (name: 'run' | 'reduce'): EditorLanguage => ({
     }),
     memberHelp((state, at) => analysisOf(state).memberAt(at)),
   ],
-  check(view) {
-    const { state } = view;
+  check({ state }) {
     const { remarks } = analysisOf(state);
     // Mixed tabs break the parse, so further syntax errors would be noise.
     const errors = remarks.some(({ message }) => message.startsWith('Tabs'))
       ? []
-      : syntaxErrors(view, 'Python');
+      : syntaxErrors({ state: withoutTrailingPoints(state) }, 'Python');
     const error =
       errors.length > 0 || state.doc.length === 0 ? null : pythonError(state.doc.toString(), name);
     return [
