@@ -104,3 +104,15 @@ test('files are listed ten to a page, the last to expire first, and apart from j
   expect(table.text.match(/file \d+/g)).toEqual(['file 10']);
   await page.part('table', 'Code and input of my jobs').shows('triple.mjs');
 });
+
+test('the code of a job that is named after its file has one extension', async () => {
+  const net = await TestNetwork.open('names', { groups: 1, size: 1 });
+  const job = net.tabs[0]!.lull.map('export default (n) => n;', [1], {
+    name: 'gen.mjs',
+    reduce: 'export default (values) => values;',
+  });
+  await net.settle(job.ready);
+  const table = openPage(net, net.tabs[0]!, '/data').part('table', 'Code and input of my jobs');
+  await table.find('link', 'gen.mjs');
+  await table.find('link', 'gen.reduce.mjs');
+});

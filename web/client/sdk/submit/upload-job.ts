@@ -18,6 +18,7 @@ import { packedObjects } from '../inputs/pack-shared-files.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import type { JobUploads } from './job-uploads.ts';
 import { toManifest } from './to-manifest.ts';
+import { runtimeOfFile } from '../../api/runtimes.ts';
 import type { ObjectRef } from '../../api/types.ts';
 
 export interface JobUploadDeps {
@@ -44,7 +45,9 @@ export async function uploadJob(
   })) ?? resolved) as ResolvedSpec;
   const now = host.clock.wall();
   const expires = checkedExpiry(spec, now);
+  // The command line names a job after its file.
   const name = spec.name.trim();
+  const stem = runtimeOfFile(name) === undefined ? name : name.replace(/\.\w+$/, '');
   const open = spec.open === true;
   const memoryMiB = spec.limits?.memoryMiB;
   // The uploads run concurrently. If one fails, the others are aborted.
@@ -57,10 +60,10 @@ export async function uploadJob(
   );
   const storage = { bus: bus(), expires, signal, put };
   const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
-    uploadCode(host, spec.code, `${name}.mjs`, storage),
+    uploadCode(host, spec.code, `${stem}.mjs`, storage),
     spec.reduce === undefined || spec.reduce.trim() === ''
       ? null
-      : uploadCode(host, spec.reduce, `${name}.reduce.mjs`, storage),
+      : uploadCode(host, spec.reduce, `${stem}.reduce.mjs`, storage),
     uploadInputs({ ...storage, codec: host.codec, memoryMiB, mayBeEmpty: open }, spec.inputs),
     storeSharedFiles(storage, sharedObjects),
   ]).catch((error: unknown) => {
