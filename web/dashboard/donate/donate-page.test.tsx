@@ -184,7 +184,8 @@ test('each limit reaches the kernel, and shows the value that the kernel has', a
   const sliders = [
     ['Maximum cores', 2, { cores: 2 }, '2 of 2'],
     ['Cores while in use', 1, { coresInUse: 1 }, '1 of 2'],
-    ['Wait after I leave', 5, { idleAfterSeconds: 30 }, '30 s'],
+    // The test network's 0 s is a step of its own.
+    ['Wait after I leave', 6, { idleAfterSeconds: 30 }, '30 s'],
     ['Maximum storage', 1, { storageMiB: 256 }, '256 M'],
     ['Share of the time', 2, { shareOfTime: 50 }, '50 %'],
     ['Maximum memory', 5, { memoryMiB: 4_096 }, '4'],
@@ -248,4 +249,13 @@ test('a donor can exclude strangers, and block a submitter from the history or a
   await page.eventually(() =>
     expect(new Set(limits()?.never)).toEqual(new Set([job.id, identity])),
   );
+});
+
+test('a slider shows a limit that a script has set between its steps', async () => {
+  const net = await TestNetwork.open('steps', { groups: 1, size: 1 });
+  await net.settle(net.tabs[0]!.lull.donate(true, { storageMiB: 12 }));
+  const card = openPage(net, net.tabs[0]!, '/').part('region', 'Limits');
+  await card.shows('Maximum storage12 MB');
+  await card.fill(/^Maximum storage/, '1');
+  await card.shows('Maximum storage128 MB');
 });

@@ -16,11 +16,6 @@ const memorySteps = [128, 256, 512, 1024, 2048, 4096, 8192, 16_384, 32_768];
 const trafficSteps = [64, 128, 256, 512, 1024, 2048, 5120, 10_240, 51_200, 102_400];
 const waitSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600];
 const shareSteps = [10, 25, 50, 75, 100];
-const nearest = (steps: readonly number[], value: number) =>
-  steps.reduce(
-    (best, step, i) => (Math.abs(step - value) < Math.abs(steps[best]! - value) ? i : best),
-    0,
-  );
 
 export function LimitsCard({ resources }: { resources: ResourceState }) {
   const { donor } = useDeps();
@@ -29,20 +24,24 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
   const change = (limit: Partial<Limits>) => run(() => donor.limit(limit));
   const stepped = (
     label: string,
-    steps: readonly number[],
+    usual: readonly number[],
     value: number,
     format: (step: number) => string,
     send: (step: number) => void,
-  ) => (
-    <Slider
-      label={label}
-      value={nearest(steps, value)}
-      min={0}
-      max={steps.length - 1}
-      format={(i) => format(steps[i]!)}
-      onChange={(i) => send(steps[i]!)}
-    />
-  );
+  ) => {
+    // A script may have set a value between the usual steps.
+    const steps = [...new Set([...usual, value])].toSorted((a, b) => a - b);
+    return (
+      <Slider
+        label={label}
+        value={steps.indexOf(value)}
+        min={0}
+        max={steps.length - 1}
+        format={(i) => format(steps[i]!)}
+        onChange={(i) => send(steps[i]!)}
+      />
+    );
+  };
   const size = (mebibytes: number) => bytes(mebibytes * mebibyte);
   return (
     <section className="card limits" aria-label="Limits">
