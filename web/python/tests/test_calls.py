@@ -193,6 +193,18 @@ def test_donors_stop_once_only_cancelled_calls_are_left(manual):
     assert later.cancelled() and manual.jobs[1].ended_by == "cancel"
 
 
+@pytest.mark.parametrize("method", ["terminate_workers", "kill_workers"])
+def test_stopping_the_workers_cancels_running_calls_and_refuses_new_ones(manual, method):
+    pool = lull.Executor()
+    future = pool.submit(abs, 0)
+    job = sent(manual, 1)
+    getattr(pool, method)()
+    assert future.cancelled()
+    manual.until(lambda: job.ended_by == "cancel")
+    with pytest.raises(RuntimeError, match="after shutdown"):
+        pool.submit(abs, 1)
+
+
 @pytest.mark.parametrize(
     "code",
     [

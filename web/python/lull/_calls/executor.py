@@ -71,6 +71,12 @@ class Executor(concurrent.futures.Executor):
             self._dispatcher.cancel_all()
             raise
 
+    def terminate_workers(self) -> None:
+        """Cancels all calls without waiting. Donors have no signals, so killing is the same."""
+        self.shutdown(wait=False, cancel_futures=True)
+
+    kill_workers = terminate_workers
+
     def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
         # Ctrl-C reaches the workers of a process pool too.
         self.shutdown(cancel_futures=kind is not None and issubclass(kind, KeyboardInterrupt))
