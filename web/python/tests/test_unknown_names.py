@@ -1,6 +1,8 @@
 import json
 import pathlib
 
+import dask
+import joblib
 import pytest
 
 import lull
@@ -20,6 +22,16 @@ def test_a_misspelt_option_is_refused_with_the_nearest_name():
         lull.map(abs, [], ouputs=["out"])
     with pytest.raises(lull.LullError, match='Did you mean "redundancy"'):
         lull.Executor(redundency=2)
+
+
+def test_joblib_and_dask_notice_a_misspelt_option(manual):
+    warning = 'Unknown option "limts". Did you mean "limits"'
+    with pytest.warns(lull.LullWarning, match=warning):
+        joblib.Parallel(2, backend="lull", limts={})([])
+    with pytest.warns(lull.LullWarning, match=warning):
+        dask.delayed([0]).compute(scheduler="lull", limts={})
+    with pytest.raises(lull.LullError, match=warning), joblib.parallel_config("lull", limts={}):
+        joblib.Parallel(2)([])
 
 
 def test_a_misspelt_variable_is_refused_only_if_it_would_expose_something(monkeypatch):
