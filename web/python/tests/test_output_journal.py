@@ -1,11 +1,15 @@
 """Each `collect` is what another process does with the results of a job."""
 
+import concurrent.futures
+import fcntl
 import os
+import threading
 
 import pytest
 
 from lull._calls.effects import Effects
 from lull._files.job_outputs import JobOutputs
+from lull._files.output_writer import OutputWriter
 
 
 @pytest.fixture
@@ -28,6 +32,30 @@ def test_collecting_again_appends_only_what_is_new(log):
     collect(1, "another job")
     collect(3)
     assert log.read_text() == "ab" * 4
+
+
+def test_two_collectors_may_take_turns(log):
+    first, second = (JobOutputs({"outputs": ["log"]}) for _ in range(2))
+    for index in range(3):
+        for outputs in (first, second):
+            outputs.apply("job", index, Effects(written=[(0, "", b"ab", True)]))
+    assert log.read_text() == "ab" * 3
+
+
+def test_a_collector_waits_while_another_one_appends(log, monkeypatch):
+    write, flock, is_locking = OutputWriter._write, fcntl.flock, threading.Event()
+
+    def write_after_the_other_has_begun(*arguments):
+        monkeypatch.setattr(OutputWriter, "_write", write)
+        monkeypatch.setattr(fcntl, "flock", lambda *a: is_locking.set() or flock(*a))
+        background.submit(collect, 1).add_done_callback(lambda _: is_locking.set())
+        is_locking.wait()
+        write(*arguments)
+
+    monkeypatch.setattr(OutputWriter, "_write", write_after_the_other_has_begun)
+    with concurrent.futures.ThreadPoolExecutor() as background:
+        collect(1)
+    assert log.read_text() == "ab"
 
 
 @pytest.mark.parametrize(

@@ -41,15 +41,16 @@ class JobOutputs:
                 self._check_collection(effects)
                 # Only the submitting process knows what was shared.
                 effects = effects._replace(listed=())
-            if index in journal.items:
-                # It has passed this check before. By now, what it missed may be its own output.
-                effects = effects._replace(missing=())
-            begin_append = functools.partial(journal.begin_append, index)
-            self.session.effects.apply(effects, workspace, "The code", begin_append)
+            with journal.locked():
+                if index in journal.items:
+                    # It has passed this check before. By now, what it missed may be its own output.
+                    effects = effects._replace(missing=())
+                begin_append = functools.partial(journal.begin_append, index)
+                self.session.effects.apply(effects, workspace, "The code", begin_append)
+                if effects.missing:
+                    journal.record(index)
         except (TypeError, ValueError, LookupError):
             raise LullError("The item's list of files is malformed.") from None
-        if effects.missing:
-            journal.record(index)
         self._written.add(index)
 
     def _check_collection(self, effects: Effects) -> None:

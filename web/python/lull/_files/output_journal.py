@@ -1,4 +1,4 @@
-"""A write-ahead log of a job's appends, so that a later process does not repeat them.
+"""A write-ahead log of a job's appends, so that another process does not repeat them.
 
 A record counts only if its bytes are in the file, so a crash or a deleted output loses nothing.
 """
@@ -10,7 +10,10 @@ import hashlib
 import json
 import os
 import pathlib
+import sys
 import time
+from collections.abc import Iterator
+from typing import BinaryIO
 
 from lull._errors import warn
 
@@ -27,15 +30,28 @@ class OutputJournal:
         """Those that have a record."""
         # For each file, where each write of an item starts, in ascending order.
         self._offsets: dict[str, dict[tuple[int, int], int]] = {}
-        with contextlib.suppress(OSError):
-            for line in self._file.read_bytes().splitlines():
-                # A crash may have cut a line short.
-                with contextlib.suppress(ValueError):
-                    self._replay(*json.loads(line))
+        self._bytes_read = 0
         with contextlib.suppress(OSError):
             for other in folder.iterdir():
                 if other.stat().st_mtime < time.time() - _JOURNAL_SECONDS:
                     other.unlink()
+
+    @contextlib.contextmanager
+    def locked(self) -> Iterator[None]:
+        """Keeps other collectors of the job waiting, and catches up with their records."""
+        with contextlib.ExitStack() as stack:
+            # If the journal cannot be written, `record` says so.
+            with contextlib.suppress(OSError):
+                self._file.parent.mkdir(parents=True, exist_ok=True)
+                file = stack.enter_context(self._file.open("a+b"))
+                _lock(file)
+                file.seek(self._bytes_read)
+                for line in file:
+                    # A crash may have cut a line short.
+                    with contextlib.suppress(ValueError):
+                        self._replay(*json.loads(line))
+                self._bytes_read = file.tell()
+            yield
 
     def begin_append(self, item: int, write: int, path: str, data: bytes) -> bytes:
         """Returns the part of `data` that the file still lacks."""
@@ -51,7 +67,6 @@ class OutputJournal:
     def record(self, item: int, write: int = 0, path: str = "", offset: int = 0) -> None:
         self._replay(item, write, path, offset)
         try:
-            self._file.parent.mkdir(parents=True, exist_ok=True)
             with self._file.open("a") as file:
                 file.write(f"\n{json.dumps([item, write, path, offset])}")
         except OSError as error:
@@ -65,3 +80,18 @@ class OutputJournal:
         while offsets and next(reversed(offsets.values())) >= offset:
             offsets.popitem()
         offsets[item, write] = offset
+
+
+def _lock(file: BinaryIO) -> None:
+    """Until the file is closed. Without locks, as on some mounts, the journal is still read."""
+    with contextlib.suppress(OSError):
+        if sys.platform == "win32":
+            import msvcrt
+
+            # A locked byte cannot be read or written, so this one lies beyond the records.
+            file.seek(2**30)
+            msvcrt.locking(file.fileno(), msvcrt.LK_LOCK, 1)
+        else:
+            import fcntl
+
+            fcntl.flock(file, fcntl.LOCK_EX)
