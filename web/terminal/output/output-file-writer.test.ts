@@ -1,9 +1,19 @@
-import fs, { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import fs, {
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test, vi } from 'vitest';
+import { table } from '../../client/node/testing/shared-folder-cases.ts';
 import { OutputFileWriter } from './output-file-writer.ts';
 
 const root = await mkdtemp(join(tmpdir(), 'lull-out-'));
@@ -43,6 +53,22 @@ async function written(
 /** Makes two spellings one entry, unless the file system is case-insensitive already. */
 const alias = (target: string, path: string) =>
   symlink(target, path).catch((error: unknown) => expect(error).toMatchObject({ code: 'EEXIST' }));
+
+const refusedOutputs = table.outputs.filter(({ is }) => is === 'refused');
+const otherOutputs = table.outputs.filter(({ is }) => is !== 'refused');
+
+test.each(refusedOutputs)('$path is refused, as in every client', async ({ path }) => {
+  await expect(writerOf(await newFolder(), []).write(note(0, path))).rejects.toThrow('not valid');
+});
+
+test.each(otherOutputs)('$path is written, and is not executable', async ({ path }) => {
+  const out = await newFolder();
+  await mkdir(join(out, '0'));
+  for (const name of table.executables) await writeFile(join(out, '0', name), '', { mode: 0o755 });
+  await writerOf(out, []).write(note(0, path));
+  expect(await readFile(join(out, '0', path), 'utf8')).toBe('0');
+  expect((await stat(join(out, '0', path))).mode & 0o111).toBe(0);
+});
 
 test('a fallback never takes the name of another item', async () => {
   expect(await written(['a/1', 'b/1'])).toEqual({ 1: 0, 'item-1': 1 });
