@@ -124,7 +124,7 @@ def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = F
         trusts_donors=take_unpickle_option({"unpickle": unpickle}, current_gateway()),
     )
     found.status()
-    if not current_gateway().reads_encoded_values:
+    if not current_gateway().has("encodedValues"):
         warn("The gateway is too old to keep the types of this job's results. Update Lull.")
     return found
 

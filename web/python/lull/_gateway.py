@@ -42,45 +42,19 @@ class Gateway:
         """Jobs and apps can be handed to another process, which connects by itself."""
         return Gateway, (self._site,)
 
-    @property
-    def reads_encoded_values(self) -> bool:
+    def has(self, feature: str) -> bool:
+        """By its name in web/terminal/gateway/gateway-info.ts. Older gateways have fewer."""
         self._connect()
-        return bool(self._info.get("encodedValues"))
-
-    @property
-    def attaches_results(self) -> bool:
-        self._connect()
-        return bool(self._info.get("attachedResults"))
-
-    @property
-    def takes_attached_files(self) -> bool:
-        self._connect()
-        return bool(self._info.get("attachedFiles"))
-
-    @property
-    def takes_attached_items(self) -> bool:
-        self._connect()
-        return bool(self._info.get("attachedItems"))
-
-    @property
-    def takes_transient_jobs(self) -> bool:
-        self._connect()
-        return bool(self._info.get("transientJobs"))
-
-    @property
-    def releases_data(self) -> bool:
-        self._connect()
-        return bool(self._info.get("releases"))
+        return bool(self._info.get(feature))
 
     def manage_storage(self, method: str, path: str) -> Any:
-        if not self.releases_data:
+        if not self.has("releases"):
             raise LullError("The gateway is too old for this. Update it.", "not-built")
         return self.request(method, path)
 
     def is_private(self) -> bool:
         """Whether the donors are the user's own cores, or were invited."""
-        self._connect()
-        return bool(self._info.get("embedded") or self._info.get("network"))
+        return self.has("embedded") or self.has("network")
 
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON

@@ -92,7 +92,7 @@ class Job:
         """The items, as they were submitted."""
         if self._items is not None:
             return [self._item(index) for index in range(len(self._items))]
-        query = "?form=encoded" if self._gateway.reads_encoded_values else ""
+        query = "?form=encoded" if self._gateway.has("encodedValues") else ""
         items = [self._decode_input(line) for line in self._lines(f"inputs{query}")]
         if len(items) != self.status()["progress"]["items"]:
             raise LullError("The job's input could not be read completely.", "unreachable")
@@ -121,7 +121,7 @@ class Job:
     def _acknowledge(self) -> None:
         # If this fails, the job merely stays until it expires.
         with contextlib.suppress(LullError):
-            if self._gateway.releases_data and not self._has_omissions:
+            if self._gateway.has("releases") and not self._has_omissions:
                 self._gateway.request("POST", f"/jobs/{self.id}/acknowledge")
 
     def _item(self, index: int) -> Any:
@@ -132,8 +132,8 @@ class Job:
 
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
-        form = "encoded" if self._gateway.reads_encoded_values else "typed"
-        query = "&acknowledge=off" if self._gateway.releases_data else ""
+        form = "encoded" if self._gateway.has("encodedValues") else "typed"
+        query = "&acknowledge=off" if self._gateway.has("releases") else ""
         self._has_omissions = False
         next_index, backoff = 0, Backoff()
         while True:

@@ -41,7 +41,7 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}
     spec = with_local_packages(gateway, spec, bundle)
-    if not gateway.reads_encoded_values:
+    if not gateway.has("encodedValues"):
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
     id = post_job(gateway, spec)
@@ -120,9 +120,11 @@ def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
 
 def _request_job(gateway: Gateway, spec: dict[str, Any]) -> Any:
     shared = {}
-    if spec.get("shared") and gateway.takes_attached_files:
+    if spec.get("shared") and gateway.has("attachedFiles"):
         shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
-    return post_fields(gateway, "/jobs", with_uploads(gateway, spec, gateway.releases_data), shared)
+    return post_fields(
+        gateway, "/jobs", with_uploads(gateway, spec, gateway.has("releases")), shared
+    )
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:

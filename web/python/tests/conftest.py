@@ -60,13 +60,12 @@ def desktop(**job):
 class Network:
     """Stands in for the gateway, and deals the items out to `workers` fresh interpreters."""
 
-    reads_encoded_values = True
-    releases_data = False
-    takes_attached_files = takes_attached_items = False
-
     def __init__(self, donor):
         self.donor, self.workers, self.jobs = donor, 1, []
         self.site_packages = set()
+
+    def has(self, feature):
+        return feature == "encodedValues"
 
     def is_private(self):
         return True

@@ -1,6 +1,18 @@
 // The facts that a client checks before it reuses a running gateway.
 import { createHash } from 'node:crypto';
+import type { NodeNet } from '../../client/node/connect.ts';
 import { parseInvite } from '../../kernel/lib/identity/invite-link.ts';
+import type { GatewayCommand } from '../commands/gateway.ts';
+import { countOtherPeers } from '../output/job-status.ts';
+
+/** What older gateways lack, with its description. Each is `true` in the response to GET /. */
+export const features = {
+  attachedResults: 'Results can be read with `attached=on`.',
+  attachedFiles: 'Shared files can follow a job in its request.',
+  attachedItems: 'So can the bytes and files in its items.',
+  transientJobs: 'Jobs take the option `transient`.',
+  releases: 'Jobs can be acknowledged, released and deleted.',
+};
 
 export interface GatewayInfo {
   /** Identifies the private network without revealing its key; null for the public one. */
@@ -9,13 +21,7 @@ export interface GatewayInfo {
   readonly attached: boolean;
 }
 
-export function gatewayInfoOf({
-  url,
-  attached,
-}: {
-  readonly url: string | undefined;
-  readonly attached: boolean;
-}): GatewayInfo {
+export function gatewayInfoOf({ url, attached }: GatewayCommand): GatewayInfo {
   const invite = url === undefined ? undefined : parseInvite(new URL(url).hash);
   return {
     network:
@@ -25,3 +31,14 @@ export function gatewayInfoOf({
     attached,
   };
 }
+
+export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
+  site: net.site,
+  identity: net.self.identity,
+  name: net.self.name,
+  others: countOtherPeers(net),
+  encodedValues: net.encodedValues === true,
+  embedded: net.embedded,
+  ...Object.fromEntries(Object.keys(features).map((name) => [name, true])),
+  ...about,
+});

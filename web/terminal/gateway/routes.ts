@@ -1,9 +1,9 @@
 // The list of all gateway routes.
-import { countOtherPeers } from '../output/job-status.ts';
 import { appRoutes } from './app-routes.ts';
+import { networkInfoOf } from './gateway-info.ts';
 import { jobRoutes, setJobHeaders } from './job-routes.ts';
 import { json, type GatewayRoute } from './route.ts';
-import { list, object, text, type GatewayNetworkInfo } from './schemas.ts';
+import { list, object, text } from './schemas.ts';
 import { handleSoapRequest, soapType } from './soap.ts';
 import { wsdl } from './wsdl.ts';
 
@@ -15,23 +15,7 @@ export const routes: readonly GatewayRoute[] = [
     path: '/',
     summary: "Returns the gateway's network and identity",
     responses: json('Network'),
-    async handle({ net, about }): Promise<GatewayNetworkInfo> {
-      const { site, self, embedded, encodedValues = false } = net;
-      return {
-        site,
-        identity: self.identity,
-        name: self.name,
-        others: countOtherPeers(net),
-        encodedValues,
-        attachedResults: true,
-        attachedFiles: true,
-        attachedItems: true,
-        transientJobs: true,
-        releases: true,
-        embedded,
-        ...about,
-      };
-    },
+    handle: async ({ net, about }) => networkInfoOf(net, about),
   },
   ...jobRoutes,
   ...appRoutes,

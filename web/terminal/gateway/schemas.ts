@@ -23,21 +23,7 @@ import type {
 } from '../../client/api/types.ts';
 import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
 import type { JobStatusReport } from '../output/job-status.ts';
-import type { GatewayInfo } from './gateway-info.ts';
-
-export interface GatewayNetworkInfo extends GatewayInfo {
-  readonly site: string;
-  readonly identity: string;
-  readonly name: string;
-  readonly others: number;
-  readonly encodedValues: boolean;
-  readonly attachedResults: boolean;
-  readonly attachedFiles: boolean;
-  readonly attachedItems: boolean;
-  readonly transientJobs: boolean;
-  readonly releases: boolean;
-  readonly embedded: boolean;
-}
+import { features, type networkInfoOf } from './gateway-info.ts';
 
 export interface Schema {
   readonly [keyword: string]: unknown;
@@ -268,23 +254,16 @@ const standing: PropertiesOf<Standing> = {
   journeys: list({ type: 'object' }),
 };
 
-const network: PropertiesOf<GatewayNetworkInfo> = {
-  embedded: {
-    type: 'boolean',
-    description: 'No site was named or running, so the gateway computes on this machine alone.',
-  },
+const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
+  embedded: flag('No site was named or running, so the gateway computes on this machine alone.'),
   network: {
     type: ['string', 'null'],
     description:
       'SHA-256 of "gateway " and the key of its private network; null for the public one.',
   },
-  attached: { type: 'boolean', description: 'The gateway exits with the program that started it.' },
-  encodedValues: { type: 'boolean', description: 'The site supports the form `encoded`.' },
-  attachedResults: { type: 'boolean', description: 'Results can be read with `attached=on`.' },
-  attachedFiles: { type: 'boolean', description: 'Shared files can follow a job in its request.' },
-  attachedItems: { type: 'boolean', description: 'So can the bytes and files in its items.' },
-  transientJobs: { type: 'boolean', description: 'Jobs take the option `transient`.' },
-  releases: flag('Jobs can be acknowledged, released and deleted.'),
+  attached: flag('The gateway exits with the program that started it.'),
+  encodedValues: flag('The site supports the form `encoded`.'),
+  ...Object.fromEntries(Object.entries(features).map(([name, about]) => [name, flag(about)])),
   site: text(),
   identity: id('The identity that submits jobs.'),
   name: text("The identity's two-word name."),

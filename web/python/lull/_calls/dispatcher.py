@@ -83,7 +83,7 @@ class Dispatcher:
         self._activity: Activity | None = None
 
     def submit(self, invocation: Invocation) -> CallFuture:
-        if not self._gateway.reads_encoded_values:
+        if not self._gateway.has("encodedValues"):
             raise LullError("The gateway or the site is too old for this. Update it.", "not-built")
         future = CallFuture()
         with self.batching():

@@ -47,7 +47,7 @@ class OpenJob:
         self.key = key
         self._gateway = key.gateway
         spec = key.spec
-        if key.gateway.takes_transient_jobs:
+        if key.gateway.has("transientJobs"):
             spec = {**spec, "transient": True}
         self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)})
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
@@ -138,7 +138,7 @@ class OpenJob:
     def _follow(self) -> None:
         """After a reconnection, an older gateway repeats the results that were delivered."""
         path = f"/jobs/{self.id}/results?form=encoded&order=completed"
-        if self._gateway.attaches_results:
+        if self._gateway.has("attachedResults"):
             # The job then ends even if this process is killed.
             path += "&attached=on"
         backoff = Backoff()

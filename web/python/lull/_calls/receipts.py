@@ -16,7 +16,7 @@ class Receipts:
     def __init__(self, gateway: Gateway, job_id: str) -> None:
         self._gateway = gateway
         self._path = f"/jobs/{job_id}/release"
-        self._is_supported = gateway.releases_data
+        self._is_supported = gateway.has("releases")
         self._lock = threading.Lock()
         self._ranges: list[tuple[int, int]] = []
         self._sent: bytes | None = None
