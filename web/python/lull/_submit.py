@@ -99,12 +99,12 @@ def _uses_column(command: str, column: object) -> bool:
     return re.search(rf"\{{{source}[./]{{0,2}}\}}", command) is not None
 
 
-def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
+def post_job(gateway: Gateway, spec: dict[str, Any], path: str = "/jobs") -> str:
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
     try:
-        status = _request_job(gateway, spec)
+        status = _request_job(gateway, spec, path)
     except LullError as error:
         if '"encodedResults"' not in str(error):
             raise
@@ -118,13 +118,11 @@ def post_job(gateway: Gateway, spec: dict[str, Any]) -> str:
     return str(status["id"])
 
 
-def _request_job(gateway: Gateway, spec: dict[str, Any]) -> Any:
+def _request_job(gateway: Gateway, spec: dict[str, Any], path: str) -> Any:
     shared = {}
     if spec.get("shared") and gateway.has("attachedFiles"):
         shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
-    return post_fields(
-        gateway, "/jobs", with_uploads(gateway, spec, gateway.has("releases")), shared
-    )
+    return post_fields(gateway, path, with_uploads(gateway, spec, gateway.has("releases")), shared)
 
 
 def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:

@@ -85,6 +85,18 @@ def test_the_job_of_a_killed_pool_is_cancelled_and_released(manual):
     assert lull.job(job.id).status()["state"] == "cancelled"
 
 
+def test_the_job_of_a_pool_that_is_killed_before_it_reads_results_is_cancelled(manual):
+    code = """if True:
+        import lull, os
+        lull._calls.open_job.OpenJob._read = lambda _: os._exit(9)
+        lull.Pool().apply(abs, [0])"""
+    assert subprocess.run([sys.executable, "-B", "-c", code]).returncode == 9
+    [job] = manual.jobs
+    assert job.ended_by is None
+    manual.call("endGracePeriods")
+    assert job.ended_by == "cancel"
+
+
 def test_an_idle_job_is_closed_although_two_streams_carried_its_results(manual):
     with killed_afterwards(manual, "pool = lull.Executor(); pool.map(abs, [0, 1])") as job:
         manual.deliver(sent(manual, 2), result(0))

@@ -7,6 +7,8 @@ import type { Job } from '../../client/api/types.ts';
 
 /** lull.py makes its last attempt after 1.75 s. */
 export const gracePeriodMs = 5_000;
+/** Longer, because a script that is busy in compiled code holds up the thread that would attach. */
+export const firstGracePeriodMs = 60_000;
 
 interface Attachment {
   /** Open streams, and broken ones in their grace period. */
@@ -18,7 +20,17 @@ interface Attachment {
 export class AttachedJobs {
   readonly #byJob = new Map<string, Attachment>();
 
-  constructor(private readonly gracePeriod: () => Promise<unknown>) {}
+  constructor(private readonly gracePeriod: (ms: number) => Promise<unknown>) {}
+
+  /** Ends a job that has just been submitted, unless its first stream attaches in time. */
+  async expectStream(job: Job): Promise<void> {
+    const attachment = { streams: 0, sent: new RangeSet() };
+    this.#byJob.set(job.id, attachment);
+    await this.gracePeriod(firstGracePeriodMs);
+    if (attachment.streams > 0 || this.#byJob.get(job.id) !== attachment) return;
+    this.#byJob.delete(job.id);
+    await end(job, attachment.sent);
+  }
 
   /** Keeps the job attached while `stream` runs, which records the items that it has sent. */
   async attach(
@@ -38,7 +50,7 @@ export class AttachedJobs {
     } finally {
       // A job that finishes during the grace period is abandoned all the same.
       const isAbandoned = disconnected.aborted && !hasEnded(job);
-      if (isAbandoned) await this.gracePeriod();
+      if (isAbandoned) await this.gracePeriod(gracePeriodMs);
       if (--attachment.streams === 0) {
         this.#byJob.delete(job.id);
         if (isAbandoned) await end(job, attachment.sent);

@@ -8,6 +8,7 @@ import { countOtherPeers } from '../output/job-status.ts';
 /** What older gateways lack, with its description. Each is `true` in the response to GET /. */
 export const features = {
   attachedResults: 'Results can be read with `attached=on`.',
+  attachedJobs: 'Jobs can be submitted with `attached=on`.',
   attachedFiles: 'Shared files can follow a job in its request.',
   attachedItems: 'So can the bytes and files in its items.',
   transientJobs: 'Jobs take the option `transient`.',

@@ -14,7 +14,7 @@ import {
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
-import { gracePeriodMs } from './attached-jobs.ts';
+import { firstGracePeriodMs, gracePeriodMs } from './attached-jobs.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
 import { jobWithFilesType, parseJobWithFiles, splitBody } from './parse-job-with-files.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
@@ -54,6 +54,11 @@ const resultsQuery = {
     description:
       'completed: as the items finish; use the form full, typed or encoded to get the index of each item. csv is always in input order.',
   },
+  attached: {
+    enum: ['on', 'off'],
+    default: 'off',
+    description: `on: if this client disconnects and does not attach again within ${gracePeriodMs / 1_000} s, the job is cancelled, or closed if it is open and all results were sent. After a submission that streams no results, it has ${firstGracePeriodMs / 1_000} s.`,
+  },
 };
 const results = {
   'application/x-ndjson': schemaOf('Result'),
@@ -89,7 +94,15 @@ async function* chunksOf(
   }
 }
 
-function streamResults(job: Job, exchange: RequestContext, sent?: RangeSet): Promise<void> {
+function streamResults(job: Job, exchange: RequestContext): Promise<void> {
+  const { query, attachedJobs, signal, delayExit } = exchange;
+  if (query['attached'] !== 'on') return sendResults(job, exchange);
+  const streaming = attachedJobs.attach(job, signal, (sent) => sendResults(job, exchange, sent));
+  delayExit(streaming);
+  return streaming;
+}
+
+function sendResults(job: Job, exchange: RequestContext, sent?: RangeSet): Promise<void> {
   const { query, signal } = exchange;
   const form = (query['form'] ?? 'full') as keyof typeof forms;
   const withAttachments =
@@ -152,9 +165,9 @@ export const jobRoutes: readonly GatewayRoute[] = [
           : await parseJobRequest(exchange.body(), encodedValues),
       );
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
-      return query['form'] === undefined && query['order'] === undefined
-        ? jobStatusReportOf(job, net)
-        : streamResults(job, exchange);
+      if ('form' in query || 'order' in query) return streamResults(job, exchange);
+      if (query['attached'] === 'on') exchange.delayExit(exchange.attachedJobs.expectStream(job));
+      return jobStatusReportOf(job, net);
     },
   },
   {
@@ -185,24 +198,9 @@ export const jobRoutes: readonly GatewayRoute[] = [
     method: 'get',
     path: '/jobs/{id}/results',
     summary: "Streams a job's results as they arrive",
-    query: {
-      ...resultsQuery,
-      attached: {
-        enum: ['on', 'off'],
-        default: 'off',
-        description: `on: if this client disconnects and does not attach again within ${gracePeriodMs / 1_000} s, the job is cancelled, or closed if it is open and all results were sent.`,
-      },
-    },
+    query: resultsQuery,
     responses: results,
-    async handle(exchange) {
-      const job = await exchange.job();
-      if (exchange.query['attached'] !== 'on') return streamResults(job, exchange);
-      const streaming = exchange.attachedJobs.attach(job, exchange.signal, (sent) =>
-        streamResults(job, exchange, sent),
-      );
-      exchange.delayExit(streaming);
-      return streaming;
-    },
+    handle: async (exchange) => streamResults(await exchange.job(), exchange),
   },
   {
     method: 'get',

@@ -12,7 +12,6 @@ import { configFolder } from '../../client/node/folders.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { GatewayCommand } from '../commands/gateway.ts';
 import { connectFor, type CommandContext } from '../command-context.ts';
-import { gracePeriodMs } from './attached-jobs.ts';
 import { gatewayInfoOf } from './gateway-info.ts';
 import { gatewayServer } from './server.ts';
 
@@ -51,7 +50,7 @@ export async function runGateway(
     about: gatewayInfoOf(command),
     delayExit,
     // No client can return to a gateway that is shutting down.
-    gracePeriod: () => Promise.race([delay(gracePeriodMs, undefined, { ref: false }), shutdown]),
+    gracePeriod: (ms) => Promise.race([delay(ms, undefined, { ref: false }), shutdown]),
     token,
     url: () => url,
   });

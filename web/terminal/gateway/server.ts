@@ -48,8 +48,8 @@ interface GatewayServerDeps {
   readonly net: () => Promise<NodeNet>;
   readonly about: GatewayInfo;
   readonly delayExit: RequestContext['delayExit'];
-  /** Resolves when a client that has just disconnected counts as gone. */
-  readonly gracePeriod: () => Promise<unknown>;
+  /** Resolves when a client that has `ms` to attach counts as gone. */
+  readonly gracePeriod: (ms: number) => Promise<unknown>;
   readonly token: string;
   readonly url: () => string;
 }

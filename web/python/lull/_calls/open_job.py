@@ -49,7 +49,9 @@ class OpenJob:
         spec = key.spec
         if key.gateway.has("transientJobs"):
             spec = {**spec, "transient": True}
-        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)})
+        # An attached job ends even if this process is killed.
+        path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
+        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)}, path)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open = True
         self._appends = self._size = 0
@@ -139,7 +141,6 @@ class OpenJob:
         """After a reconnection, an older gateway repeats the results that were delivered."""
         path = f"/jobs/{self.id}/results?form=encoded&order=completed"
         if self._gateway.has("attachedResults"):
-            # The job then ends even if this process is killed.
             path += "&attached=on"
         backoff = Backoff()
         while True:
