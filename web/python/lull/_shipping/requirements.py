@@ -68,7 +68,7 @@ class Requirements:
     def _add_library_of(self, tag: str, optional: bool) -> None:
         self.add_library(tag, optional)
         if not optional:
-            # web/client/sdk/runtimes/scan-python-imports.ts reads this, to say why the package is needed.
+            # scan-python-imports.ts reads this, to say why the package is needed.
             self._comments[tag.partition(".")[0]] = "  # for the job's values"
 
     def add_zone(self, key: str) -> None:
