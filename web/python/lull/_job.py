@@ -11,7 +11,7 @@ from lull._display import Display, printable
 from lull._errors import ItemError, LullError, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
-from lull._lines import Backoff, read_lines
+from lull._lines import follow_results, read_lines
 from lull._results import Results
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import Decoder
@@ -132,30 +132,20 @@ class Job:
 
     def _outcomes(self, display: Display) -> Iterator[tuple[int, Any]]:
         """In ascending order. Gaps occur only if the job ends early, and then this raises."""
-        form = "encoded" if self._gateway.has("encodedValues") else "typed"
         query = "&acknowledge=off" if self._gateway.has("releases") else ""
-        self._has_omissions = False
-        next_index, backoff = 0, Backoff()
-        while True:
-            # Each connection starts again from the first result.
+        self._has_omissions, last = False, -1
+        for form in ("encoded", "typed") if self._gateway.has("encodedValues") else ("typed",):
+            path = f"/jobs/{self.id}/results?form={form}{query}"
             try:
-                for line in self._lines(f"results?form={form}{query}"):
-                    if "index" not in line:
-                        raise LullError(printable(line["message"]), line["code"])
-                    if line["index"] >= next_index:
-                        outcome = self._outcome(line)
-                        display.log(line["index"], line.get("logs", []))
-                        next_index, backoff.failures = line["index"] + 1, 0
-                        yield line["index"], outcome
+                for line in follow_results(self._gateway, path, lambda index: index > last):  # noqa: B023
+                    outcome, last = self._outcome(line), line["index"]
+                    display.log(last, line.get("logs", []))
+                    yield last, outcome
                 return
             except ImportError as error:
                 if form == "typed":
                     raise
                 warn(f"{error.name} is not installed here, so results arrive as lists and dicts.")
-                form = "typed"
-            except LullError as error:
-                # The job goes on without its gateway.
-                backoff.wait_or_raise(error)
 
     def _lines(self, resource: str) -> Iterator[Any]:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")

@@ -6,8 +6,9 @@ import http.client
 import io
 import time
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Callable
 
+from lull._display import printable
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._typed_json import load_typed
@@ -15,23 +16,6 @@ from lull._typed_json import load_typed
 _RECONNECTS_MAX = 3
 # Longer than it can take to find that no gateway responds or starts.
 _STABLE_SECONDS = 300
-
-
-class Backoff:
-    """Paces the reconnections of a stream. Only failures in quick succession count."""
-
-    def __init__(self) -> None:
-        self.failures = 0
-        self._retried_at = time.monotonic()
-
-    def wait_or_raise(self, error: LullError) -> None:
-        if time.monotonic() - self._retried_at >= _STABLE_SECONDS:
-            self.failures = 0
-        if error.code != "unreachable" or self.failures == _RECONNECTS_MAX:
-            raise error
-        time.sleep(0.25 * 2**self.failures)
-        self.failures += 1
-        self._retried_at = time.monotonic()
 
 
 class _Body(io.RawIOBase):
@@ -62,3 +46,32 @@ def read_lines(gateway: Gateway, path: str) -> Iterator[Any]:
                     yield value
         except (OSError, http.client.HTTPException):
             raise LullError("Lost the connection to the gateway.", "unreachable") from None
+
+
+def follow_results(
+    gateway: Gateway,
+    path: str,
+    is_new: Callable[[int], bool],
+    before_retry: Callable[[], None] = lambda: None,
+) -> Iterator[dict[str, Any]]:
+    """Reconnects, because a job goes on without its gateway. A new stream may repeat results."""
+    failures, retried_at = 0, time.monotonic()
+    while True:
+        try:
+            if failures:
+                before_retry()
+            for line in read_lines(gateway, path):
+                if "index" not in line:
+                    raise LullError(printable(line["message"]), line["code"])
+                if is_new(line["index"]):
+                    failures = 0
+                    yield line
+            return
+        except LullError as error:
+            # Only failures in quick succession count.
+            if time.monotonic() - retried_at >= _STABLE_SECONDS:
+                failures = 0
+            if error.code != "unreachable" or failures == _RECONNECTS_MAX:
+                raise
+            time.sleep(0.25 * 2**failures)
+            failures, retried_at = failures + 1, time.monotonic()

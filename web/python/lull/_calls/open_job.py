@@ -11,11 +11,10 @@ from typing import Any, NamedTuple
 
 from lull._calls.call import Call, CallThread
 from lull._calls.receipts import Receipts
-from lull._display import printable
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._job import ENCODED_VALUE
-from lull._lines import Backoff, read_lines
+from lull._lines import follow_results
 from lull._request_body import post_fields
 from lull._submit import post_job
 
@@ -138,42 +137,30 @@ class OpenJob:
             call.fail(failure)
 
     def _follow(self) -> None:
-        """After a reconnection, an older gateway repeats the results that were delivered."""
-        path = f"/jobs/{self.id}/results?form=encoded&order=completed"
-        if self._gateway.has("attachedResults"):
-            path += "&attached=on"
-        backoff = Backoff()
-        while True:
-            try:
-                if backoff.failures > 0:
-                    # A new gateway must not wait for the results that were released.
-                    self._receipts.send(again=True)
-                for line in read_lines(self._gateway, path):
-                    if "index" not in line:
-                        raise LullError(printable(line["message"]), line["code"])
-                    if self._deliver(line):
-                        backoff.failures = 0
-                return
-            except LullError as error:
-                # An idle job is not worth a new gateway, but an append may be under way.
-                with self._appending:
-                    if not self._pending:
-                        self._is_open = False
-                        raise
-                backoff.wait_or_raise(error)
+        query = "&attached=on" if self._gateway.has("attachedResults") else ""
+        path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
+        for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
+            if (call := self._pending.pop(line["index"], None)) is not None:
+                self._receipts.add(line["index"])
+                self._returned_bytes += call.sent_bytes
+                call.on_logs(line["index"], line.get("logs", []))
+                call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
 
-    def _deliver(self, line: dict[str, Any]) -> bool:
-        if line["index"] >= self._size:
+    def _is_pending(self, index: int) -> bool:
+        if index >= self._size:
             # A result can overtake the response that tells the indexes of its append.
             with self._appending:
                 pass
-        call = self._pending.pop(line["index"], None)
-        if call is not None:
-            self._receipts.add(line["index"])
-            self._returned_bytes += call.sent_bytes
-            call.on_logs(line["index"], line.get("logs", []))
-            call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
-        return call is not None
+        return index in self._pending
+
+    def _before_retry(self) -> None:
+        # An append may be under way.
+        with self._appending:
+            if not self._pending:
+                self._is_open = False
+                raise LullError("An idle job is not worth a new gateway.", "job-ended")
+        # A new gateway must not wait for the results that were released.
+        self._receipts.send(again=True)
 
 
 class _JobRegistry:
