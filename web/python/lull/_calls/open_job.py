@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import atexit
 import contextlib
+import json
 import os
 import threading
 import time
 from typing import Any, NamedTuple
 
 from lull._calls.call import Call, CallThread
-from lull._calls.receipts import Receipts
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._job import ENCODED_VALUE
@@ -24,6 +24,7 @@ _APPENDS_MAX = 500
 # Well before the job expires.
 _OPEN_SECONDS_MAX = 24 * 3600
 _IDLE_JOBS_MAX = 4
+_RELEASE_DELAY_SECONDS = 0.25
 # A smaller call can be sent again if its files change.
 _KEPT_ITEM_BYTES_MAX = 16 * 1024
 
@@ -52,21 +53,22 @@ class OpenJob:
         path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
         self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)}, path)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
-        self._is_open = True
+        self._is_open, self._has_ended = True, False
         self._appends = self._size = 0
         self._pending: dict[int, Call] = {}
         self._appending = threading.Lock()
         self._sent_bytes = self._returned_bytes = 0
-        self._receipts = Receipts(key.gateway, self.id)
+        self._released: list[tuple[int, int]] | None = None
+        self._is_release_due = False
         self._expect(0, calls)
         job_registry.add(self)
         # Makes this process the job's caller, before it appends anything.
-        self._receipts.flush()
+        self._try_to_release()
         CallThread(target=self._read, name="lull-results", daemon=True).start()
 
     @property
     def has_pending(self) -> bool:
-        return bool(self._pending)
+        return bool(self._pending) and not self._has_ended
 
     @property
     def pending_bytes(self) -> int:
@@ -98,12 +100,12 @@ class OpenJob:
 
     def close(self) -> None:
         """Pending calls still get their results."""
-        self._receipts.flush()
+        self._try_to_release()
         if self._is_open:
             self._end("close")
 
     def cancel(self) -> None:
-        self._pending.clear()
+        self._has_ended = True
         self._end("cancel")
 
     def _end(self, action: str) -> None:
@@ -125,42 +127,62 @@ class OpenJob:
     def _read(self) -> None:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
         try:
-            self._follow()
-            self._receipts.flush()
+            query = "&attached=on" if self._gateway.has("attachedResults") else ""
+            path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
+            for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
+                self._deliver(self._pending.pop(line["index"]), line)
+            self._try_to_release()
         except BaseException as error:
             failure = error
         with self._appending:
-            self._is_open = False
-            unfinished, self._pending = self._pending, {}
+            self._is_open, self._has_ended = False, True
         job_registry.discard(self)
-        for call in unfinished.values():
+        for call in self._pending.values():
             call.fail(failure)
 
-    def _follow(self) -> None:
-        query = "&attached=on" if self._gateway.has("attachedResults") else ""
-        path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
-        for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
-            if (call := self._pending.pop(line["index"], None)) is not None:
-                self._receipts.add(line["index"])
-                self._returned_bytes += call.sent_bytes
-                call.on_logs(line["index"], line.get("logs", []))
-                call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
+    def _deliver(self, call: Call, line: dict[str, Any]) -> None:
+        self._returned_bytes += call.sent_bytes
+        if not self._is_release_due:
+            self._is_release_due = True
+            timer = threading.Timer(_RELEASE_DELAY_SECONDS, self._try_to_release)
+            timer.daemon = True
+            # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
+            with contextlib.suppress(RuntimeError):
+                timer.start()
+        call.on_logs(line["index"], line.get("logs", []))
+        call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
 
     def _is_pending(self, index: int) -> bool:
         if index >= self._size:
             # A result can overtake the response that tells the indexes of its append.
             with self._appending:
                 pass
-        return index in self._pending
+        return index in self._pending and not self._has_ended
 
     def _before_retry(self) -> None:
         # An append may be under way.
         with self._appending:
-            if not self._pending:
+            if not self.has_pending:
                 self._is_open = False
                 raise LullError("An idle job is not worth a new gateway.", "job-ended")
         # A new gateway must not wait for the results that were released.
-        self._receipts.send(again=True)
+        self._released = None
+        self._release()
+
+    def _try_to_release(self) -> None:
+        """A failure needs no retry, because each release repeats the earlier ones."""
+        with contextlib.suppress(LullError):
+            self._release()
+
+    def _release(self) -> None:
+        """Tells the gateway which calls have returned, so that donors can drop their data."""
+        self._is_release_due, size = False, self._size
+        # They are in ascending order. An append may add more meanwhile.
+        gaps = [-1, *(index for index in list(self._pending) if index < size), size]
+        ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
+        if ranges != self._released and self._gateway.has("releases"):
+            self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
+            self._released = ranges
 
 
 class _JobRegistry:
