@@ -27,6 +27,7 @@ from lull._calls.executor import Executor
 from lull._calls.import_hooks import when_imported
 from lull._calls.joblib_backend import register_with_joblib
 from lull._calls.pool import Pool
+from lull._display import showing_uploads
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._files.job_outputs import JobOutputs
@@ -36,7 +37,6 @@ from lull._job import Job
 from lull._results import Results
 from lull._submit import submit_command, submit_function
 from lull._unpickling import take_unpickle_option
-from lull._upload_display import showing_uploads
 
 __all__ = ["map", "submit", "run", "job", "put", "get", "delete_file", "storage"]
 __all__ += ["host", "app", "apps"]

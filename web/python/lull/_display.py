@@ -1,4 +1,4 @@
-"""What a job shows: its progress, and the output of its items."""
+"""What a job shows: its upload, its progress, and the output of its items."""
 
 from __future__ import annotations
 
@@ -11,11 +11,14 @@ from typing import Any, Callable
 
 from lull._errors import LullError, warn
 from lull._files.notices import FILE_NOTICES, applies_here
+from lull._gateway import Gateway
 from lull._progress_bars import progress_bar
 
 _LOG_LINES_MAX = 20
 _TRANSFERS = ("uploading", "downloading")
-PRINT_EVERY_SECONDS = 15.0
+_DRAW_EVERY_SECONDS = 0.5
+_POLL_EVERY_SECONDS = 5.0
+_PRINT_EVERY_SECONDS = 15.0
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
@@ -73,7 +76,10 @@ class Display:
                     sys.stdout.buffer.write(data)
             sys.stdout.flush()
 
-    def close(self) -> None:
+    def __enter__(self) -> Display:
+        return self
+
+    def __exit__(self, *_: Any) -> None:
         with self._lock:
             if self._bar:
                 self._bar.clear()
@@ -81,20 +87,20 @@ class Display:
 
     def _watch(self) -> None:
         reason, printed_at = "", time.monotonic()
-        while not self._closed.wait(0.5 if self._bar else 5):
+        while not self._closed.wait(_DRAW_EVERY_SECONDS if self._bar else _POLL_EVERY_SECONDS):
             try:
                 status = self._status()
             except LullError:
-                # The thread that reads the results reports this.
+                # The thread that waits for the job reports this.
                 return
             if self._bar:
                 line = _progress_line(status)
                 with self._lock:
-                    if not self._closed.is_set():
+                    if line and not self._closed.is_set():
                         self._bar.draw(_fraction_done(status), printable(line))
             elif _waiting_reason(status) not in ("", reason):
                 # A transfer's message changes all the time.
-                is_recent = time.monotonic() - printed_at < PRINT_EVERY_SECONDS
+                is_recent = time.monotonic() - printed_at < _PRINT_EVERY_SECONDS
                 if is_recent and activity_kind(status) in _TRANSFERS:
                     continue
                 reason, printed_at = _waiting_reason(status), time.monotonic()
@@ -108,6 +114,16 @@ class Display:
                 print(f"lull: {printable(message)}", file=sys.stderr)
 
 
+def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
+    """While a request waits. A job has no status of its own until it is submitted."""
+
+    def status() -> Any:
+        reason = " ".join(gateway.uploads())
+        return {"state": "uploading", "reason": reason, "activity": {"kind": "uploading"}}
+
+    return Display("", status, progress) if progress else contextlib.nullcontext()
+
+
 def activity_kind(status: Any) -> str:
     """An older gateway reports no activity."""
     return str(status.get("activity", {}).get("kind", "unknown"))
@@ -119,13 +135,15 @@ def _waiting_reason(status: Any) -> str:
     return str(status["reason"])
 
 
-def _fraction_done(status: Any) -> float:
-    progress = status["progress"]
+def _fraction_done(status: Any) -> float | None:
+    if (progress := status.get("progress")) is None:
+        return None
     return float((progress["committed"] + progress["failed"]) / (progress["items"] or 1))
 
 
 def _progress_line(status: Any) -> str:
-    progress = status["progress"]
+    if (progress := status.get("progress")) is None:
+        return _waiting_reason(status)
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
     parts = [f"{done:,} of {items:,}"]
     if failed:

@@ -80,8 +80,10 @@ class Gateway:
         return self.request("POST", path, data, "application/octet-stream")
 
     def uploads(self) -> list[str]:
-        """Describes the running uploads. It does not start a gateway for that."""
-        return [] if self._address is None else list(self.request("GET", "/uploads"))
+        """Describes the running uploads. It starts no gateway for that, and an old one has none."""
+        with contextlib.suppress(LullError):
+            return [] if self._address is None else list(self.request("GET", "/uploads"))
+        return []
 
     def _connect(self, instead_of: str | None = None) -> str:
         with self._lock:

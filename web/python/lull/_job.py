@@ -54,7 +54,7 @@ class Job:
 
     def __iter__(self) -> Iterator[Any]:
         expected = 0
-        with contextlib.closing(Display(self.id, self.status, progress=False)) as display:
+        with Display(self.id, self.status, progress=False) as display:
             for index, outcome in self._outcomes(display):
                 if isinstance(outcome, ItemError):
                     raise outcome
@@ -68,7 +68,7 @@ class Job:
         """Waits for all results. If the job ends early, the error's `results` has what finished."""
         outcomes: list[Any] = []
         try:
-            with contextlib.closing(Display(self.id, self.status, progress)) as display:
+            with Display(self.id, self.status, progress) as display:
                 for index, outcome in self._outcomes(display):
                     outcomes += [*self._unfinished(len(outcomes), index), outcome]
         except LullError as error:

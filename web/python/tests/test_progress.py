@@ -10,7 +10,7 @@ from unittest import mock
 
 from jupyter_client.manager import run_kernel
 
-from lull import _upload_display
+from lull import _display
 from lull._display import _progress_line
 from lull._progress_bars import NotebookBar, TerminalBar
 
@@ -82,7 +82,8 @@ def test_the_time_left_is_shown_only_while_computing_decides_it():
 
 
 def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
-    monkeypatch.setattr(_upload_display, "PRINT_EVERY_SECONDS", 0)
+    monkeypatch.setattr(_display, "_POLL_EVERY_SECONDS", 0)
+    monkeypatch.setattr(_display, "_PRINT_EVERY_SECONDS", 0)
     answers, shown = [["Uploading 1 MB of 4 MB."], []], threading.Event()
 
     def uploads():
@@ -91,6 +92,6 @@ def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
         shown.set()
         return []
 
-    with _upload_display.showing_uploads(types.SimpleNamespace(uploads=uploads)):
+    with _display.showing_uploads(types.SimpleNamespace(uploads=uploads)):
         assert shown.wait(60)
     assert capsys.readouterr().err == "lull: Uploading 1 MB of 4 MB.\n"

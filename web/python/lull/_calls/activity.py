@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import threading
 import time
 from typing import Any
@@ -10,7 +9,6 @@ from typing import Any
 from lull._calls.call import CallFuture
 from lull._calls.open_job import OpenJob
 from lull._display import Display, activity_kind
-from lull._errors import LullError
 from lull._gateway import Gateway
 
 
@@ -41,9 +39,7 @@ class Activity:
         if activity_kind(status) == "awaiting-input":
             status["reason"] = ""
         if self.current is None and not status["reason"]:
-            # A job has no status until it is submitted. An older gateway lists no uploads.
-            with contextlib.suppress(LullError):
-                status["reason"] = " ".join(self._gateway.uploads())
+            status["reason"] = " ".join(self._gateway.uploads())
         left = len(self._unsettled)
         done = self.submitted - left
         rate = done / (time.monotonic() - self._began_at)

@@ -227,7 +227,7 @@ class Dispatcher:
             # The last thread may still be parking the job that this one is about to need.
             previous.wait()
         try:
-            with contextlib.closing(activity.display):
+            with activity.display:
                 while work := self._next_work(activity):
                     work()
                     # It would keep its batch's results alive.
