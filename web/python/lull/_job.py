@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any, Callable
 
-from lull._calls.effects import RESULT_BYTES_MAX, split_effects
-from lull._display import Display, printable
+from lull._display import Display
 from lull._errors import ItemError, LullError, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._lines import follow_results, read_lines
+from lull._result_decoder import ResultDecoder
 from lull._results import Results
 from lull._shipping.bundle import Bundle
 from lull._values.decoder import Decoder
-
-ENCODED_VALUE = "lull:python"
-_TABLE_ROW = "lull:row"
 
 
 class Job:
@@ -39,9 +36,8 @@ class Job:
         self._items = items
         self.bundle = bundle
         self._decoder = Decoder(bundle.objects if bundle else {})
-        self._result_decoder = Decoder(bundle.objects if bundle else {}, trusts_donors)
+        self._result_decoder = ResultDecoder(bundle, trusts_donors)
         self.outputs = outputs
-        self._file_aliases = bundle.file_aliases if bundle else {}
         self._encoded_items = bundle.items if bundle else []
         # Whether the last reading lacked something that another one could get, such as files.
         self._has_omissions = False
@@ -93,7 +89,7 @@ class Job:
         if self._items is not None:
             return [self._item(index) for index in range(len(self._items))]
         query = "?form=encoded" if self._gateway.has("encodedValues") else ""
-        items = [self._decode_input(line) for line in self._lines(f"inputs{query}")]
+        items = [self._decoder.unwrap(line) for line in self._lines(f"inputs{query}")]
         if len(items) != self.status()["progress"]["items"]:
             raise LullError("The job's input could not be read completely.", "unreachable")
         return items
@@ -151,55 +147,27 @@ class Job:
         return read_lines(self._gateway, f"/jobs/{self.id}/{resource}")
 
     def _outcome(self, line: dict[str, Any]) -> Any:
+        index = line["index"]
         if "error" in line:
-            return self._error(line["index"], **line["error"])
+            return self._error(index, **line["error"])
         try:
-            return self._result(line["index"], line.get("value"))
-        except LullError as error:
+            value, effects = self._result_decoder.result(line.get("value"))
+            if self.outputs is not None:
+                self.outputs.apply(self.id, index, effects)
+            elif effects.written:
+                self._has_omissions = True
+                warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
+            return value
+        except (LullError, ValueError) as error:
             self._has_omissions = True
-            return self._error(line["index"], "FileError", str(error))
-        except ValueError as error:
-            self._has_omissions = True
-            return self._error(line["index"], "UnreadableResult", str(error))
-
-    def _result(self, index: int, value: Any) -> Any:
-        size = RESULT_BYTES_MAX
-        if isinstance(value, dict) and ENCODED_VALUE in value:
-            size = len(value[ENCODED_VALUE])
-            value = self._result_decoder.decode(value[ENCODED_VALUE])
-        value, effects = split_effects(value, size)
-        if self.outputs is not None:
-            self.outputs.apply(self.id, index, effects)
-        elif effects.written:
-            self._has_omissions = True
-            warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
-        return value
-
-    def _decode(self, value: Any) -> Any:
-        if isinstance(value, dict) and ENCODED_VALUE in value:
-            return self._decoder.decode(value[ENCODED_VALUE])
-        return value
-
-    def _decode_input(self, item: Any) -> Any:
-        if isinstance(item, dict) and _TABLE_ROW in item:
-            return {name: float(v) if is_float else v for name, v, is_float in item[_TABLE_ROW]}
-        return self._decode(item)
+            name = "FileError" if isinstance(error, LullError) else "UnreadableResult"
+            return self._error(index, name=name, message=str(error))
 
     def _unfinished(self, start: int, stop: int) -> list[ItemError]:
-        message = "The job ended before this item finished."
-        return [self._error(index, "Unfinished", message) for index in range(start, stop)]
+        error = {"name": "Unfinished", "message": "The job ended before this item finished."}
+        return [self._error(index, **error) for index in range(start, stop)]
 
-    def _error(
-        self, index: int, name: str, message: str, stack: str = "", input: Any = None, **_: Any
-    ) -> ItemError:
-        stack = with_local_paths(stack, self._file_aliases)
+    def _error(self, index: int, /, input: Any = None, **error: Any) -> ItemError:
         if self._items is not None and index < len(self._items):
             input = self._item(index)
-        texts = {"name": printable(name), "message": printable(message), "stack": printable(stack)}
-        return ItemError(index, {**texts, "input": input})
-
-
-def with_local_paths(traceback: str, file_aliases: Mapping[str, str]) -> str:
-    for path, alias in list(file_aliases.items()):
-        traceback = traceback.replace(f'File "{alias}"', f'File "{path}"')
-    return traceback
+        return ItemError(index, {**self._result_decoder.failure(error), "input": input})

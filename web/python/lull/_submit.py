@@ -14,12 +14,13 @@ from lull._files.file_rules import FileRules, without_file_options
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
-from lull._job import ENCODED_VALUE, Job
+from lull._job import Job
 from lull._request_body import post_fields
 from lull._shared_files import expand_folders, files_by_name
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_packages import local_wheels
 from lull._unpickling import PICKLING_CODE, take_unpickle_option
+from lull._values.decoder import ENCODED_VALUE
 
 
 def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:

@@ -36,17 +36,12 @@ def _pack(send: Send, modules: list[str], given: list[str], folder: str) -> list
 
 
 def _cross_check(_: Send, file: str, source: str, args: str, cases: list[Any]) -> list[str]:
-    def decoded(value: Any) -> Any:
-        if isinstance(value, dict) and "lull:row" in value:
-            return {name: float(v) if is_float else v for name, v, is_float in value["lull:row"]}
-        is_encoded = isinstance(value, dict) and "lull:python" in value
-        return Decoder({}).decode(value["lull:python"]) if is_encoded else value
-
     # The job's code must not wait for input.
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     sys.path[:0] = [os.path.dirname(os.path.abspath(file)), os.getcwd()]
     run = run_of_module(source, file)
-    by_index = {index: (decoded(item), decoded(value)) for index, item, value in cases}
+    unwrap = Decoder({}).unwrap
+    by_index = {index: (unwrap(item), unwrap(value)) for index, item, value in cases}
     return mismatches(run, json.loads(args), by_index)
 
 

@@ -92,9 +92,7 @@ class CallBundle(Bundle):
         self.name = first.name
         self.is_damaged = False
         super().__init__("", [], wheels=settings.wheels, files=settings.files)
-        self.decoder = OutcomeDecoder(
-            self.objects, self.file_aliases, settings.paths.received, settings.trusts_donors
-        )
+        self.decoder = OutcomeDecoder(self, settings.paths.received, settings.trusts_donors)
         self._built_for = self._contents()
         del self._first
 

@@ -13,10 +13,10 @@ from typing import Any, NamedTuple
 from lull._calls.call import Call, CallThread
 from lull._errors import LullError
 from lull._gateway import Gateway
-from lull._job import ENCODED_VALUE
 from lull._lines import follow_results
 from lull._request_body import post_fields
 from lull._submit import post_job
+from lull._values.decoder import ENCODED_VALUE
 
 CALLS_PER_JOB_MAX = 100_000
 # A job accepts 2 000, but each append searches the earlier ones.

@@ -5,15 +5,14 @@ from __future__ import annotations
 import errno
 import pathlib
 import re
-from collections.abc import Mapping
 from typing import Any, Callable
 
-from lull._calls.effects import NO_EFFECTS, Effects, has_only, split_effects
+from lull._calls.effects import NO_EFFECTS, Effects, has_only
 from lull._calls.report import RAISED, Report
 from lull._display import printable
 from lull._errors import UNPICKLE_REMEDY, ItemError, LullError, RemoteTraceback, describe_failure
-from lull._job import ENCODED_VALUE, with_local_paths
-from lull._values.decoder import Decoder
+from lull._result_decoder import ResultDecoder
+from lull._shipping.bundle import Bundle
 from lull._values.instances import class_kind, find_class, new_instance, set_attribute
 from lull._values.registry import require_type
 
@@ -21,18 +20,17 @@ from lull._values.registry import require_type
 _RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
 
 
-class OutcomeDecoder(Decoder):
+class OutcomeDecoder(ResultDecoder):
     """Refuses a value that it could only approximate. Adds the paths that it builds to `paths`."""
 
     def __init__(
         self,
-        objects: Mapping[int, Any],
-        file_aliases: Mapping[str, str],
+        bundle: Bundle,
         paths: dict[int, pathlib.PurePath],
         trusts_donors: Callable[[], bool] | None,
     ) -> None:
-        super().__init__(objects, trusts_donors)
-        self._file_aliases, self._paths = file_aliases, paths
+        super().__init__(bundle, trusts_donors)
+        self._paths = paths
 
     def outcome(
         self, line: dict[str, Any], name: str, chunk_size: int | None
@@ -40,11 +38,7 @@ class OutcomeDecoder(Decoder):
         try:
             if "error" in line:
                 return None, self._item_error(line["index"], line["error"], name), NO_EFFECTS
-            value: Any = line.get("value")
-            effects = NO_EFFECTS
-            if isinstance(value, dict) and ENCODED_VALUE in value:
-                data = value[ENCODED_VALUE]
-                value, effects = split_effects(self.decode(data), len(data))
+            value, effects = self.result(line.get("value"))
             if has_only(value, RAISED):
                 return None, self._exception(Report(*value[RAISED])), effects
             if chunk_size is not None and len(require_type(value, list)) != chunk_size:
@@ -69,17 +63,14 @@ class OutcomeDecoder(Decoder):
         return value
 
     def _item_error(self, index: int, error: dict[str, Any], name: str) -> Exception:
-        texts = {key: printable(error.get(key, "")) for key in ("name", "message", "stack")}
-        failure = ItemError(index, {**texts, "stack": self._traceback(texts["stack"])})
+        texts = self.failure(error)
         if texts["name"] == "RecursionError":
             # It has overflowed the browser's stack, so no interpreter was left to report it.
             return RecursionError(texts["message"])
+        failure = ItemError(index, texts)
         # Its index in the job means nothing to the caller.
         failure.args = (f"{name}() failed: {describe_failure(texts)}",)
         return failure
-
-    def _traceback(self, text: str) -> str:
-        return printable(with_local_paths(text, self._file_aliases))
 
     def _exception(self, report: Report) -> Exception:
         arguments = report.arguments
@@ -88,7 +79,7 @@ class OutcomeDecoder(Decoder):
         error: Exception = new_instance(self._exception_class(report.classes), arguments)
         for name, value in report.attributes.items():
             set_attribute(error, name, value)
-        error.__cause__ = RemoteTraceback(self._traceback(require_type(report.traceback, str)))
+        error.__cause__ = RemoteTraceback(self.traceback(require_type(report.traceback, str)))
         if not report.in_initializer:
             return error
         # Imported late, because it loads multiprocessing.

@@ -21,6 +21,9 @@ from lull._values.nans import nan_for
 from lull._values.registry import build, require_type
 from lull._values.result_pickles import load_result
 
+ENCODED_VALUE = "lull:python"
+_TABLE_ROW = "lull:row"
+
 
 class _MissingClass:
     def __init__(self, qualname: str, kind: str, fields: tuple[str, ...]) -> None:
@@ -53,6 +56,13 @@ class Decoder:
             raise
         except Exception as error:
             raise ValueError(f"The value cannot be decoded: {error!r:.200}") from None
+
+    def unwrap(self, value: Any) -> Any:
+        """A value in the gateway's form `encoded`."""
+        if isinstance(value, dict) and _TABLE_ROW in value:
+            return {name: float(v) if is_float else v for name, v, is_float in value[_TABLE_ROW]}
+        is_encoded = isinstance(value, dict) and ENCODED_VALUE in value
+        return self.decode(value[ENCODED_VALUE]) if is_encoded else value
 
     def permits(self, cls: type) -> bool:
         return is_record_class(cls)
