@@ -37,11 +37,10 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
         bundle.code += outputs.CODE
     if trusts_donors:
         bundle.code += f"\n{PICKLING_CODE}"
-    spec = function_spec(getattr(function, "__name__", "map").strip("<>"), bundle, options)
+    spec = function_spec(gateway, getattr(function, "__name__", "map").strip("<>"), bundle, options)
     spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
     if "args" in options:
         spec["args"] = {ENCODED_VALUE: bundle.args}
-    spec = with_local_packages(gateway, spec, bundle)
     if not gateway.has("encodedValues"):
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
@@ -49,14 +48,19 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
     return Job(id, gateway, inputs.items, inputs.labelled, bundle, outputs, trusts_donors)
 
 
-def with_local_packages(gateway: Gateway, spec: dict[str, Any], bundle: Bundle) -> dict[str, Any]:
+def function_spec(
+    gateway: Gateway, name: str, bundle: Bundle, options: dict[str, Any]
+) -> dict[str, Any]:
+    """All of the job but its input."""
     if (libraries := tuple(bundle.libraries)) not in bundle.local_wheels:
         bundle.local_wheels[libraries] = local_wheels(
-            libraries, wheel_names(spec), lambda name: _site_has(gateway, name)
+            libraries, wheel_names(options), lambda name: _site_has(gateway, name)
         )
-    local = bundle.local_wheels[libraries]
-    given = files_by_name(spec.get("packages", ()))
-    return {**spec, "packages": {**given, **local}} if local else spec
+    shared = {**bundle.files, **files_by_name(options.get("shared", ()))}
+    spec = {"name": name, "runtime": "python", **options, "code": bundle.code, "shared": shared}
+    if local := bundle.local_wheels[libraries]:
+        spec["packages"] = {**files_by_name(options.get("packages", ())), **local}
+    return spec
 
 
 def _site_has(gateway: Gateway, package: str) -> bool:
@@ -71,12 +75,6 @@ def _site_has(gateway: Gateway, package: str) -> bool:
 
 def wheel_names(options: dict[str, Any]) -> list[str]:
     return [os.path.basename(name) for name in files_by_name(options.get("packages", ()))]
-
-
-def function_spec(name: str, bundle: Bundle, options: dict[str, Any]) -> dict[str, Any]:
-    """All of the job but its input."""
-    shared = {**bundle.files, **files_by_name(options.get("shared", ()))}
-    return {"name": name, "runtime": "python", **options, "code": bundle.code, "shared": shared}
 
 
 def submit_command(command: str, inputs: Inputs, options: dict[str, Any]) -> Job:
@@ -104,8 +102,12 @@ def post_job(gateway: Gateway, spec: dict[str, Any], path: str = "/jobs") -> str
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
+    shared = {}
+    if spec.get("shared") and gateway.has("attachedFiles"):
+        shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
+    spec = with_uploads(gateway, spec, inline=gateway.has("releases"))
     try:
-        status = _request_job(gateway, spec, path)
+        status = post_fields(gateway, path, spec, shared)
     except LullError as error:
         if '"encodedResults"' not in str(error):
             raise
@@ -119,29 +121,20 @@ def post_job(gateway: Gateway, spec: dict[str, Any], path: str = "/jobs") -> str
     return str(status["id"])
 
 
-def _request_job(gateway: Gateway, spec: dict[str, Any], path: str) -> Any:
-    shared = {}
-    if spec.get("shared") and gateway.has("attachedFiles"):
-        shared, spec = expand_folders(files_by_name(spec["shared"])), {**spec, "shared": {}}
-    return post_fields(gateway, path, with_uploads(gateway, spec, gateway.has("releases")), shared)
-
-
 def with_uploads(gateway: Gateway, spec: dict[str, Any], inline: bool = False) -> dict[str, Any]:
     """Stores the files that `spec` names, and puts references in their place.
 
     `inline` files travel in the request instead. They belong to the job, and are freed with it.
     """
 
-    def store(data: bytes, name: str) -> Any:
-        return File(name, data) if inline else gateway.put(data, name)
+    def store(name: str, file: Any) -> Any:
+        if not isinstance(file, bytes):
+            name, file = file, pathlib.Path(file).read_bytes()
+        name = os.path.basename(name)
+        return File(name, file) if inline else gateway.put(file, name)
 
     def upload(files: dict[str, Any]) -> dict[str, Any]:
-        return {
-            name: store(file, os.path.basename(name))
-            if isinstance(file, bytes)
-            else store(pathlib.Path(file).read_bytes(), os.path.basename(file))
-            for name, file in files.items()
-        }
+        return {name: store(name, file) for name, file in files.items()}
 
     spec = dict(spec)
     if "shared" in spec:

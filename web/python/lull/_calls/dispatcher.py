@@ -22,7 +22,7 @@ from lull._files.file_rules import without_file_options
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
-from lull._submit import function_spec, wheel_names, with_local_packages
+from lull._submit import function_spec, wheel_names
 from lull._unpickling import take_unpickle_option
 
 # A batch leaves when no call has come for this long, or when it has waited for the maximum.
@@ -306,9 +306,9 @@ class Dispatcher:
         with self._encoding:
             bundle.update_code()
             workspace = self._files.workspace
-            spec = function_spec(bundle.name, bundle, {**self._options, "shared": workspace.files})
+            options = {**self._options, "shared": workspace.files}
+            spec = function_spec(self._gateway, bundle.name, bundle, options)
             spec["code"] = self._settings.prelude() + spec["code"]
-            spec = with_local_packages(self._gateway, spec, bundle)
             # Otherwise the contents are in the spec.
             versions = workspace.versions if self._files.is_strict else None
             return JobKey(self._gateway, self._owner, spec, versions)
