@@ -8,12 +8,11 @@ import functools
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread
-from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
@@ -46,11 +45,14 @@ class Dispatcher:
     def __init__(
         self,
         options: dict[str, Any],
-        initializer: Invocation | None,
-        shares_jobs: bool,
+        initializer: Callable[..., Any] | None = None,
+        initargs: Iterable[Any] = (),
+        shares_jobs: bool = False,
         is_daemon: bool = False,
         watches_arguments: bool = False,
     ) -> None:
+        if initializer is not None and not callable(initializer):
+            raise TypeError("initializer must be a callable")
         self._options = without_file_options(checked_options(options))
         self._is_daemon = is_daemon
         self._files = FileSession(options)
@@ -61,7 +63,7 @@ class Dispatcher:
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
         self._settings = CallSettings(
-            initializer,
+            None if initializer is None else Invocation(initializer, tuple(initargs), {}),
             wheel_names(self._options),
             self._files,
             PathOrigins(self._files.covers),
@@ -85,7 +87,7 @@ class Dispatcher:
     def submit(self, invocation: Invocation) -> CallFuture:
         if not self._gateway.has("encodedValues"):
             raise LullError("The gateway or the site is too old for this. Update it.", "not-built")
-        future = CallFuture()
+        future = CallFuture(self._on_settled)
         with self.batching():
             try:
                 bundle, item = self._encode(invocation)
@@ -102,8 +104,7 @@ class Dispatcher:
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
-                context = on_result, self._on_settled, activity.log, self._files.workspace
-                self._enqueue(Call(invocation.name, future, bundle, item, chunk_size, *context))
+                self._enqueue(Call(invocation.name, future, bundle, item, chunk_size, on_result))
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:
@@ -162,14 +163,9 @@ class Dispatcher:
             self._queue.append(call)
             self._queued_bytes += len(call.item)
 
-    def _on_result(
-        self,
-        activity: Activity,
-        call: Call,
-        value: Any,
-        error: BaseException | None,
-        effects: Effects,
-    ) -> None:
+    def _on_result(self, activity: Activity, call: Call, line: dict[str, Any]) -> None:
+        activity.log(line["index"], line.get("logs", []))
+        value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
         with self._applying:
             can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()
             if can_repeat and self._files.detect_conflict(effects, call.workspace):
@@ -183,7 +179,7 @@ class Dispatcher:
                 self._files.effects.apply(effects, call.workspace, f"{call.name}()")
             except Exception as failure:
                 failure.__cause__, error = error, failure
-        call.resolve(value, error)
+        call.future.resolve(value, error)
 
     def _close_idle_jobs(self) -> None:
         if self._is_closed and self._owner is not None:
@@ -300,7 +296,7 @@ class Dispatcher:
             # Later calls must not inherit what was refused, such as a package that the site lacks.
             self.renew()
             for call in batch:
-                call.fail(error)
+                call.future.fail(error)
 
     def _key(self, bundle: CallBundle) -> JobKey:
         with self._encoding:

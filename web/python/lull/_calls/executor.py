@@ -33,16 +33,13 @@ class Executor(concurrent.futures.Executor):
     ) -> None:
         if max_workers is not None and max_workers <= 0:
             raise ValueError("max_workers must be greater than 0")
-        if initializer is not None and not callable(initializer):
-            raise TypeError("initializer must be a callable")
         if max_tasks_per_child is not None:
             raise LullError(
                 "Donors cannot restart after a number of calls: omit max_tasks_per_child."
             )
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
-        start = None if initializer is None else Invocation(initializer, tuple(initargs), {})
-        self._dispatcher = Dispatcher(options, start, shares_jobs=False)
+        self._dispatcher = Dispatcher(options, initializer, initargs)
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any

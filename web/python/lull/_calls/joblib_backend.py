@@ -23,15 +23,9 @@ class _JoblibBackend:
     supports_retrieve_callback = True
     nesting_level: int | None
 
-    def __init__(
-        self,
-        initializer: Callable[..., Any] | None = None,
-        initargs: tuple[Any, ...] = (),
-        **options: Any,
-    ) -> None:
+    def __init__(self, **options: Any) -> None:
         super().__init__(nesting_level=options.pop("nesting_level", None))  # type: ignore[call-arg]
-        self._defaults = {**options, "initializer": initializer, "initargs": initargs}
-        self._settings = self._defaults
+        self._defaults = self._settings = options
         self._lock = threading.Lock()
         self._active_calls = 0
 
@@ -66,9 +60,8 @@ class _JoblibBackend:
                 self._dispatcher.renew()
             else:
                 options = dict(self._settings)
-                initializer, initargs = options.pop("initializer"), options.pop("initargs")
-                start = initializer and Invocation(initializer, tuple(initargs), {})
-                self._dispatcher: Dispatcher = Dispatcher(options, start, shares_jobs=True)
+                start = options.pop("initializer", None), options.pop("initargs", ())
+                self._dispatcher: Dispatcher = Dispatcher(options, *start, shares_jobs=True)
             self._active_calls += 1
 
     def stop_call(self) -> None:

@@ -121,7 +121,7 @@ class OpenJob:
             self._sent_bytes += call.sent_bytes
             if len(call.item) > _KEPT_ITEM_BYTES_MAX:
                 call.item = b""
-            call.future.mark_sent()
+            call.future.is_sent = True
         self._size = first + len(calls)
 
     def _read(self) -> None:
@@ -138,7 +138,7 @@ class OpenJob:
             self._is_open, self._has_ended = False, True
         job_registry.discard(self)
         for call in self._pending.values():
-            call.fail(failure)
+            call.future.fail(failure)
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
         self._returned_bytes += call.sent_bytes
@@ -149,8 +149,7 @@ class OpenJob:
             # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
             with contextlib.suppress(RuntimeError):
                 timer.start()
-        call.on_logs(line["index"], line.get("logs", []))
-        call.on_result(call, *call.bundle.decoder.outcome(line, call.name, call.chunk_size))
+        call.on_result(call, line)
 
     def _is_pending(self, index: int) -> bool:
         if index >= self._size:

@@ -40,8 +40,6 @@ class Pool:
     ) -> None:
         if processes is not None and processes < 1:
             raise ValueError("Number of processes must be at least 1")
-        if initializer is not None and not callable(initializer):
-            raise TypeError("initializer must be a callable")
         if maxtasksperchild is not None:
             if not isinstance(maxtasksperchild, int) or maxtasksperchild < 1:
                 raise ValueError("maxtasksperchild must be a positive int or None")
@@ -50,8 +48,7 @@ class Pool:
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
         options = {"outputs": (), **options}
-        start = None if initializer is None else Invocation(initializer, tuple(initargs), {})
-        self._dispatcher = Dispatcher(options, start, shares_jobs=False, is_daemon=True)
+        self._dispatcher = Dispatcher(options, initializer, initargs, is_daemon=True)
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
         self._is_running, self._is_terminated = True, False
