@@ -15,6 +15,14 @@ def is_generator(value: Any) -> bool:
     return numpy is not None and issubclass(kind, (numpy.Generator, numpy.RandomState))
 
 
+def default_generators() -> dict[str, Any]:
+    """Those behind the functions of `random` and `numpy.random`, by module."""
+    found = {"random": vars(random)["_inst"]}
+    if "numpy.random" in sys.modules:
+        found["numpy.random"] = sys.modules["numpy.random"].mtrand._rand
+    return found
+
+
 def generator_state(generator: Any) -> Any:
     if isinstance(generator, random.Random):
         return generator.getstate()

@@ -90,7 +90,7 @@ def call_runner(
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
     _loader.uses_getstate = recorder is not None
     start = None if initializer is None else _loader.objects[initializer]
-    runner = CallRunner(_loader, start, recorder, watches_arguments)
+    runner = CallRunner(_loader, start, recorder or EffectRecorder(None), watches_arguments)
     return lambda call, _task: runner.run(call)
 
 

@@ -6,14 +6,12 @@ import errno
 import inspect
 import io
 import pickle
-import random
-import sys
 import traceback
 import types
 from typing import Any, Callable
 
 from lull._calls.report import RAISED, Report
-from lull._generators import generator_state
+from lull._generators import default_generators, generator_state
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
@@ -42,41 +40,34 @@ class CallRunner:
         self,
         loader: Loader,
         initializer: Callable[[], Any] | None,
-        recorder: EffectRecorder | None,
+        recorder: EffectRecorder,
         watches_arguments: bool,
     ) -> None:
         self._watches_arguments = watches_arguments
         self._loader, self._recorder = loader, recorder
         self._failure: dict[str, Any] | None = None
-        self._notice = ""
+        self._has_lost_seed = False
         if initializer is not None:
-            if recorder is not None:
-                recorder.begin()
+            recorder.begin()
             self._initialize(initializer)
-            if recorder is not None:
-                recorder.end_initializer()
+            recorder.end_initializer()
 
     def run(self, call: tuple[Any, ...]) -> Any:
-        if (recorder := self._recorder) is None:
-            return self._call(*call)
-        recorder.begin()
+        self._recorder.begin()
         try:
             value = self._call(*call)
         except BaseException:
-            recorder.abandon_call()
+            self._recorder.abandon_call()
             raise
-        return (
-            _ended_later(value, recorder)
-            if inspect.isawaitable(value)
-            else recorder.end_call(value)
-        )
+        if inspect.isawaitable(value):
+            return _ended_later(value, self._recorder)
+        return self._recorder.end_call(value)
 
     def _call(
         self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any] | None
     ) -> Any:
-        if self._notice:
-            print(self._notice, file=sys.stderr)
-            self._notice = ""
+        if self._has_lost_seed:
+            log_once(_INITIALIZER_SEED_NOTICE)
         if self._failure is not None:
             return self._failure
         try:
@@ -99,16 +90,12 @@ class CallRunner:
         return value
 
     def _initialize(self, initializer: Callable[[], Any]) -> None:
-        defaults = [vars(random)["_inst"]]
-        if "numpy.random" in sys.modules:
-            defaults.append(sys.modules["numpy.random"].mtrand._rand)
-        before = [generator_state(generator) for generator in defaults]
+        before = [(one, generator_state(one)) for one in default_generators().values()]
         try:
             initializer()
         except Exception as error:
             self._failure = self._report(error, in_initializer=True)
-        if not all(same_state(generator_state(g), state) for g, state in zip(defaults, before)):
-            self._notice = _INITIALIZER_SEED_NOTICE
+        self._has_lost_seed = not all(same_state(generator_state(one), was) for one, was in before)
 
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
         add_error_notes(error)

@@ -6,12 +6,12 @@ item: its first item has drawn from it before anyone can know that it will be ke
 
 from __future__ import annotations
 
-import sys
 import time
 from typing import Any
 
 from lull._generators import generator_state
 from lull_worker.discovery import find_generators
+from lull_worker.notices import log_once
 from lull_worker.seedings import Seedings
 from lull_worker.streams import same_state
 
@@ -39,7 +39,6 @@ class KeptGenerators:
         self._used: dict[int, Any] = {}
         self._items = 0
         self._next_search = 0.0
-        self._has_warned = False
 
     def end_item(self) -> None:
         """Raises if a generator that an earlier item left behind has been drawn from."""
@@ -77,10 +76,8 @@ class KeptGenerators:
         ]
         self._seedings.recent.clear()
         # A worker may get only one item, and then never sees the generator used again.
-        if (shared or indexed) and not self._has_warned:
-            self._has_warned = True
-            print(
+        if shared or indexed:
+            log_once(
                 "Lull: a random generator outlives the item that created it. If it has a fixed "
-                f"seed and is meant for later items too, donors repeat its numbers. {_REMEDY}",
-                file=sys.stderr,
+                f"seed and is meant for later items too, donors repeat its numbers. {_REMEDY}"
             )

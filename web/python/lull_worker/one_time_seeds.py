@@ -7,17 +7,21 @@ from __future__ import annotations
 
 import dis
 import functools
-import sys
 from types import CodeType, FrameType
 from typing import Any
 
 from lull._generators import generator_state
 from lull._modules import is_own_module
 from lull_worker.discovery import Snapshot
+from lull_worker.notices import log_once
 from lull_worker.streams import same_state
 
 _JUMPS = frozenset((*dis.hasjrel, *dis.hasjabs))
 _SEED_REMEDY = "Seed it outside the function, or in every item."
+_SUSPECT_NOTICE = (
+    "Lull: a random generator seems to be seeded only on first use. If items go on to draw from "
+    f"it, donors repeat its numbers. {_SEED_REMEDY}"
+)
 
 _CallSite = tuple[tuple[CodeType, int], ...]
 
@@ -37,7 +41,6 @@ class OneTimeSeeds:
         self._seen: set[_CallSite] = set()
         self._suspects: dict[int, _CallSite] = {}
         self._initial: dict[int, Any] = {}
-        self._has_warned = False
 
     def begin_item(self) -> None:
         self._seeded.clear()
@@ -55,7 +58,8 @@ class OneTimeSeeds:
                 del self._suspects[key]
             elif site and site not in self._seen and self._may_run_once(site):
                 self._suspects[key] = site
-                self._warn()
+                # A worker may get only one item, and then never sees the confirmation.
+                log_once(_SUSPECT_NOTICE)
         self._seen.update(self._seeded.values())
         for key, state in self._initial.items():
             if key not in self._seeded and not same_state(
@@ -83,16 +87,6 @@ class OneTimeSeeds:
         cached = self._loaded.cached_code
         is_skippable = any(code in cached or _is_conditional(code, at) for code, at in site)
         return is_skippable and self._loaded.has_changed()
-
-    def _warn(self) -> None:
-        # A worker may get only one item, and then never sees the confirmation.
-        if not self._has_warned:
-            self._has_warned = True
-            print(
-                "Lull: a random generator seems to be seeded only on first use. If items go on "
-                f"to draw from it, donors repeat its numbers. {_SEED_REMEDY}",
-                file=sys.stderr,
-            )
 
 
 @functools.cache

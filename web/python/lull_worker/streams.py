@@ -8,11 +8,14 @@ from __future__ import annotations
 
 import hashlib
 import os
-import random
-import sys
 from typing import Any, Callable
 
-from lull._generators import generator_state, seed_generator, set_generator_state
+from lull._generators import (
+    default_generators,
+    generator_state,
+    seed_generator,
+    set_generator_state,
+)
 from lull._values.encoder import Encoder
 from lull_worker.discovery import find_generators
 
@@ -33,9 +36,7 @@ class Streams:
         salt: int | None,
         is_overridden: Callable[[Any], bool],
     ) -> None:
-        defaults = {"random": vars(random)["_inst"]}
-        if "numpy.random" in sys.modules:
-            defaults["numpy.random"] = sys.modules["numpy.random"].mtrand._rand
+        defaults = default_generators()
         for name in defaults.keys() & default_seeds.keys():
             seed_generator(defaults[name], default_seeds[name])
         shared, indexed = find_generators(roots, ignored={id(one) for one in defaults.values()})

@@ -19,6 +19,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Callable
 
 from lull._errors import LullError, is_lull_module, warn
+from lull._generators import default_generators
 from lull._modules import is_own_module, is_own_path
 from lull._shipping.analysis import Usage, imported_modules
 from lull._shipping.ordering import LoadOrder
@@ -192,10 +193,9 @@ class Namespaces:
     def _note_generator(self, value: Any) -> None:
         is_method = isinstance(value, (types.MethodType, types.BuiltinMethodType))
         owner = value.__self__ if is_method else None
-        if owner is vars(random)["_inst"] or value is random:
-            self.default_generators.add("random")
-        elif owner is getattr(sys.modules.get("numpy.random.mtrand"), "_rand", False):
-            self.default_generators.add("numpy.random")
+        for name, generator in default_generators().items():
+            if owner is generator or (name == "random" and value is random):
+                self.default_generators.add(name)
 
     def _import_own(self, name: str) -> types.ModuleType | None:
         """Imports one of the user's modules, as running the code here would."""
