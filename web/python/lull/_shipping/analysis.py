@@ -7,10 +7,10 @@ import dis
 import importlib.util
 import re
 import types
-import warnings
 from collections.abc import Iterator
 from typing import Any
 
+from lull._shipping.definition import parse_if_valid
 from lull._shipping.source import nested_code
 
 _GLOBAL_READS = {"LOAD_GLOBAL", "LOAD_NAME", "DELETE_GLOBAL", "LOAD_FROM_DICT_OR_GLOBALS"}
@@ -40,13 +40,11 @@ def words_in(value: Any) -> set[str]:
 
 def imported_modules(source: str | bytes) -> set[str]:
     """The top-level names of its absolute imports; none if this Python cannot parse it."""
-    try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            tree = ast.parse(source)
-    except (SyntaxError, ValueError):
-        return set()
-    return {module.partition(".")[0] for module in Usage(tree, None).imports}
+    return {module.partition(".")[0] for module in Usage(parse_if_valid(source), None).imports}
+
+
+def callee_of(call: ast.Call) -> str:
+    return getattr(call.func, "attr", getattr(call.func, "id", ""))
 
 
 class Usage:
@@ -117,7 +115,7 @@ class Usage:
         yield from ast.iter_child_nodes(node)
 
     def _add_call(self, node: ast.Call, optional: bool) -> None:
-        name = getattr(node.func, "attr", getattr(node.func, "id", ""))
+        name = callee_of(node)
         self.called.add(name)
         arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
         texts = [str(one.value) for one in arguments if isinstance(one, ast.Constant)]

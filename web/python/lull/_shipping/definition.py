@@ -55,9 +55,17 @@ def _without_syntax_warnings() -> Iterator[None]:
         yield
 
 
-def parse_quietly(source: str) -> ast.Module:
+def parse_quietly(source: str | bytes) -> ast.Module:
     with _without_syntax_warnings():
         return ast.parse(source)
+
+
+def parse_if_valid(source: str | bytes) -> ast.Module:
+    """An empty module if this Python cannot parse it."""
+    try:
+        return parse_quietly(source)
+    except (SyntaxError, ValueError):
+        return ast.Module([], [])
 
 
 def compile_definition(definition: Definition, imported: Iterable[str] = ()) -> types.CodeType:

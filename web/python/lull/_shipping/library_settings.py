@@ -21,8 +21,8 @@ from typing import Any, NamedTuple
 
 from lull._errors import is_lull_module, warn
 from lull._modules import is_own_module, is_standard_module
-from lull._shipping.analysis import Usage, words_in
-from lull._shipping.definition import parse_quietly
+from lull._shipping.analysis import Usage, callee_of, words_in
+from lull._shipping.definition import parse_if_valid
 from lull._shipping.library_state import changed_variables
 from lull._shipping.local_packages import depends_on
 from lull._shipping.pickler import JobPickler
@@ -157,57 +157,44 @@ def _script_sources(job: JobPickler) -> Iterator[str]:
     for file in dict.fromkeys(filter(None, files)):
         yield "".join(linecache.getlines(file))
     # IPython's cells, which use each other's imports.
-    yield "\n".join(cell for cell in main.get("_ih", ()) if _parsed(cell))
+    yield "\n".join(cell for cell in main.get("_ih", ()) if _parsed(cell).body)
 
 
-@functools.lru_cache(256)
-def _parsed(source: str) -> Any:
-    with contextlib.suppress(SyntaxError, ValueError):
-        return parse_quietly(source)
+_parsed = functools.lru_cache(256)(parse_if_valid)
 
 
 @functools.lru_cache(256)
 def _imports_in(source: str) -> dict[str, str]:
-    aliases = [] if (tree := _parsed(source)) is None else Usage(tree, None).aliases
-    return {alias: ".".join(path) for alias, path in aliases}
+    return {alias: ".".join(path) for alias, path in Usage(_parsed(source), None).aliases}
 
 
 @functools.lru_cache(256)
 def _changes_in(source: str) -> list[_Change]:
-    if (tree := _parsed(source)) is None:
-        return []
     imports = _imports_in(source)
     lines, changes = source.split("\n"), []
-    for node in ast.walk(tree):
+    for node in ast.walk(_parsed(source)):
         for changed, is_assignment in _changed_by(node):
             root, dot, rest = ast.unparse(changed).partition(".")
             if root in imports and (is_assignment or "(" not in rest):
-                target = imports[root] + dot + rest
+                target, line = imports[root] + dot + rest, lines[changed.lineno - 1].strip()
                 if not _IGNORED_SETTINGS.match(target) and not _selects_scheduler(node):
-                    changes.append(
-                        _Change(target, is_assignment, lines[changed.lineno - 1].strip())
-                    )
+                    changes.append(_Change(target, is_assignment, line))
     return changes
 
 
 def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
     if isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load):
         yield node, True
-    elif isinstance(node, ast.Call) and _EXCHANGER.fullmatch(_callee(node)):
+    elif isinstance(node, ast.Call) and _EXCHANGER.fullmatch(callee_of(node)):
         yield node.func, False
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
-        name = _callee(call)
-        if _SETTER.fullmatch(name):
+        if _SETTER.fullmatch(name := callee_of(call)):
             yield call.args[0] if name == "setattr" else call.func, False
     elif isinstance(node, ast.withitem) and isinstance(call := node.context_expr, ast.Call):
-        name = _callee(call)
+        name = callee_of(call)
         if _SETTING_CONTEXT.fullmatch(name):
             yield call.func, False
 
 
 def _selects_scheduler(node: ast.AST) -> bool:
     return re.search(r"config\.set\(.*(scheduler|lull|num_workers)", ast.unparse(node)) is not None
-
-
-def _callee(call: ast.Call) -> str:
-    return getattr(call.func, "attr", getattr(call.func, "id", ""))

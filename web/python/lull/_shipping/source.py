@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from lull._errors import LullError
-from lull._shipping.definition import Definition, compile_definition, parse_quietly
+from lull._shipping.definition import Definition, compile_definition, parse_if_valid
 from lull._values.registry import UnsupportedValue
 
 _FUNCTION_NODES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)
@@ -26,11 +26,7 @@ class _SourceFile:
         self.imported: set[str] = set()
         # By first line: the node, its qualified name, and the class around it.
         self.functions: dict[int, list[tuple[Any, str, str | None]]] = collections.defaultdict(list)
-        with contextlib.suppress(SyntaxError):
-            self._index(parse_quietly(text))
-
-    def _index(self, tree: ast.AST) -> None:
-        pending: list[tuple[Any, str, str | None]] = [(tree, "", None)]
+        pending: list[tuple[Any, str, str | None]] = [(parse_if_valid(text), "", None)]
         while pending:
             node, prefix, enclosing = pending.pop()
             if isinstance(node, ast.alias) and not prefix and node.name != "*":
