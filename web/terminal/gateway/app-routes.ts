@@ -83,9 +83,7 @@ export const appRoutes: readonly GatewayRoute[] = [
     path: '/apps/{id}/upgrade',
     summary: "Replaces a running app's code",
     body: json('AppVersion'),
-    responses: json(
-      object({ version: integer(), from: { enum: ['state', 'files'] } }, ['version', 'from']),
-    ),
+    responses: json(object({ version: integer(), from: { enum: ['state', 'files'] } })),
     handle: async (exchange) => appOf(exchange).upgrade(...(await readCodeAndOptions(exchange))),
   }),
   ...methodRoutes(appMethods, {

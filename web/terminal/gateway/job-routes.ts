@@ -188,7 +188,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
     method: 'delete',
     path: '/jobs/{id}',
     summary: 'Deletes a job with its input and results',
-    responses: json(object({}, [])),
+    responses: json(object({})),
     async handle({ job }) {
       await (await job()).delete();
       return {};
@@ -207,7 +207,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
     path: '/jobs/{id}/logs',
     summary: 'Returns the warnings, standard error and log lines of the finished items',
     responses: {
-      [forms.full]: object({ index: integer(), logs: list(text()) }, ['index', 'logs']),
+      [forms.full]: object({ index: integer(), logs: list(text()) }),
     },
     handle: async ({ job, stream, signal }) =>
       stream(
@@ -269,7 +269,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
     path: '/jobs/{id}/acknowledge',
     summary: 'Confirms that you have all results, so that the job may make room',
     status: 202,
-    responses: json(object({}, [])),
+    responses: json(object({})),
     async handle({ job }) {
       // A loop of small jobs need not wait for the stores.
       (await job()).acknowledge().catch(() => undefined);

@@ -25,7 +25,7 @@ const operationOf = ({
     ...Object.entries(query).map(([name, { description, ...schema }]) => ({
       name,
       in: 'query',
-      ...(description !== undefined && { description }),
+      description,
       schema,
     })),
   ],

@@ -3,11 +3,9 @@ import { appRoutes } from './app-routes.ts';
 import { networkInfoOf } from './gateway-info.ts';
 import { jobRoutes, setJobHeaders } from './job-routes.ts';
 import { json, type GatewayRoute } from './route.ts';
-import { list, object, text } from './schemas.ts';
+import { binary, list, object, text } from './schemas.ts';
 import { handleSoapRequest, soapType } from './soap.ts';
 import { wsdl } from './wsdl.ts';
-
-const binary = { type: 'string', format: 'binary' };
 
 export const routes: readonly GatewayRoute[] = [
   {
@@ -58,7 +56,7 @@ export const routes: readonly GatewayRoute[] = [
     method: 'delete',
     path: '/objects/{id}',
     summary: 'Deletes a stored file, unless a job or an app uses it',
-    responses: json(object({}, [])),
+    responses: json(object({})),
     async handle({ net, id }) {
       await net.deleteFile(id);
       return {};

@@ -32,32 +32,26 @@ export interface Schema {
 /** An object with exactly the properties of `T`. */
 type PropertiesOf<T> = Readonly<Record<T extends unknown ? keyof T : never, Schema>>;
 
+// JSON omits a description that is undefined.
 export const object = (
   properties: Readonly<Record<string, Schema>>,
-  required: readonly string[],
+  required: readonly string[] = Object.keys(properties),
   description?: string,
-): Schema => ({
-  type: 'object',
-  ...(description !== undefined && { description }),
-  properties,
-  required,
-  additionalProperties: false,
-});
+): Schema => ({ type: 'object', description, properties, required, additionalProperties: false });
+const allBut = (properties: object, ...optional: string[]) =>
+  Object.keys(properties).filter((name) => !optional.includes(name));
 export type SchemaName = keyof typeof schemas;
 export const schemaOf = (name: SchemaName): Schema => ({ $ref: `#/components/schemas/${name}` });
-export const text = (description?: string): Schema => ({
-  type: 'string',
-  ...(description !== undefined && { description }),
-});
-export const integer = (description?: string): Schema => ({
-  type: 'integer',
-  ...(description !== undefined && { description }),
-});
+export const text = (description?: string): Schema => ({ type: 'string', description });
+export const integer = (description?: string): Schema => ({ type: 'integer', description });
+export const binary: Schema = { type: 'string', format: 'binary' };
+const reference: Schema = { $ref: '#/components/schemas/ObjectRef' };
+const time: Schema = { type: 'number', description: 'In ms since 1970.' };
 const flag = (description: string): Schema => ({ type: 'boolean', description });
 export const list = (items: Schema, description?: string): Schema => ({
   type: 'array',
   items,
-  ...(description !== undefined && { description }),
+  description,
 });
 const id = (description: string): Schema => ({
   type: 'string',
@@ -96,10 +90,10 @@ const status: PropertiesOf<JobStatusReport> = {
   reason: text('The activity as a message; may be empty.'),
   open: flag('The job accepts more input.'),
   hasReduce: flag('The job has a reduce step.'),
-  createdAt: { type: 'number', description: 'In ms since 1970.' },
+  createdAt: time,
   submitter: id("The submitter's identity."),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
-  progress: object(progress, Object.keys(progress)),
+  progress: object(progress),
   others: integer('Members of the network besides the gateway.'),
   notes: list(
     text(),
@@ -121,26 +115,26 @@ const data: Schema = {
     text(),
     object({ $bytes: text('base64') }, ['$bytes']),
     object({ $file: text('base64'), name: text(), type: text() }, ['$file', 'name']),
-    { $ref: '#/components/schemas/ObjectRef' },
+    reference,
   ],
 };
 
 const storedFile: PropertiesOf<StorageUse['files'][number]> = {
-  ref: { $ref: '#/components/schemas/ObjectRef' },
-  expiresAt: { type: 'number', description: 'In ms since 1970.' },
+  ref: reference,
+  expiresAt: time,
   bytes: integer('With all copies.'),
 };
 
 const storage: PropertiesOf<StorageUse> = {
   bytes: integer('The total, with all copies.'),
   jobs: { type: 'object', additionalProperties: integer(), description: 'Bytes by job id.' },
-  files: list(object(storedFile, Object.keys(storedFile))),
+  files: list(object(storedFile)),
 };
 
 /** The JSON representations of types that JSON lacks. */
 const jsonRepresentations = new Map<unknown, Schema>([
   [api.dataSchema, data],
-  [api.objectRefSchema, { $ref: '#/components/schemas/ObjectRef' }],
+  [api.objectRefSchema, reference],
   [date.schema, { type: 'string', format: 'date-time' }],
 ]);
 
@@ -180,13 +174,9 @@ const inputs: Schema = {
       ['range'],
       'The integers from the first up to, but not including, the second.',
     ),
+    object({ lines: reference }, ['lines'], 'One item per line of a text.'),
     object(
-      { lines: { $ref: '#/components/schemas/ObjectRef' } },
-      ['lines'],
-      'One item per line of a text.',
-    ),
-    object(
-      { chunks: { $ref: '#/components/schemas/ObjectRef' }, bytes: integer() },
+      { chunks: reference, bytes: integer() },
       ['chunks', 'bytes'],
       'One item per chunk of `bytes` bytes.',
     ),
@@ -199,10 +189,12 @@ const inputs: Schema = {
   ],
 };
 
-const error = object(
-  { message: text(), name: text(), stack: text(), input: anything('The item.') },
-  ['message', 'name', 'stack', 'input'],
-);
+const error = object({
+  message: text(),
+  name: text(),
+  stack: text(),
+  input: anything('The item.'),
+});
 const result: PropertiesOf<Result> = {
   index: integer("The item's zero-based index."),
   value: anything('The value that the code returned.'),
@@ -213,20 +205,19 @@ const result: PropertiesOf<Result> = {
   logs: list(text(), "The item's log lines."),
 };
 
-const file: Schema = { type: 'string', format: 'binary' };
 const form: Schema = {
   type: 'object',
   description:
     'A job as a multipart form, for curl -F. Other fields are those of Job, written as JSON.',
   properties: {
-    code: { ...file, description: 'A file that ends in .py is Python.' },
-    table: file,
-    inputs: { ...file, description: 'Lines of JSON, each an item.' },
-    lines: { ...file, description: 'Each line is an item.' },
-    files: { ...list(file), description: 'Each file is an item.' },
-    shared: list(file),
-    packages: list(file),
-    programs: list(file),
+    code: { ...binary, description: 'A file that ends in .py is Python.' },
+    table: binary,
+    inputs: { ...binary, description: 'Lines of JSON, each an item.' },
+    lines: { ...binary, description: 'Each line is an item.' },
+    files: { ...list(binary), description: 'Each file is an item.' },
+    shared: list(binary),
+    packages: list(binary),
+    programs: list(binary),
     seed: text('Taken literally, not as JSON.'),
   },
   required: ['code'],
@@ -244,7 +235,7 @@ const member: PropertiesOf<MemberStanding> = {
   why: text('Why the member is not working on the job.'),
 };
 const standing: PropertiesOf<Standing> = {
-  members: list(object(member, Object.keys(member))),
+  members: list(object(member)),
   constraints: list(object({ members: integer(), words: text() }, ['members', 'words'])),
   sentence: text('What prevents members from working on the job.'),
   waiting: integer(),
@@ -287,8 +278,8 @@ const app: PropertiesOf<AppInfo> = {
   history: integer(),
   code: id("The object that holds the app's code."),
   codeHash: text(),
-  createdAt: { type: 'number', description: 'In ms since 1970.' },
-  expiresAt: { type: 'number', description: 'In ms since 1970.' },
+  createdAt: time,
+  expiresAt: time,
   callers: list(text(), 'The names of the invited callers.'),
   here: flag('Always false: a gateway is never a keeper.'),
   problem: text('Why the app does not respond; empty if it is healthy.'),
@@ -296,10 +287,7 @@ const app: PropertiesOf<AppInfo> = {
 };
 
 export const schemas = {
-  App: object(
-    app,
-    Object.keys(app).filter((name) => name !== 'args' && name !== 'memoryMiB'),
-  ),
+  App: object(app, allBut(app, 'args', 'memoryMiB')),
   NewApp: object({ code: appCode, ...propertiesOf(hostOptions) }, ['code']),
   AppVersion: object({ code: appCode, ...propertiesOf(upgradeOptions) }, ['code']),
   AppSettings: object(settings, []),
@@ -307,23 +295,17 @@ export const schemas = {
   Job: object({ ...propertiesOf(jobOptions), inputs }, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,
-  Status: object(
-    status,
-    Object.keys(status).filter((name) => name !== 'notes'),
-  ),
+  Status: object(status, allBut(status, 'notes')),
   Result: {
     ...object(result, ['index', 'by', 'tookMs']),
     oneOf: [{ required: ['value'] }, { required: ['error'] }],
   },
   ObjectRef: object(objectRef, ['object', 'size', 'name', 'type']),
-  Storage: object(storage, Object.keys(storage)),
-  Standing: object(
-    standing,
-    Object.keys(standing).filter((name) => name !== 'journeys' && name !== 'homeGroup'),
-  ),
-  Network: object(network, Object.keys(network)),
-  Fault: object(
-    { code: text('A machine-readable error code.'), message: text('A human-readable message.') },
-    ['code', 'message'],
-  ),
+  Storage: object(storage),
+  Standing: object(standing, allBut(standing, 'journeys', 'homeGroup')),
+  Network: object(network),
+  Fault: object({
+    code: text('A machine-readable error code.'),
+    message: text('A human-readable message.'),
+  }),
 } satisfies Record<string, Schema>;
