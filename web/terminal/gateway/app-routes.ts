@@ -2,9 +2,7 @@
 import { appMethods } from '../../client/api/app-methods.ts';
 import type { App, HostOptions } from '../../client/api/app-types.ts';
 import { badInput } from '../../client/sdk/errors.ts';
-import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import { discoverApps } from '../handlers/discover-apps.ts';
-import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { parseBody } from './parse-job-request.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
 import { anything, list, object, schemaOf, text, integer } from './schemas.ts';
@@ -25,20 +23,8 @@ async function readCodeAndOptions(exchange: RequestContext): Promise<[string, Ho
   return [code, { ...options, ...(expiresAt !== undefined && { expiresAt: new Date(expiresAt) }) }];
 }
 
-/** Encodes the response itself, because an app's values may not be plain JSON. */
-const route = ({ handle, ...described }: GatewayRoute): GatewayRoute => ({
-  ...described,
-  async handle(exchange) {
-    const line = await toJsonLine(
-      await handle(exchange),
-      exchange.query['form'] === 'typed' ? typedJsonReplacer : undefined,
-    );
-    exchange.write('application/json', line, described.status);
-  },
-});
-
 export const appRoutes: readonly GatewayRoute[] = [
-  route({
+  {
     method: 'post',
     path: '/apps',
     summary: 'Hosts an app in the tabs of donors',
@@ -47,22 +33,22 @@ export const appRoutes: readonly GatewayRoute[] = [
     responses: json('App'),
     handle: async (exchange) =>
       (await exchange.net.host(...(await readCodeAndOptions(exchange)))).find(),
-  }),
-  route({
+  },
+  {
     method: 'get',
     path: '/apps',
     summary: "Lists your apps and your group's apps",
     responses: json(list(schemaOf('App'))),
     handle: ({ net }) => discoverApps(net),
-  }),
-  route({
+  },
+  {
     method: 'get',
     path: '/apps/{id}',
     summary: "Returns an app's status, including its keepers and any problem",
     responses: json('App'),
     handle: (exchange) => appOf(exchange).find(),
-  }),
-  route({
+  },
+  {
     method: 'post',
     path: '/apps/{id}/call',
     summary: 'Calls an app; status 403 if the app throws, or the caller is not invited',
@@ -77,15 +63,15 @@ export const appRoutes: readonly GatewayRoute[] = [
     body: json(anything('Any value; a string for a compiled program.')),
     responses: json(anything("The app's response.")),
     handle: async (exchange) => appOf(exchange).call(await readBody(exchange)),
-  }),
-  route({
+  },
+  {
     method: 'post',
     path: '/apps/{id}/upgrade',
     summary: "Replaces a running app's code",
     body: json('AppVersion'),
     responses: json(object({ version: integer(), from: { enum: ['state', 'files'] } })),
     handle: async (exchange) => appOf(exchange).upgrade(...(await readCodeAndOptions(exchange))),
-  }),
+  },
   ...methodRoutes(appMethods, {
     path: '/apps/{id}',
     find: appOf,

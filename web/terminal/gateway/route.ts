@@ -2,7 +2,7 @@
 import type { BodySchema, MethodDescriptor } from '../../client/api/method.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
 import type { Job } from '../../client/api/types.ts';
-import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
+import type { ResultChunk } from '../output/formatted-result-stream.ts';
 import type { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { parseBody } from './parse-job-request.ts';
@@ -52,7 +52,7 @@ export interface GatewayRoute {
   readonly status?: number;
   /** By media type. */
   readonly responses: Readonly<Record<string, Schema>>;
-  /** Returns the response as a JSON value, or undefined if it has already been written. */
+  /** Writes the response, or returns a value to send as JSON. */
   readonly handle: (exchange: RequestContext) => Promise<unknown>;
 }
 
@@ -90,12 +90,7 @@ export function methodRoutes<Target>(
         const value = await (target as Record<string, (...rawArgs: unknown[]) => Promise<unknown>>)[
           name
         ]!(...args);
-        exchange.write(
-          'application/json',
-          await toJsonLine(
-            returns === undefined ? await resource.statusOf(target, exchange) : value,
-          ),
-        );
+        return returns === undefined ? resource.statusOf(target, exchange) : value;
       },
     };
   });

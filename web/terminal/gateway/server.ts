@@ -6,9 +6,10 @@ import express, { type Express, type Request, type Response } from 'express';
 import { Readable } from 'node:stream';
 import type { NodeNet } from '../../client/node/connect.ts';
 import { badInput, LullError } from '../../client/sdk/errors.ts';
+import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { attachmentsType } from '../output/attachments.ts';
-import type { ResultChunk } from '../output/formatted-result-stream.ts';
+import { toJsonLine, type ResultChunk } from '../output/formatted-result-stream.ts';
 import { AttachedJobs } from './attached-jobs.ts';
 import type { GatewayInfo } from './gateway-info.ts';
 import { openApi } from './openapi.ts';
@@ -79,13 +80,9 @@ export function gatewayServer({ token, url, ...deps }: GatewayServerDeps): Expre
       new RegExp(`^${path.replace('{id}', '[^/]+')}$`).test(request.path),
     );
     const allowedMethods = others.map(({ method }) => method.toUpperCase()).join(' and ');
-    sendError(
-      response,
-      new LullError(
-        'not-found',
-        `No route for ${request.method} ${request.path}: ${allowedMethods === '' ? 'see /openapi.json' : `use ${allowedMethods}`}.`,
-      ),
-    );
+    const remedy = allowedMethods === '' ? 'see /openapi.json' : `use ${allowedMethods}`;
+    const message = `No route for ${request.method} ${request.path}: ${remedy}.`;
+    sendError(response, { code: 'not-found', message });
   });
   return app;
 }
@@ -130,14 +127,13 @@ async function handleRequest(
   const net = await deps.net();
   const id = request.params['id'] ?? '';
   const type = request.headers['content-type'];
+  const write: RequestContext['write'] = (as, text, status = 200) =>
+    void response.status(status).type(as).send(text);
   const files = new InputFiles();
   try {
     const value = await route.handle({
+      ...deps,
       net,
-      about: deps.about,
-      uploads: deps.uploads,
-      attachedJobs: deps.attachedJobs,
-      delayExit: deps.delayExit,
       id,
       job: async () => net.job(id) ?? net.find(id),
       query,
@@ -156,10 +152,12 @@ async function handleRequest(
             job.acknowledge().catch(() => undefined);
         }),
       header: (name, content) => void response.setHeader(name, content),
-      write: (as, text, status = 200) => void response.status(status).type(as).send(text),
+      write,
       stream: (as, chunks) => streamResponse(as, chunks, response, disconnected.signal),
     });
-    if (value !== undefined) response.status(route.status ?? 200).json(value);
+    if (response.headersSent || disconnected.signal.aborted) return;
+    const line = await toJsonLine(value, query['form'] === 'typed' ? typedJsonReplacer : undefined);
+    write('application/json', line, route.status);
   } finally {
     await files.close();
   }
@@ -211,11 +209,8 @@ function fail(response: Response, error: unknown): void {
   if (!response.headersSent) return sendError(response, fault);
   // Some results are already sent. A last line gives the reason, and the aborted response signals
   // failure to any HTTP client.
-  const lastLine = ['application/x-ndjson', attachmentsType].includes(
-    String(response.getHeader('content-type')),
-  )
-    ? `${JSON.stringify(errorBodyOf(fault))}\n`
-    : '';
+  const type = String(response.getHeader('content-type'));
+  const lastLine = ['application/x-ndjson', attachmentsType].includes(type) ? lineOf(fault) : '';
   // Destroying the response immediately would discard the results that are still buffered.
   response.write(lastLine, () => response.destroy());
 }
@@ -227,7 +222,7 @@ function sendError(response: Response, fault: Fault): void {
   response
     .status(statuses[fault.code] ?? 500)
     .type('application/json')
-    .send(`${JSON.stringify(errorBodyOf(fault))}\n`);
+    .send(lineOf(fault));
 }
 
-const errorBodyOf = ({ code, message }: Fault) => ({ code, message });
+const lineOf = ({ code, message }: Fault) => `${JSON.stringify({ code, message })}\n`;
