@@ -11,6 +11,7 @@ import { badInput } from '../../client/sdk/errors.ts';
 import type { Inputs, JobSpec } from '../../client/api/types.ts';
 import { jsonField, jsonMembers } from '../../data/text/json/json-members.ts';
 import { linesIn, textIn } from '../../data/text/split-lines.ts';
+import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
 import { parseJsonForPython } from '../../data/text/json/python-json.ts';
 import { parseTypedJson, type Attachments } from '../../data/text/json/typed-json.ts';
 
@@ -73,7 +74,7 @@ async function pythonValuesIn(
 ): Promise<Partial<JobSpec>> {
   const field = async (name: string) => {
     const value = typeof body === 'string' ? jsonField(body, name) : body.getAll(name).at(-1);
-    return typeof value === 'object' ? textIn(new Uint8Array(await value.arrayBuffer())) : value;
+    return value === undefined ? undefined : textOf(value);
   };
   const [items, args] = [await field('inputs'), await field('args')];
   const inputs =
@@ -102,12 +103,8 @@ function valueOf(text: string, errorPrefix: string, attachments?: Attachments): 
   try {
     return parseTypedJson(text, attachments);
   } catch (error) {
-    throw badInput(
-      `${errorPrefix}: ${error instanceof Error ? error.message : String(error)}.`.replace(
-        /\.\.$/,
-        '.',
-      ),
-    );
+    const cause = error instanceof Error ? error.message : String(error);
+    throw badInput(`${errorPrefix}: ${cause.replace(/\.$/, '')}.`);
   }
 }
 
@@ -116,47 +113,39 @@ const literalFields = new Set([
   'name',
   'runtime',
   'seed',
+  'table',
   'sheet',
   'separator',
   'encoding',
   'decimal',
 ]);
 const keywordOrNumberFields = new Set(['skip', 'redundancy']);
-const tableOptions = new Set([
-  'sheet',
-  'separator',
-  'encoding',
-  'decimal',
-  'header',
-  'skip',
-  'types',
-]);
+const inputFields = new Set(['range', 'table', 'files', ...Object.keys(tableOptionsEntries)]);
 
+const bytesOf = async (file: File) => new Uint8Array(await file.arrayBuffer());
+const textOf = async (value: FormDataEntryValue) =>
+  typeof value === 'string' ? value : textIn(await bytesOf(value));
+
+/** Of a repeated field, the last counts, unless it lists files. */
 async function specOf(form: FormData): Promise<Record<string, unknown>> {
   const spec: Record<string, unknown> = {};
   const inputs: Record<string, unknown> = {};
-  const all = {
-    shared: {} as Record<string, File>,
-    programs: {} as Record<string, File>,
-    packages: [] as File[],
-    files: [] as File[],
-  };
-  for (const [name, value] of form) {
-    const asText = async () =>
-      typeof value === 'string' ? value : textIn(new Uint8Array(await value.arrayBuffer()));
+  for (const [name, value] of new Map(form)) {
+    const files = () => form.getAll(name).map((each) => fileIn(name, each));
+    const target = inputFields.has(name) ? inputs : spec;
     switch (name) {
       case 'code':
-        spec['code'] = await asText();
+        spec['code'] = await textOf(value);
         if (typeof value !== 'string') {
           spec['name'] ??= value.name;
           spec['runtime'] ??= runtimeOfFile(value.name);
         }
         break;
       case 'reduce':
-        spec['reduce'] = await asText();
+        spec['reduce'] = await textOf(value);
         break;
       case 'inputs':
-        inputs['items'] = (await asText())
+        inputs['items'] = (await textOf(value))
           .split(/\r?\n/)
           .flatMap((line, at) =>
             line.trim() === ''
@@ -166,39 +155,26 @@ async function specOf(form: FormData): Promise<Record<string, unknown>> {
         break;
       case 'lines':
         inputs['items'] =
-          typeof value === 'string'
-            ? value.split('\n')
-            : linesIn(new Uint8Array(await value.arrayBuffer()));
-        break;
-      case 'table':
-        inputs['table'] = value;
+          typeof value === 'string' ? value.split('\n') : linesIn(await bytesOf(value));
         break;
       case 'shared':
-      case 'programs':
-        all[name][
-          name === 'programs'
-            ? fileIn(name, value).name.replace(/\.wasm$/, '')
-            : fileIn(name, value).name
-        ] = fileIn(name, value);
+      case 'programs': {
+        const suffix = name === 'programs' ? /\.wasm$/ : '';
+        spec[name] = Object.fromEntries(files().map((one) => [one.name.replace(suffix, ''), one]));
         break;
+      }
       case 'packages':
       case 'files':
-        all[name].push(fileIn(name, value));
+        target[name] = files();
         break;
-      default: {
-        const read =
+      default:
+        target[name] =
           literalFields.has(name) ||
           (typeof value === 'string' && keywordOrNumberFields.has(name) && /^[a-z]+$/.test(value))
             ? value
-            : valueOf(await asText(), `The field "${name.slice(0, 40)}" is not valid JSON`);
-        (name === 'range' || tableOptions.has(name) ? inputs : spec)[name] = read;
-      }
+            : valueOf(await textOf(value), `The field "${name.slice(0, 40)}" is not valid JSON`);
     }
   }
-  const { files, ...others } = all;
-  for (const [name, raw] of Object.entries(others))
-    if (Object.keys(raw).length > 0) spec[name] = raw;
-  if (files.length > 0) inputs['files'] = files;
   return { ...spec, inputs };
 }
 
