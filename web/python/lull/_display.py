@@ -29,8 +29,7 @@ def printable(text: str) -> str:
 
 
 class Display:
-    def __init__(self, job_id: str, status: Callable[[], Any], progress: bool) -> None:
-        self.job_id = job_id
+    def __init__(self, status: Callable[[], Any], progress: bool) -> None:
         self.logs_caveat = ""
         self._status = status
         self._bar = progress_bar() if progress else None
@@ -40,9 +39,9 @@ class Display:
         self._warned: set[str] = set()
         threading.Thread(target=self._watch, daemon=True).start()
 
-    def log(self, index: int, lines: list[str]) -> None:
+    def log(self, job_id: str, result: dict[str, Any]) -> None:
         """Shows each distinct line once."""
-        for line in lines:
+        for line in result.get("logs", ()):
             if kind := next(filter(line.startswith, FILE_NOTICES), None):
                 if kind not in self._warned and applies_here(line):
                     self._warned.add(kind)
@@ -52,9 +51,9 @@ class Display:
                 continue
             self._shown.add(line)
             if len(self._shown) <= _LOG_LINES_MAX:
-                self._print(f"item {index}: {line}")
+                self._print(f"item {result['index']}: {line}")
             else:
-                call = f'lull.job("{self.job_id}").logs()'
+                call = f'lull.job("{job_id}").logs()'
                 self._print(f"for the rest of the output, call {call}{self.logs_caveat}")
 
     def write_output(self, data: bytes) -> None:
@@ -121,7 +120,7 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
         reason = " ".join(gateway.uploads())
         return {"state": "uploading", "reason": reason, "activity": {"kind": "uploading"}}
 
-    return Display("", status, progress) if progress else contextlib.nullcontext()
+    return Display(status, progress) if progress else contextlib.nullcontext()
 
 
 def activity_kind(status: Any) -> str:

@@ -50,7 +50,7 @@ class Job:
 
     def __iter__(self) -> Iterator[Any]:
         expected = 0
-        with Display(self.id, self.status, progress=False) as display:
+        with Display(self.status, progress=False) as display:
             for index, outcome in self._outcomes(display):
                 if isinstance(outcome, ItemError):
                     raise outcome
@@ -64,7 +64,7 @@ class Job:
         """Waits for all results. If the job ends early, the error's `results` has what finished."""
         outcomes: list[Any] = []
         try:
-            with Display(self.id, self.status, progress) as display:
+            with Display(self.status, progress) as display:
                 for index, outcome in self._outcomes(display):
                     outcomes += [*self._unfinished(len(outcomes), index), outcome]
         except LullError as error:
@@ -135,7 +135,7 @@ class Job:
             try:
                 for line in follow_results(self._gateway, path, lambda index: index > last):  # noqa: B023
                     outcome, last = self._outcome(line), line["index"]
-                    display.log(last, line.get("logs", []))
+                    display.log(self.id, line)
                     yield last, outcome
                 return
             except ImportError as error:

@@ -24,13 +24,8 @@ class Activity:
         self._unsettled = unsettled
         self._gateway = gateway
         self._began_at = time.monotonic()
-        self.display = Display("", self._status, has_bar)
+        self.display = Display(self._status, has_bar)
         self.display.logs_caveat = "; a pool keeps it only with expiresAt="
-
-    def log(self, index: int, lines: list[str]) -> None:
-        if lines and self.current is not None:
-            self.display.job_id = self.current.id
-        self.display.log(index, lines)
 
     def _status(self) -> Any:
         """That of the oldest job, with the progress of all calls."""

@@ -61,7 +61,7 @@ class Call:
     bundle: CallBundle
     item: bytes
     chunk_size: int | None
-    on_result: Callable[[Call, dict[str, Any]], None]
+    on_result: Callable[[Call, str, dict[str, Any]], None]
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
     runs: int = 1

@@ -163,8 +163,8 @@ class Dispatcher:
             self._queue.append(call)
             self._queued_bytes += len(call.item)
 
-    def _on_result(self, activity: Activity, call: Call, line: dict[str, Any]) -> None:
-        activity.log(line["index"], line.get("logs", []))
+    def _on_result(self, activity: Activity, call: Call, job_id: str, line: dict[str, Any]) -> None:
+        activity.display.log(job_id, line)
         value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
         with self._applying:
             can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()

@@ -149,7 +149,7 @@ class OpenJob:
             # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
             with contextlib.suppress(RuntimeError):
                 timer.start()
-        call.on_result(call, line)
+        call.on_result(call, self.id, line)
 
     def _is_pending(self, index: int) -> bool:
         if index >= self._size:
