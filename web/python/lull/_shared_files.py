@@ -23,18 +23,15 @@ def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict
             files[name] = source
             continue
         walk = _files_below(source, "", not skips_hidden_files(hidden_default))
-        found = _within_limit(dict(itertools.islice(walk, _SHARED_FILES_MAX + 1)))
+        found = dict(itertools.islice(walk, _SHARED_FILES_MAX + 1))
+        # This only cuts the walk short. The gateway checks the total.
+        if len(found) > _SHARED_FILES_MAX:
+            raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
         folder = os.path.abspath(source)
         # A link may lead out of the folder.
         report_links(folder, [path for path in found if found[path].is_symlink()])
         for path in screen_hidden_files(folder, [p for p in found if not found[p].is_symlink()]):
             files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
-    return _within_limit(files)
-
-
-def _within_limit(files: dict[str, Any]) -> dict[str, Any]:
-    if len(files) > _SHARED_FILES_MAX:
-        raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
     return files
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from lull._errors import LullError, warn
 from lull._file import File
-from lull._files.file_rules import FileRules, without_file_options
+from lull._files.file_rules import FILE_OPTIONS, FileRules
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._inputs import Inputs
@@ -27,7 +27,6 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
     gateway = current_gateway()
     trusts_donors = take_unpickle_option(options, gateway)
     outputs = JobOutputs(options) if FileRules(options).needs_layout else None
-    options = without_file_options(options)
     items = [] if inputs.description else inputs.items
     is_seeded = options.get("seed") is not None
     files = outputs.session if outputs else None
@@ -57,7 +56,8 @@ def function_spec(
             libraries, wheel_names(options), lambda name: _site_has(gateway, name)
         )
     shared = {**bundle.files, **files_by_name(options.get("shared", ()))}
-    spec = {"name": name, "runtime": "python", **options, "code": bundle.code, "shared": shared}
+    given = {key: value for key, value in options.items() if key not in FILE_OPTIONS}
+    spec = {"name": name, "runtime": "python", **given, "code": bundle.code, "shared": shared}
     if local := bundle.local_wheels[libraries]:
         spec["packages"] = {**files_by_name(options.get("packages", ())), **local}
     return spec

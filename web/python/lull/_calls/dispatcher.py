@@ -17,7 +17,6 @@ from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigi
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
 from lull._errors import ItemError, LullError
-from lull._files.file_rules import without_file_options
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
@@ -53,7 +52,7 @@ class Dispatcher:
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
-        self._options = without_file_options(checked_options(options))
+        self._options = checked_options(options)
         self._is_daemon = is_daemon
         self._files = FileSession(options)
         self._has_reported_failure = False

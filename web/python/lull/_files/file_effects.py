@@ -30,9 +30,8 @@ _NOT_LISTED = "listed a folder, but donors do not see {} in it. If it matters, a
 
 
 class FileEffects:
-    def __init__(self, is_strict: bool) -> None:
+    def __init__(self) -> None:
         self.writer = OutputWriter()
-        self._is_strict = is_strict
         self._warned: set[str] = set()
         self._lasting_error = ""
 
@@ -46,7 +45,7 @@ class FileEffects:
         for message, path in _file_differences(effects, workspace):
             text = printable(f"{subject} {message.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
-            if self._is_strict and message != _NOT_LISTED:
+            if workspace.rules.is_strict and message != _NOT_LISTED:
                 # The donor may have cached a default instead, which later calls use unseen.
                 if message == _NOT_SHARED:
                     self._lasting_error = text

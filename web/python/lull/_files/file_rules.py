@@ -18,7 +18,3 @@ class FileRules:
         self.is_strict = bool(options.get("strict", has_outputs))
         """A call sees the files as a local process would, or fails."""
         self.needs_layout = has_outputs or self.mirrors or self.is_strict
-
-
-def without_file_options(options: dict[str, Any]) -> dict[str, Any]:
-    return {name: value for name, value in options.items() if name not in FILE_OPTIONS}

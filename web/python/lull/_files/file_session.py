@@ -21,10 +21,8 @@ class FileSession:
         self.rules = rules = FileRules(options)
         self.is_strict = rules.is_strict
         self._is_checked = options.get("redundancy", 1) != 1
-        # Output such as an object's address would make their donors disagree.
-        self.has_effects = rules.needs_layout or not self._is_checked
         self.workspace = Workspace(options.get("shared", ()), options.get("outputs", ()), rules)
-        self.effects = FileEffects(self.is_strict)
+        self.effects = FileEffects()
         self._needs_scan = False
         if self.is_strict and self.workspace.files:
             print(f"lull: {self.workspace.describe()}", file=sys.stderr)
@@ -59,8 +57,8 @@ class FileSession:
         return has_conflict
 
     def recorder_settings(self) -> dict[str, Any] | None:
-        # What a call reads depends on its interpreter's caches, so donors would disagree on it.
-        reports_reads = self.is_strict and not self._is_checked
-        return (
-            {**self.workspace.layout, "reports_reads": reports_reads} if self.has_effects else None
-        )
+        # Output such as an object's address would make the donors of a checked job disagree.
+        if self._is_checked and not self.rules.needs_layout:
+            return None
+        # So would what a call reads, which depends on its interpreter's caches.
+        return {**self.workspace.layout, "reports_reads": self.is_strict and not self._is_checked}

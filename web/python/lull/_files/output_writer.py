@@ -57,14 +57,11 @@ class OutputWriter:
     def _checked_path(self, path: str, below: str) -> str:
         if fault := _file_fault(path):
             raise LullError(f"A call wrote {path}, which is refused: {fault}.")
-        for name in below.split("/") if require_type(below, str) else ():
+        is_long = len(os.fsencode(require_type(below, str))) > _PATH_BYTES_MAX
+        for name in below.split("/") if below else ():
             path = os.path.join(path, name)
-            is_long = len(os.fsencode(below)) > _PATH_BYTES_MAX
-            if (
-                fault := "its name is too long"
-                if is_long
-                else _name_fault(name) or _file_fault(path)
-            ):
+            fault = "its name is too long" if is_long else _name_fault(name) or _file_fault(path)
+            if fault:
                 raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
         return path
 
