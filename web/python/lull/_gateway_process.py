@@ -61,13 +61,14 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
             stderr=log,
             **_shielded_from_ctrl_c(),
         )
-    atexit.register(_release, child)
+    assert child.stdin is not None
+    atexit.register(child.stdin.close)
     deadline = time.monotonic() + _START_TIMEOUT_SECONDS
     while child.poll() is None:
         if address := advertised_gateway(folder / "lull"):
             return address
         if time.monotonic() > deadline:
-            _release(child)
+            child.stdin.close()
             raise _start_failure(f"it was not ready after {_START_TIMEOUT_SECONDS} s", site)
         time.sleep(0.01)
     output = (folder / "log").read_text(errors="replace").splitlines()
@@ -131,11 +132,6 @@ def _missing_software(site: str) -> str:
     return (
         f"Node is not installed. Get version 22.12 or later from https://nodejs.org, and {install}"
     )
-
-
-def _release(child: subprocess.Popen[bytes]) -> None:
-    if child.stdin is not None:
-        child.stdin.close()
 
 
 def _start_failure(cause: str, site: str) -> LullError:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import concurrent.futures
-import functools
 import threading
 from typing import Any, Callable
 
@@ -93,12 +92,6 @@ class _JoblibBackend:
         return [future.result() for future in futures]
 
 
-@functools.cache
-def _joblib_backend_class(base: type) -> type:
-    return type("LullBackend", (_JoblibBackend, base), {})
-
-
 def register_with_joblib(joblib: Any) -> None:
-    joblib.register_parallel_backend(
-        "lull", _joblib_backend_class(joblib.parallel.ParallelBackendBase)
-    )
+    bases = _JoblibBackend, joblib.parallel.ParallelBackendBase
+    joblib.register_parallel_backend("lull", type("LullBackend", bases, {}))

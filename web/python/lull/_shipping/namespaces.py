@@ -27,19 +27,9 @@ from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Lazy, Step
 
 _IMPORT_SYSTEM_NAMES = {
-    f"__{name}__"
-    for name in [
-        "annotate",
-        "annotations",
-        "builtins",
-        "cached",
-        "loader",
-        "name",
-        "package",
-        "path",
-        "spec",
-    ]
-} | {"__warningregistry__"}
+    *("__annotate__", "__annotations__", "__builtins__", "__cached__", "__loader__"),
+    *("__name__", "__package__", "__path__", "__spec__", "__warningregistry__"),
+}
 _READ_OUTSIDE = "Read it into a variable outside the function."
 _ZONE_KEY = re.compile(r"UTC|[A-Z][a-z]+(/[A-Z][\w+-]{1,30}){1,2}|US/[A-Z][a-z]+")
 

@@ -240,10 +240,8 @@ class JobPickler(pickle.Pickler):
             function, code.accumulated, roots, function is self.entry_method
         ):
             warn(f"{function.__name__} updates {name}, but every donor has its own copy of it.")
-        if {"eval", "exec", "globals"} & set(code.global_names) or (
-            "sys",
-            "modules",
-        ) in code.usage.chains:
+        reads_modules = ("sys", "modules") in code.usage.chains
+        if reads_modules or {"eval", "exec", "globals"} & set(code.global_names):
             self.namespaces.dynamic[id(variables)] = variables
         names = code.global_names
         if {"query", "eval"} & code.usage.attributes:

@@ -33,7 +33,9 @@ def reduce_wrapper(value: Any) -> tuple[Any, ...] | None:
     if kind is FloatBuffer:
         return bytes, (value.data,)
     if kind is types.MethodType and isinstance(value.__func__, types.FunctionType):
-        return _reduce_method(value)
+        # Pickle looks methods up by name, which fails for decorated and overridden ones.
+        is_own = is_own_module(value.__func__.__module__ or "__main__")
+        return (kind, (value.__func__, value.__self__)) if is_own else None
     if kind in (classmethod, staticmethod):
         return kind, (value.__func__,)
     if kind is property:
@@ -101,13 +103,6 @@ def _reduce_aliased_dict(value: Any) -> tuple[Any, ...] | None:
     slots = {k: v for k, v in attributes_of(value).items() if k not in aliased}
     state = Step("set_attributes", value, {"__dict__": aliased, **slots})
     return create, arguments, state, elements, entries, operator.is_
-
-
-def _reduce_method(method: Any) -> tuple[Any, ...] | None:
-    """Pickle looks methods up by name, which fails for decorated and overridden ones."""
-    if is_own_module(method.__func__.__module__ or "__main__"):
-        return types.MethodType, (method.__func__, method.__self__)
-    return None
 
 
 def _is_single_dispatch(function: types.FunctionType) -> bool:
