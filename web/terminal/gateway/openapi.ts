@@ -39,6 +39,9 @@ const operationOf = ({
   },
 });
 
+const paths: Record<string, Record<string, ReturnType<typeof operationOf>>> = {};
+for (const route of routes) (paths[route.path] ??= {})[route.method] = operationOf(route);
+
 export const openApi = (url: string) => ({
   openapi: '3.1.0',
   info: {
@@ -48,16 +51,7 @@ export const openApi = (url: string) => ({
   },
   servers: [{ url }],
   security: [{ basic: [] }, { bearer: [] }],
-  paths: Object.fromEntries(
-    [...new Set(routes.map(({ path }) => path))].map((path) => [
-      path,
-      Object.fromEntries(
-        routes
-          .filter((route) => route.path === path)
-          .map((route) => [route.method, operationOf(route)]),
-      ),
-    ]),
-  ),
+  paths,
   components: {
     schemas,
     securitySchemes: {

@@ -27,7 +27,7 @@ export async function runGateway(
   // An embedded site is chosen only at startup: work must not silently move from a site to this
   // machine.
   const first = await connectFor(command, context, { embed: true, local });
-  const connection = new ReconnectingNet(first, () =>
+  const connection = reconnecting(first, () =>
     connectFor(command, context, { embed: first.embedded, local }),
   );
   const shutdown = new Promise<void>((resolve) => {
@@ -92,25 +92,16 @@ export async function runGateway(
  * Reconnects on the next request after the connection has ended, for example when the fallback's
  * browser dies.
  */
-class ReconnectingNet {
-  #opening: Promise<NodeNet> | undefined;
-
-  constructor(
-    first: NodeNet,
-    private readonly open: () => Promise<NodeNet>,
-  ) {
-    void this.#use(Promise.resolve(first));
-  }
-
-  readonly current = (): Promise<NodeNet> => this.#opening ?? this.#use(this.open());
-
-  async close(): Promise<void> {
-    await (await this.#opening?.catch(() => undefined))?.close();
-  }
-
-  #use(opening: Promise<NodeNet>): Promise<NodeNet> {
-    const reset = () => (this.#opening = undefined);
-    opening.then((net) => net.closed).then(reset, reset);
-    return (this.#opening = opening);
-  }
+function reconnecting(first: NodeNet, open: () => Promise<NodeNet>) {
+  let opening: Promise<NodeNet> | undefined;
+  const reset = () => (opening = undefined);
+  const use = (next: Promise<NodeNet>) => {
+    next.then((net) => net.closed).then(reset, reset);
+    return (opening = next);
+  };
+  void use(Promise.resolve(first));
+  return {
+    current: () => opening ?? use(open()),
+    close: async () => (await opening?.catch(() => undefined))?.close(),
+  };
 }
