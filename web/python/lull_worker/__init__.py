@@ -35,12 +35,7 @@ from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.missing_imports import MissingImports
 from lull_worker.notices import log_once
 from lull_worker.one_time_seeds import OneTimeSeeds
-from lull_worker.process_traits import (
-    assign_process_id,
-    watch_environment,
-    watch_maxsize,
-    watch_time_zone,
-)
+from lull_worker.process_traits import watch_process, watch_time_zone
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
@@ -137,9 +132,7 @@ class Worker:
         name_missing_features()
         ignore_pyodide_warnings()
         allow_recursive_caches()
-        watch_maxsize()
-        watch_environment()
-        assign_process_id(is_repeatable=seeded or checked)
+        watch_process(is_repeatable=seeded or checked)
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         random.seed()

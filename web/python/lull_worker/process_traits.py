@@ -23,10 +23,12 @@ _TIME_ZONE_NOTICE = (
 )
 
 
-def watch_maxsize() -> None:
-    """It keeps its value, because code passes it to C functions such as csv.field_size_limit."""
+def watch_process(is_repeatable: bool) -> None:
     if sys.platform == "emscripten":
+        # It keeps its value, because code passes it to C functions such as csv.field_size_limit.
         _log_reads(sys, "maxsize", _MAXSIZE_NOTICE, includes_libraries=False)
+        vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
+        _assign_process_id(is_repeatable)
 
 
 def watch_time_zone(job: ModuleType, log_at_conversion: Callable[[str], None]) -> None:
@@ -63,15 +65,8 @@ class _WatchedVariables(dict[bytes, bytes]):
         raise KeyError(name)
 
 
-def watch_environment() -> None:
-    if sys.platform == "emscripten":
-        vars(os.environ)["_data"] = vars(os.environb)["_data"] = _WatchedVariables(os.environb)
-
-
-def assign_process_id(is_repeatable: bool) -> None:
+def _assign_process_id(is_repeatable: bool) -> None:
     """Emscripten has one id for all, so seeds and file names made from it would collide."""
-    if sys.platform != "emscripten":
-        return
     process_id = os.getpid()
     if not is_repeatable:
         # While a job loads, os.urandom is the same in every interpreter.
