@@ -60,16 +60,12 @@ class Requirements:
         self.needs_current_revision |= tag in _CURRENT_TAGS
         if tag == "zone":
             self.add_zone(reduced[1])
-        elif tag == "numpy.scalar":
-            self._add_library_of(tag, has_builtin_equivalent(reduced[1]))
         elif tag.startswith(("numpy.", "pandas.")):
-            self._add_library_of(tag, tag in _OPTIONAL_TAGS)
-
-    def _add_library_of(self, tag: str, optional: bool) -> None:
-        self.add_library(tag, optional)
-        if not optional:
-            # scan-python-imports.ts reads this, to say why the package is needed.
-            self._comments[tag.partition(".")[0]] = "  # for the job's values"
+            has_builtin = tag == "numpy.scalar" and has_builtin_equivalent(reduced[1])
+            self.add_library(tag, optional := has_builtin or tag in _OPTIONAL_TAGS)
+            if not optional:
+                # scan-python-imports.ts reads this, to say why the package is needed.
+                self._comments[tag.partition(".")[0]] = "  # for the job's values"
 
     def add_zone(self, key: str) -> None:
         """Donors have no time zone database, so they get this machine's rules."""
