@@ -18,6 +18,7 @@ from lull_worker.seedings import Seedings
 _SAMPLE = 32
 _NEAREST = 200
 _SNAPSHOT_OBJECTS = 5_000
+_Edges = Callable[[Any], Iterable[Any]]
 _CACHE = type(functools.cache(len))
 _ATOMS = frozenset((int, float, str, bytes, bool, type(None)))
 _COLLECTIONS = (list, tuple, dict)
@@ -35,17 +36,14 @@ def find_generators(
     `ignored` are ids. With a `limit`, only that many of the nearest objects are searched.
     """
 
-    def search(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
-        return itertools.islice(_reachable(start, children), limit)
-
     def generators(values: Iterable[Any]) -> dict[int, Any]:
         return {id(one): one for one in values if is_generator(one) and id(one) not in ignored}
 
-    found = generators(search(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)]))
+    found = generators(_reachable(roots, limit, _state, _scope, _sample))
     indexed: dict[int, Any] = {}
-    for value in search(roots if found else [], lambda v: [*_state(v), *_scope(v)]):
-        if generators(search(_sample(value), lambda v: [*_state(v), *_sample(v)])):
-            inside = generators(search([value], lambda v: [*_state(v), *_contents(v)]))
+    for value in _reachable(roots if found else [], limit, _state, _scope):
+        if generators(_reachable(_sample(value), limit, _state, _sample)):
+            inside = generators(_reachable([value], limit, _state, _contents))
             if len(inside) > 1:
                 indexed.update(inside)
     return [one for key, one in found.items() if key not in indexed], list(indexed.values())
@@ -53,16 +51,15 @@ def find_generators(
 
 def generators_in(value: Any) -> list[Any]:
     """Those that a variable holds. This runs at every checkpoint, so the search is bounded."""
-    nearest = _reachable([value], lambda v: [*_state(v), *_sample(v)])
-    return [one for one in itertools.islice(nearest, _NEAREST) if is_generator(one)]
+    return [one for one in _reachable([value], _NEAREST, _state, _sample) if is_generator(one)]
 
 
 class Snapshot:
     """A shallow record of the job's variables, which tells later whether items have changed any."""
 
     def __init__(self, roots: list[Any]) -> None:
-        nearest = _reachable(roots, lambda v: [*_state(v), *_scope(v), *_sample(v)])
-        self._parts = [(one, _parts(one)) for one in itertools.islice(nearest, _SNAPSHOT_OBJECTS)]
+        nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _state, _scope, _sample)
+        self._parts = [(one, _parts(one)) for one in nearest]
         caches = [one for one, _ in self._parts if type(one) is _CACHE]
         self.cached_code = {getattr(one.__wrapped__, "__code__", None) for one in caches}
 
@@ -81,13 +78,15 @@ def _parts(value: Any) -> tuple[int, list[Any]]:
     return size, [*_state(value), *_scope(value), *_sample(value)]
 
 
-def _reachable(start: Iterable[Any], children: Callable[[Any], Iterable[Any]]) -> Iterator[Any]:
-    queue, seen = list(start), set()
+def _reachable(start: Iterable[Any], limit: int | None, *edges: _Edges) -> Iterator[Any]:
+    queue, seen = list(start), set[int]()
     for value in queue:
         if type(value) not in _ATOMS and id(value) not in seen:
             seen.add(id(value))
             yield value
-            queue += [child for child in children(value) if type(child) not in _ATOMS]
+            if len(seen) == limit:
+                return
+            queue += [one for edge in edges for one in edge(value) if type(one) not in _ATOMS]
 
 
 def _contents(value: Any) -> Any:
