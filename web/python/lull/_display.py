@@ -93,10 +93,10 @@ class Display:
                 # The thread that waits for the job reports this.
                 return
             if self._bar:
-                line = _progress_line(status)
+                fraction, line = _progress_of(status)
                 with self._lock:
                     if line and not self._closed.is_set():
-                        self._bar.draw(_fraction_done(status), printable(line))
+                        self._bar.draw(fraction, printable(line))
             elif _waiting_reason(status) not in ("", reason):
                 # A transfer's message changes all the time.
                 is_recent = time.monotonic() - printed_at < _PRINT_EVERY_SECONDS
@@ -134,15 +134,10 @@ def _waiting_reason(status: Any) -> str:
     return str(status["reason"])
 
 
-def _fraction_done(status: Any) -> float | None:
+def _progress_of(status: Any) -> tuple[float | None, str]:
+    """The fraction that is done, and a line of text."""
     if (progress := status.get("progress")) is None:
-        return None
-    return float((progress["committed"] + progress["failed"]) / (progress["items"] or 1))
-
-
-def _progress_line(status: Any) -> str:
-    if (progress := status.get("progress")) is None:
-        return _waiting_reason(status)
+        return None, _waiting_reason(status)
     items, done, failed = progress["items"], progress["committed"], progress["failed"]
     parts = [f"{done:,} of {items:,}"]
     if failed:
@@ -157,4 +152,4 @@ def _progress_line(status: Any) -> str:
         parts.append(reason)
     elif status["state"] == "queued" and not done:
         parts.append("running" if progress.get("running") else "waiting for an idle donor")
-    return "  ".join(parts)
+    return (done + failed) / (items or 1), "  ".join(parts)

@@ -11,7 +11,7 @@ from unittest import mock
 from jupyter_client.manager import run_kernel
 
 from lull import _display
-from lull._display import _progress_line
+from lull._display import _progress_of
 from lull._progress_bars import NotebookBar, TerminalBar
 
 WAITS = """
@@ -77,7 +77,7 @@ def test_the_time_left_is_shown_only_while_computing_decides_it():
     progress = dict(items=9, committed=3, failed=0, ratePerSecond=0, etaSeconds=98)
     status = {"state": "running", "reason": "Why.", "progress": progress}
     kinds = ("delayed", "waiting", "downloading")
-    lines = [_progress_line({**status, "activity": {"kind": kind}}) for kind in kinds]
+    lines = [_progress_of({**status, "activity": {"kind": kind}})[1] for kind in kinds]
     assert lines == ["3 of 9  1:38 left  Why.", "3 of 9  Why.", "3 of 9  Why."]
 
 
