@@ -1,7 +1,6 @@
 """Runs scripts as a user would, with `lull.map` connected straight to a donor's engine."""
 
 import contextlib
-import io
 import json
 import os
 import pathlib
@@ -12,10 +11,11 @@ import types
 
 import pytest
 from open_gateway import OpenGateway
+from stub_gateway import StubGateway
 
 import lull
 from lull._calls.open_job import job_registry
-from lull._typed_json import dump_fields, load_typed
+from lull._typed_json import dump_fields
 
 HERE = pathlib.Path(__file__).parent
 # No test may download from the internet.
@@ -57,51 +57,18 @@ def desktop(**job):
     return json.loads(subprocess.check_output(command, input=dump_fields(job), env=env))
 
 
-class Network:
-    """Stands in for the gateway, and deals the items out to `workers` fresh interpreters."""
-
-    def __init__(self, donor):
-        self.donor, self.workers, self.jobs = donor, 1, []
-        self.site_packages = set()
-
-    def has(self, feature):
-        return feature == "encodedValues"
-
-    def is_private(self):
-        return True
-
-    def put(self, data, name):
-        return {"name": name, "data": data}
-
-    def request(self, method, path, body=None):
-        if path.startswith("/python-packages/"):
-            return path.rpartition("/")[2] in self.site_packages
-        if method == "GET":
-            return {"state": "running", "others": 1, "reason": ""}
-        self.jobs.append(load_typed(body))
-        return {"id": len(self.jobs) - 1}
-
-    def open(self, method, path):
-        number = int(path.split("/")[2])
-        spec = self.jobs[number]
-        inputs = spec["inputs"]
-        items = list(enumerate(range(*inputs["range"]) if "range" in inputs else inputs))
-        semantics = {"version": 3, "seed": f"{int(spec.get('seed', 1000 + number)):08x}" * 8}
-        semantics["seeded"] = "seed" in spec
-        files = [("data", path, file) for path, file in spec["shared"].items()]
-        files += [("package", wheel["name"], wheel) for wheel in spec.get("packages", ())]
-        shared = [{"role": role, "path": path, "content": it["data"]} for role, path, it in files]
-        job = dict(code=spec["code"], args=spec.get("args"), shared=shared, semantics=semantics)
-        parts = [self.donor(**job, items=items[i :: self.workers]) for i in range(self.workers)]
-        results = sorted(sum(parts, []), key=lambda result: result["index"])
-        return io.BytesIO("".join(json.dumps(result) + "\n" for result in results).encode())
+def use_gateway(monkeypatch, url):
+    monkeypatch.setenv("LULL_GATEWAY", url)
+    monkeypatch.delenv("LULL_URL", raising=False)
+    monkeypatch.setattr(lull._gateway, "_gateways", {})
 
 
 @pytest.fixture
 def network(pyodide, monkeypatch):
-    network = Network(pyodide)
-    monkeypatch.setattr(lull._submit, "current_gateway", lambda: network)
-    return network
+    stub = StubGateway(pyodide)
+    use_gateway(monkeypatch, "stub")
+    monkeypatch.setattr(lull._gateway, "_send", stub.send)
+    return stub
 
 
 @pytest.fixture
@@ -135,10 +102,8 @@ def script(tmp_path, monkeypatch):
 @pytest.fixture
 def open_gateway(gateway_process, pyodide, monkeypatch):
     with OpenGateway(gateway_process, pyodide) as gateway:
-        monkeypatch.setenv("LULL_GATEWAY", gateway.url)
+        use_gateway(monkeypatch, gateway.url)
         monkeypatch.setenv("PYTHONPATH", str(HERE.parent))
-        monkeypatch.delenv("LULL_URL", raising=False)
-        monkeypatch.setattr(lull._gateway, "_gateways", {})
         yield gateway
         # Idle jobs must not outlive their gateway.
         job_registry._end_all()

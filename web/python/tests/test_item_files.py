@@ -35,9 +35,7 @@ def test_outputs_are_written_once_and_in_input_order(network, main):
     assert files == {"a": "ONE", "b": "TWO", "list": "old\nb\na\n"}
 
 
-def test_another_process_collects_outputs_only_if_it_names_them(network, main, monkeypatch):
-    for module in (lull, lull._job):
-        monkeypatch.setattr(module, "current_gateway", lambda: network)
+def test_another_process_collects_outputs_only_if_it_names_them(network, main):
     job = lull.submit(main.run, ["pathlib.Path('out/new').write_text('x')"], outputs=["out"])
     with pytest.warns(match="To save them"):
         assert lull.job(job.id).results() == [1]

@@ -42,7 +42,7 @@ def install(tmp_path, monkeypatch):
 
 
 def wheels_of(job):
-    return {wheel["name"]: wheel["data"] for wheel in job.get("packages", ())}
+    return {wheel.name: wheel.bytes() for wheel in job.get("packages", ())}
 
 
 def test_pure_packages_travel_with_their_data_and_requirements(network, script, install):

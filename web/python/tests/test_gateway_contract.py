@@ -1,0 +1,52 @@
+"""`lull.map` does the same with the real gateway as with the stub that other tests use."""
+
+import pathlib
+import random
+
+import pytest
+from stub_gateway import INFO
+
+import lull
+from lull._shipping.local_packages import _make_wheel
+
+LARGE = random.Random(0).randbytes(5000)
+
+
+@pytest.fixture(autouse=True, params=["network", "open_gateway"])
+def gateway(request):
+    return request.getfixturevalue(request.param)
+
+
+def test_the_client_takes_the_same_paths():
+    gateway = lull.current_gateway()
+    features = {name for name, value in gateway.request("GET", "/").items() if value is True}
+    assert features == {name for name, value in INFO.items() if value is True}
+    assert gateway.request("GET", "/python-packages/absent") is False
+
+
+def test_items_args_files_and_wheels_arrive_and_values_return_exactly():
+    code = """if True:
+        import extra
+        def run(item, task):
+            return item, task.args, task.read("data/a"), extra.DATA
+    """
+    module = {"extra.py": b"DATA = %r" % LARGE}
+    metadata = {"METADATA": "Metadata-Version: 2.1\nName: extra\nVersion: 1\n"}
+    files = {
+        "shared": {"data/a": b"a"},
+        "packages": dict([_make_wheel("extra", "1", module, metadata)]),
+    }
+    items = [2.0, (1, {2**70}), LARGE, pathlib.PurePosixPath("p")]
+    results = lull.map(code, items, args={1: None}, **files)
+    assert repr(results) == repr([(item, {1: None}, b"a", LARGE) for item in items])
+
+
+def test_a_failure_has_its_item_and_traceback_and_logs_are_shown(capsys):
+    def invert(n):
+        print("inverting", n)
+        return 1 / n
+
+    error, value = lull.map(invert, range(2), return_exceptions=True)
+    assert (error.index, error.input, value) == (0, 0, 1.0)
+    assert "ZeroDivisionError" in str(error) and __file__ in str(error.__cause__)
+    assert "item 1: inverting 1" in capsys.readouterr().err
