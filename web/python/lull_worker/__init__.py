@@ -24,18 +24,18 @@ from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
 from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
+from lull_worker.diagnostics.kept_generators import KeptGenerators
+from lull_worker.diagnostics.local_generators import LocalGenerators
+from lull_worker.diagnostics.missing_imports import MissingImports
+from lull_worker.diagnostics.one_time_seeds import OneTimeSeeds
+from lull_worker.diagnostics.process_traits import watch_process, watch_time_zone
 from lull_worker.effect_recorder import EffectLogger, EffectRecorder, ItemRecorder, OutputRecorder
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
-from lull_worker.kept_generators import KeptGenerators
 from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
-from lull_worker.local_generators import LocalGenerators
 from lull_worker.missing_features import name_missing_features, refuse_programs
-from lull_worker.missing_imports import MissingImports
 from lull_worker.notices import log_once
-from lull_worker.one_time_seeds import OneTimeSeeds
-from lull_worker.process_traits import watch_process, watch_time_zone
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams

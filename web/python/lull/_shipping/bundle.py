@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import Any, Callable
 
 from lull._cross_check import LocalRun, run_of_module
+from lull._diagnostics.mutations import method_behind
 from lull._errors import LullError, warn
 from lull._files.file_session import FileSession
 from lull._modules import is_own_module
@@ -18,7 +19,6 @@ from lull._revision import revision_check
 from lull._shipping.analysis import imported_modules
 from lull._shipping.items import ItemEncoder
 from lull._shipping.library_settings import library_settings
-from lull._shipping.mutations import method_behind
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step

@@ -19,11 +19,11 @@ import types
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from lull._diagnostics.library_state import changed_variables
 from lull._errors import is_lull_module, warn
 from lull._modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
 from lull._shipping.definition import parse_if_valid
-from lull._shipping.library_state import changed_variables
 from lull._shipping.local_packages import depends_on
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step

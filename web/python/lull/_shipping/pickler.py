@@ -14,6 +14,7 @@ import types
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
+from lull._diagnostics.mutations import accumulated_objects, lasting_updates
 from lull._errors import is_lull_module, warn
 from lull._generators import is_generator
 from lull._shipping.analysis import Usage, global_names, words_in
@@ -27,7 +28,6 @@ from lull._shipping.classes import (
     registration_steps,
 )
 from lull._shipping.definition import parse_definition, parse_quietly
-from lull._shipping.mutations import accumulated_objects, lasting_updates
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements

@@ -1,0 +1,1 @@
+"""Checks that guess, before submission, where a job would differ from a local run."""
