@@ -45,6 +45,8 @@ export const neighbourEvictAfterMs = 60_000;
 export const foreignLinkIdleMs = 30_000;
 /** When to close a link that has bytes queued and sends none, so that a new one is dialled. */
 export const linkStalledMsMax = 30_000;
+/** The same while the peer is still heard, which rules out an outage or a frozen tab. */
+export const heardLinkStalledMsMax = 10_000;
 
 // Boot
 /**

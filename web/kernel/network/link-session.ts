@@ -13,6 +13,8 @@ import {
   byeGraceMs,
   framesPerLinkBurstMax,
   framesPerLinkPerSecondMax,
+  heardLinkStalledMsMax,
+  linkStalledMsMax,
   relayBytesMax,
   relayBytesPerSecondMax,
   relayFramesPerSecondMax,
@@ -91,6 +93,8 @@ export class LinkSession implements FrameCarrier {
   #heardAt: number;
   /** How much had left the channels at the last sample, and since when more has been waiting. */
   #drained: { readonly bytes: number; readonly at: number } | undefined;
+  /** The first of the consecutive samples at which the peer had been heard recently. */
+  #heardSince = Infinity;
   #dataAt = -Infinity;
   #usedAt: number;
   readonly counters: TransferCounters = {
@@ -193,16 +197,22 @@ export class LinkSession implements FrameCarrier {
   }
 
   /**
-   * How long queued bytes have not moved, judged by the calls so far. An SCTP stack can stop sending
-   * for good while its connection stays up and still receives.
+   * Whether queued bytes have not moved for too long, judged by the calls so far. Node's SCTP stack
+   * can lose its retransmission timer, and then stops sending for good while it still receives.
    */
-  sampleStalledMs(): number {
+  sampleIsStalled(): boolean {
     const now = this.host.platform.clock.now();
     const buffered = this.link.control.bufferedBytes() + this.link.data.bufferedBytes();
     const bytes = this.#control.writtenBytes + this.#dataOut - buffered;
     if (buffered === 0) this.#drained = undefined;
     else if (bytes !== this.#drained?.bytes) this.#drained = { bytes, at: now };
-    return now - (this.#drained?.at ?? now);
+    const isHeard = now - this.#heardAt <= dataProvesLivenessMs;
+    this.#heardSince = isHeard ? Math.min(this.#heardSince, now) : Infinity;
+    const stalledSince = this.#drained?.at ?? now;
+    return (
+      now - stalledSince >= linkStalledMsMax ||
+      now - Math.max(stalledSince, this.#heardSince) >= heardLinkStalledMsMax
+    );
   }
 
   get open(): boolean {

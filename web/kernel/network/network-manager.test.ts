@@ -389,6 +389,28 @@ test('once its buffers are sent, a call times out normally despite other traffic
   expect(clock.now()).toBeGreaterThan(20_000);
 });
 
+test.each([
+  ['heard', 10],
+  ['silent', 30],
+])('a link that has stopped sending to a %s peer is closed after %i s', async (peer, seconds) => {
+  const { clock, kernels, net, link, linksOf } = await tabs(['ada', 'bob'], { noticeMs: 600_000 });
+  const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
+  const call = (from: TestKernel, to: TestKernel) =>
+    void from.bus.ask(shelfContract, 'things', 'query', { text: '' }, { peer: to.self.peer });
+  await link('ada', 'bob');
+  await clock.advance(10_000);
+  net.cut(ada.self.peer, bob.self.peer, 'one-way');
+  call(ada, bob);
+  const isOpen: boolean[] = [];
+  for (let second = 0; second <= seconds; second++) {
+    if (peer === 'heard') call(bob, ada);
+    await clock.advance(1_000);
+    await ada.bus.ask(networkContract, 'links', 'drop', {});
+    isOpen.push((await linksOf('ada')).length > 0);
+  }
+  expect(isOpen.indexOf(false)).toBe(seconds);
+});
+
 test('a trickling transfer counts as stalled', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], {
     bytesPerMs: 0.5,

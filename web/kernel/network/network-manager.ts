@@ -5,7 +5,6 @@ import type { Caller, SecurityManager } from '../security-manager.ts';
 import type { PeerId } from '../lib/ids.ts';
 import { failure, success, type Outcome } from '../lib/outcome.ts';
 import {
-  linkStalledMsMax,
   byeGraceMs,
   callTimeoutMs,
   callTimeoutMsMax,
@@ -210,7 +209,7 @@ export class NetworkManager implements RemoteSender {
     for (const session of this.#unusedFor(foreignLinkIdleMs))
       if (!session.busy) this.closeLink(session.peer);
     for (const session of this.#sessions.values())
-      if (session.sampleStalledMs() >= linkStalledMsMax) this.closeLink(session.peer);
+      if (session.sampleIsStalled()) this.closeLink(session.peer);
   }
 
   #isTransient(peer: PeerId): boolean {
