@@ -7,7 +7,7 @@ import { protocolVersion } from '../../kernel/limits.ts';
 import type { Channel } from './channel.ts';
 import type { Environment } from './folders.ts';
 import type { OpenedSite } from './open-site.ts';
-import { isReachableOverUdp } from './peer/udp-probe.ts';
+import { isReachableOverUdp } from './udp-probe.ts';
 import { siteFetch } from './site.ts';
 
 /** @throws LullError 'unreachable' */
