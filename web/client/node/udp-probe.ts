@@ -1,34 +1,47 @@
-// Tests for outbound UDP by sending a STUN binding request (RFC 8489) to the site's ICE servers.
+// Finds the ICE servers that this machine reaches over UDP, by STUN binding requests (RFC 8489).
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 
 const retransmitMs = 250;
 const probeMsMax = 2_000;
+/** How long the other servers have after a response. */
+const graceMs = 300;
 const bindingRequest = Buffer.from('000100002112a442', 'hex');
 
 /** False if none of `urls` responds, or none uses UDP. */
-export function isReachableOverUdp(urls: readonly string[]): Promise<boolean> {
+export const isReachableOverUdp = async (urls: readonly string[]): Promise<boolean> =>
+  (await respondingOverUdp(urls)).length > 0;
+
+/** Those of `urls` that respond. Never rejects. */
+export async function respondingOverUdp(urls: readonly string[]): Promise<string[]> {
   const targets = urls.flatMap((url) => {
     const [, host, port = '3478'] =
       /^(?:stun|turn):([^:?[]+)(?::(\d+))?(?:\?transport=udp)?$/.exec(url) ?? [];
-    return host === undefined ? [] : [{ host, port: Number(port) }];
+    return host === undefined ? [] : [{ url, host, port: Number(port), id: randomBytes(12) }];
   });
-  if (targets.length === 0) return Promise.resolve(false);
-  const transaction = randomBytes(12);
+  if (targets.length === 0) return [];
+  const silent = new Set(targets);
   const socket = createSocket('udp4').on('error', () => undefined);
   const send = () => {
-    for (const { host, port } of targets)
-      socket.send([bindingRequest, transaction], port, host, () => undefined);
+    for (const { host, port, id } of silent)
+      socket.send([bindingRequest, id], port, host, () => undefined);
   };
   const retransmission = setInterval(send, retransmitMs);
-  let deadline: NodeJS.Timeout;
+  let deadline: NodeJS.Timeout | undefined;
   send();
-  return new Promise<boolean>((resolve) => {
-    deadline = setTimeout(resolve, probeMsMax, false);
-    socket.on('message', (message) => message.subarray(8, 20).equals(transaction) && resolve(true));
-  }).finally(() => {
-    clearInterval(retransmission);
-    clearTimeout(deadline);
-    socket.close();
+  await new Promise<void>((resolve) => {
+    deadline = setTimeout(resolve, probeMsMax);
+    socket.on('message', (message) => {
+      for (const target of silent) {
+        if (!message.subarray(8, 20).equals(target.id)) continue;
+        silent.delete(target);
+        clearTimeout(deadline);
+        deadline = setTimeout(resolve, silent.size === 0 ? 0 : graceMs);
+      }
+    });
   });
+  clearInterval(retransmission);
+  clearTimeout(deadline);
+  socket.close();
+  return targets.filter((target) => !silent.has(target)).map(({ url }) => url);
 }

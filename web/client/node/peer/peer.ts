@@ -25,7 +25,7 @@ import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable
 import { cacheFolder } from '../folders.ts';
 import { isOffline } from '../offline.ts';
 import { configureWebSockets } from '../shims/web-socket.ts';
-import { allowIceServer, useLoopback } from '../shims/webrtc.ts';
+import { allowIceServer, probeStunServers, useLoopback } from '../shims/webrtc.ts';
 import { siteFetch, type SiteAddress } from '../site.ts';
 import { inThread, threadFile } from './in-thread.ts';
 import { cachedRewrite } from './rewrite-cache.ts';
@@ -87,6 +87,7 @@ export async function startPeer({
   const [signer, aheadMs] = await Promise.all([
     signerOfSeed(bytesOfHex(identity)),
     fetchClockSkewMs(access),
+    probeStunServers(site.iceServers),
   ]);
 
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];

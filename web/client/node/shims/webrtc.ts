@@ -1,6 +1,7 @@
 // WebRTC for the browser adapters and PeerJS. The build injects these in place of the globals, so
 // the user's process keeps its own.
 import * as native from 'node-datachannel/polyfill';
+import { respondingOverUdp } from '../udp-probe.ts';
 
 // The library's handler of channel errors expects this global, and would otherwise crash the
 // process.
@@ -11,6 +12,8 @@ globalThis.RTCError ??= native.RTCError as unknown as typeof RTCError;
  * site are allowed.
  */
 const allowedUrls = new Set<string>();
+let silentUrls: readonly string[] = [];
+let probing: Promise<void> | undefined;
 let bindAddress: string | undefined;
 
 /** @throws Error for a server that the library cannot use */
@@ -24,16 +27,32 @@ export function allowIceServer({ urls }: RTCIceServer): void {
   }
 }
 
+/**
+ * The library asks only one STUN server, at random. So later connections omit those that are silent
+ * while another responds.
+ */
+export async function probeStunServers(servers: readonly RTCIceServer[] = []): Promise<void> {
+  const urls = servers.flatMap((server) => server.urls).filter((url) => url.startsWith('stun:'));
+  if (urls.length < 2) return;
+  await (probing ??= respondingOverUdp(urls).then((responding) => {
+    silentUrls = responding.length === 0 ? [] : urls.filter((url) => !responding.includes(url));
+    probing = undefined;
+  }));
+}
+
 /** The library omits the loopback address, which is the only address of an offline machine. */
 export function useLoopback(): void {
   bindAddress = '127.0.0.1';
 }
 
+const isAllowed = ({ urls }: RTCIceServer): boolean =>
+  [urls].flat().every((url) => allowedUrls.has(url));
+
 function usableServers(servers: readonly RTCIceServer[] = []): RTCIceServer[] {
   return servers.flatMap(({ urls, username, credential }) =>
     [urls]
       .flat()
-      .filter((url) => allowedUrls.has(url))
+      .filter((url) => allowedUrls.has(url) && !silentUrls.includes(url))
       // The library pastes the credentials into a URL, and Lull's user names contain a colon.
       .map((url) => ({
         urls: [url],
@@ -55,6 +74,8 @@ export class RTCPeerConnection extends native.RTCPeerConnection {
       iceServers: usableServers(config.iceServers),
       ...(bindAddress && { bindAddress }),
     });
+    // For the next connection, because this machine's network may have changed.
+    void probeStunServers(config.iceServers?.filter(isAllowed));
   }
 
   override createDataChannel(label: string, options?: RTCDataChannelInit): native.RTCDataChannel {
