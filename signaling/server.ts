@@ -388,7 +388,8 @@ function listen(server: Server, { port, host }: ServerOptions): Promise<void> {
     server.once('error', (error: NodeJS.ErrnoException) =>
       reject(new Error(listenErrorMessage(error, port, host))),
     );
-    server.listen(port, host, () => {
+    // Without a host, Node listens on '::', or on '0.0.0.0' if the machine has no IPv6.
+    server.listen(port, host === '::' ? undefined : host, () => {
       server.removeAllListeners('error');
       resolve();
     });
