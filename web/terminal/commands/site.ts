@@ -6,6 +6,8 @@ export interface ServeCommand {
   readonly kind: 'start';
   readonly port: string | undefined;
   readonly lan: boolean;
+  /** The origin at which visitors reach the site. Implies `store`. */
+  readonly publicUrl: string | undefined;
   readonly store: StoreSettings | undefined;
 }
 
@@ -16,12 +18,19 @@ export const start: CommandDefinition<ServeCommand> = {
   details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET, \
 TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, SITE_DIRECTORY, REDIS_URL, REGION, RATES, \
 GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
-  examples: ['lull start --port 8080', 'lull start --lan', 'lull start --store --quota 50000'],
+  examples: [
+    'lull start --port 8080',
+    'lull start --lan',
+    'lull start --store --quota 50000',
+    'lull start --public https://lull.example',
+  ],
   flags: {
     Site: {
       '--port <n>': 'Port to listen on. Default: PORT, or 8787.',
       '--lan':
         'Serve the local network over HTTPS with a self-signed certificate, and print the address as a QR code.',
+      '--public <url>':
+        'Serve the internet at this https address, behind a proxy or tunnel, or with TLS_CERT. Implies --store, and keeps all data in --directory.',
     },
     Store: {
       '--store':
@@ -32,11 +41,29 @@ GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   parse({ words, flags, ignore }) {
     if (words.length > 0)
       throw new UsageError(`Unexpected argument "${words[0]}": lull start takes only options.`);
-    if (!flags.has('store')) ignore(['directory', 'quota'], 'without --store');
-    const store = flags.has('store') ? storeSettingsOf(flags) : undefined;
-    return { kind: 'start', port: flags.last('port'), lan: flags.has('lan'), store };
+    const [lan, address] = [flags.has('lan'), flags.last('public')];
+    if (lan && address !== undefined) throw new UsageError('Use either --lan or --public.');
+    const publicUrl = address === undefined ? undefined : parsePublicUrl(address);
+    const hasStore = flags.has('store') || publicUrl !== undefined;
+    if (!hasStore) ignore(['directory', 'quota'], 'without --store');
+    const store = hasStore ? storeSettingsOf(flags) : undefined;
+    return { kind: 'start', port: flags.last('port'), lan, publicUrl, store };
   },
 };
+
+/** @throws UsageError */
+function parsePublicUrl(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol !== 'https:')
+    throw new UsageError(
+      `--public must be an address such as https://lull.example, not "${text}".`,
+    );
+  if (url.href !== `${url.origin}/`)
+    throw new UsageError(
+      `Lull needs a host name of its own, so --public must end after ${url.origin}.`,
+    );
+  return url.origin;
+}
 
 /** Only provides help: lull.mjs passes this command to the server. */
 export const operator: CommandDefinition<never> = {

@@ -5,15 +5,21 @@ import { protocolVersion } from '../../kernel/limits.ts';
 import { networkFolder } from '../../client/node/folders.ts';
 import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
 import { parseSiteUrl, type SiteAddress } from '../../client/node/site.ts';
+import { hasLoopbackStun, withPublicStun } from '../../client/node/store/public-stun.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { StoreCommand } from '../commands/store.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
 
 const retryMs = 2_000;
 
+interface StoreOptions extends Omit<StoreCommand, 'kind'> {
+  /** The address at which other machines reach the site at `url`. */
+  readonly publicUrl?: string | undefined;
+}
+
 /** @throws LullError if the store cannot be started */
 export async function runStore(
-  { url, directory, quotaMiB }: Omit<StoreCommand, 'kind'>,
+  { url, directory, quotaMiB, publicUrl }: StoreOptions,
   context: CommandContext,
 ): Promise<void> {
   const address = parseSiteUrl(url);
@@ -36,8 +42,16 @@ export async function runStore(
       `${address.origin} runs another version of Lull. A store must match the site's version.`,
     );
     if (opened.site.protocol !== protocolVersion) throw mismatch;
-    const name = await store.join(opened, quotaMiB);
-    console.log(`The store ${name} keeps up to ${quotaMiB} MiB for ${address.origin} in ${folder}`);
+    const site = withPublicStun(opened.site, url, publicUrl ?? url);
+    // A self-signed site serves only its local network.
+    if (hasLoopbackStun(site) && site.fingerprint === null)
+      stderrReporter(context)(
+        'Other networks may not reach this store directly. Pass the site\'s public address to "lull start --public" or "lull store --url".',
+      );
+    const name = await store.join({ ...opened, site }, quotaMiB);
+    console.log(
+      `The store ${name} keeps up to ${quotaMiB} MiB for ${publicUrl ?? address.origin} in ${folder}`,
+    );
     await Promise.race([untilInterrupted(context.signal), store.outdated]);
     if (!context.signal.aborted) throw mismatch;
   } finally {

@@ -1,0 +1,87 @@
+// `lull start` with the real server on loopback. Only the store's peer is replaced.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { TestSocket } from '../../../signaling/testing/client.ts';
+import { makeSite } from '../../../signaling/testing/server-under-test.ts';
+import type { OpenedSite } from '../../client/node/open-site.ts';
+import type { CommandContext } from '../command-context.ts';
+import type { ServeCommand } from '../commands/site.ts';
+import { parseArguments } from '../parse-arguments.ts';
+import { publicSite } from './public-site.ts';
+import { runSite } from './start.ts';
+
+let onJoin: (joined: OpenedSite & { readonly folder: string }) => void;
+vi.mock('../../client/node/store/store-node.ts', () => ({
+  StoreNode: class {
+    readonly outdated = new Promise(() => undefined);
+    constructor(private readonly folder: string) {}
+    join = (opened: OpenedSite) => onJoin({ ...opened, folder: this.folder });
+    close = () => undefined;
+  },
+}));
+
+async function start(args: readonly string[], settings: Record<string, string> = {}) {
+  const site = await makeSite();
+  onTestFinished(() => site.remove());
+  const log = vi.spyOn(console, 'log').mockReturnValue();
+  const [stderr, interrupt] = [new PassThrough(), new AbortController()];
+  const env = { SITE_DIRECTORY: site.directory, PYTHON_MIRROR: 'off', ...settings };
+  const joined = new Promise<Parameters<typeof onJoin>[0]>((resolve) => (onJoin = resolve));
+  const running = runSite(
+    parseArguments(['start', '--port', '0', ...args], {}) as ServeCommand,
+    { env, stderr, signal: interrupt.signal } as unknown as CommandContext,
+  );
+  onTestFinished(async () => {
+    interrupt.abort();
+    await running;
+    log.mockRestore();
+  });
+  return { ...(await joined), warnings: String(stderr.read() ?? '') };
+}
+
+test('--public runs a site and a store for that address, in one folder', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'lull-public-'));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const operator = 'ab'.repeat(32);
+  await writeFile(join(directory, 'operator.pub'), operator);
+  const { address, site, folder, warnings } = await start([
+    '--public=https://lull.test',
+    `--directory=${directory}`,
+  ]);
+  expect({ folder, warnings }).toEqual({ folder: directory, warnings: '' });
+  expect(site).toMatchObject({
+    operator,
+    iceServers: [{ urls: [expect.stringMatching(/^stun:lull\.test:\d+$/)] }],
+  });
+  const socket = `${address.origin.replace('http', 'ws')}/directory`;
+  await TestSocket.open(socket, { origin: 'https://lull.test' });
+});
+
+test('--store warns of its missing public address only if others can reach the site', async () => {
+  expect((await start(['--store'], { TRUST_PROXY: '1' })).warnings).toContain('--public');
+  expect((await start(['--store'])).warnings).toBe('');
+});
+
+test.each([
+  [{}, { TRUST_PROXY: '1', CACHE_DIRECTORY: tmpdir() }],
+  [{ TRUST_PROXY: '2', CACHE_DIRECTORY: 'c' }, {}],
+  [{ TLS_CERT: 'c' }, { HOST: '::', PORT: '443', CACHE_DIRECTORY: tmpdir() }],
+])('to the settings %o, --public adds %o', (env, added) => {
+  expect(publicSite('https://lull.test', tmpdir(), env).environment).toEqual({
+    ...env,
+    ...added,
+    ORIGINS: 'https://lull.test,',
+  });
+});
+
+test.each([
+  [['lull.test'], 'an address such as https://'],
+  [['http://lull.test'], 'an address such as https://'],
+  [['https://lab.test/lull'], 'a host name of its own'],
+  [['https://lull.test', '--lan'], 'either --lan or --public'],
+])('refuses --public %j', (args, message) => {
+  expect(() => parseArguments(['start', '--public', ...args], {})).toThrow(message);
+});
