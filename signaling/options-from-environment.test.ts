@@ -22,6 +22,7 @@ describe('the environment', () => {
     [{ ICE_SERVERS: '[{"urls":"http://x"}]' }, 'urls must start with stun: or turn:'],
     [{ PYTHON_MIRROR: 'wheels' }, 'PYTHON_MIRROR must be'],
     [{ PYTHON_MIRROR: 'http://me:secret@127.0.0.1/' }, 'PYTHON_MIRROR must be'],
+    [{ SITE_NAME: 'x'.repeat(101) }, 'SITE_NAME may have at most 100 characters.'],
     [{ TLS_CERT: '/x' }, 'HTTPS requires both TLS_CERT and TLS_KEY'],
     [
       { TLS_CERT: '/nowhere/c.pem', TLS_KEY: '/nowhere/k.pem' },

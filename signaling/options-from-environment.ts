@@ -13,6 +13,7 @@ import { redisBroker } from './cluster/redis-broker.ts';
 import type { ServerOptions } from './server.ts';
 import * as v from 'valibot';
 import { ratesSchema, type Rates } from '../web/kernel/protocol/operator/price-schema.ts';
+import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -63,6 +64,7 @@ export function optionsFromEnvironment(
     broker: broker(environment),
     region: environment.REGION ?? '',
     rates: rates(environment),
+    description: description(environment),
     limits: {
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       mergeAfterMs: mergeAfterSeconds * 1_000,
@@ -136,6 +138,19 @@ function rates({ RATES }: Environment): Rates | undefined {
       `RATES must be JSON such as {"unit":"EUR","cpuHour":0.04}, with only these fields: ${Object.keys(ratesSchema.entries).join(', ')}.`,
     );
   }
+}
+
+function description(environment: Environment): SiteDescription | undefined {
+  const text = (name: string, charsMax: number) => {
+    const value = environment[name]?.trim() ?? '';
+    if (value.length > charsMax)
+      throw new Error(`${name} may have at most ${charsMax} characters.`);
+    return value;
+  };
+  const name = text('SITE_NAME', 100);
+  const purpose = text('SITE_PURPOSE', 500);
+  const contact = text('SITE_CONTACT', 200);
+  return name || purpose || contact ? { name, purpose, contact } : undefined;
 }
 
 function tls({ TLS_CERT, TLS_KEY }: Environment): ServerOptions['tls'] {

@@ -37,6 +37,7 @@ import { TokenBuckets } from '../web/kernel/lib/async/token-bucket.ts';
 import { protocolVersion } from '../web/kernel/limits.ts';
 import { turnCredentials, type TurnOptions } from './webrtc/turn-credentials.ts';
 import type { Rates } from '../web/kernel/protocol/operator/price-schema.ts';
+import type { SiteDescription } from '../web/kernel/protocol/operator/site-description.ts';
 
 const directoryPath = '/directory';
 const clientErrorStatuses: Readonly<Record<string, string>> = {
@@ -76,6 +77,7 @@ export interface ServerOptions extends PackageSources {
   readonly region?: string;
   /** The prices on usage statements. */
   readonly rates?: Rates | undefined;
+  readonly description?: SiteDescription | undefined;
   /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
   readonly allowedFeatures?: readonly string[];
   readonly limits?: Partial<ServerLimits>;
@@ -178,6 +180,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       operator: operator?.key ?? null,
       turn: turn !== null,
       rates: options.rates,
+      description: options.description,
       get fingerprint() {
         return fingerprint;
       },

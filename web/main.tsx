@@ -109,6 +109,7 @@ async function run(): Promise<void> {
     siteVersion: site.value.siteVersion,
     identityPersistent: identity.value.persistent,
     firstVisit: identity.value.isNew === true,
+    siteDescription: site.value.description,
   });
   Object.assign(host, { rates: site.value.rates });
   snapshots.setState({ siteFingerprint: site.value.fingerprint });

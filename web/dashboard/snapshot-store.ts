@@ -18,6 +18,7 @@ import { networkContract, type LinkInfo } from '../kernel/protocol/contracts/net
 import { resourcesContract, type ResourceState } from '../kernel/protocol/contracts/resources.ts';
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
+import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
 import type { Bus } from '../kernel/service.ts';
 import { countBusyCores, BusyCores } from './sources/busy-cores.ts';
 import {
@@ -77,6 +78,7 @@ export interface DashboardSnapshot {
   readonly relay: { readonly offered: boolean; readonly only: boolean } | null;
   /** Of the site's certificate, if that is self-signed. */
   readonly siteFingerprint: string | null;
+  readonly siteDescription: SiteDescription | null;
   /** Display names by identity. */
   readonly ownNames: Readonly<Record<string, string>>;
   /** What the operator of the site has denied; null until it is known. */
@@ -124,6 +126,7 @@ export function createSnapshotStore(): SnapshotStore {
     links: [],
     relay: null,
     siteFingerprint: null,
+    siteDescription: null,
     ownNames: {},
     denied: null,
     identityPersistent: true,

@@ -6,6 +6,10 @@ import { identityIdSchema } from '../../kernel/protocol/schemas.ts';
 import { thisPagesSite, type SiteAccess } from './site-access.ts';
 import * as v from 'valibot';
 import { ratesSchema, type Rates } from '../../kernel/protocol/operator/price-schema.ts';
+import {
+  siteDescriptionSchema,
+  type SiteDescription,
+} from '../../kernel/protocol/operator/site-description.ts';
 
 const configSchema = v.object({
   siteVersion: v.string(),
@@ -24,6 +28,7 @@ const configSchema = v.object({
   turn: v.optional(v.boolean(), false),
   rates: v.fallback(v.nullable(ratesSchema), null),
   fingerprint: v.nullish(v.string(), null),
+  description: v.fallback(v.nullable(siteDescriptionSchema), null),
 });
 
 export interface Site {
@@ -35,6 +40,7 @@ export interface Site {
   readonly iceServers: RTCIceServer[];
   readonly turn: boolean;
   readonly rates: Rates | null;
+  readonly description: SiteDescription | null;
   /** Of the site's certificate, if that is self-signed. */
   readonly fingerprint: string | null;
   /** Whether there is a TURN server at all: under /turn.json, or among `iceServers`. */
@@ -79,6 +85,7 @@ export async function loadSite(
       hasRelay,
       rates,
       fingerprint,
+      description: parsed.output.description,
       bootDocument: await boot.text(),
     });
   } catch {

@@ -23,6 +23,15 @@ async function donorAtWork(seed: string) {
   return { net, submitter, donor, job, operator, isClaimed };
 }
 
+test('a visitor sees who runs the site and why, as plain text, before agreeing', async () => {
+  const net = await TestNetwork.open('description', { groups: 1, size: 2, viewers: 2 });
+  const page = openPage(net, net.tabs[1]!, '/');
+  const siteDescription = { name: 'Ada’s lab', purpose: '<b>Proteins</b>', contact: 'a@lab.test' };
+  pageSnapshots().setState({ siteDescription });
+  await page.find('button', 'Start donating');
+  for (const text of Object.values(siteDescription)) await page.shows(text);
+});
+
 test('nothing runs until the visitor presses Start donating', async () => {
   const net = await TestNetwork.open('consent', {
     groups: 1,

@@ -7,6 +7,7 @@ import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
 import { pausedRunMsMax } from '../../kernel/limits.ts';
 import { bytes, duration, plural, rate } from '../../data/text/format.ts';
+import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
@@ -38,6 +39,7 @@ export function WelcomePage() {
       <div className="ways">
         <section className="card stack way" aria-label="Donate time">
           <h2 className="way-title">Donate time</h2>
+          <AboutSite />
           <p>
             While you leave it alone, this tab computes jobs for others
             {limits && ` on at most ${plural(limits.cores, 'core')}`}. Touch this page and it stops

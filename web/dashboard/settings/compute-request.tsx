@@ -3,6 +3,7 @@
 import { useState, type ReactNode } from 'react';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
+import { AboutSite } from './about-site.tsx';
 import { inUseLimits } from './in-use-limits.ts';
 
 const question =
@@ -38,6 +39,7 @@ export function useComputeRequest(asked: boolean): {
     question: asked ? (
       <fieldset className="compute-question">
         <legend className="sm">{question}</legend>
+        <AboutSite />
         {option(
           true,
           <>
@@ -71,7 +73,7 @@ export function ComputeRequestNotice() {
   };
   return (
     <Notice tone="tide">
-      {question} {whatYesMeans}{' '}
+      {question} {whatYesMeans} <AboutSite />
       <span className="actions leading notice-actions">
         <button type="button" className="btn small" disabled={busy} onClick={() => run(yes)}>
           Yes

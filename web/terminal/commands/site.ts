@@ -17,7 +17,7 @@ export const start: CommandDefinition<ServeCommand> = {
   summary: 'Serve a site, by default at http://localhost:8787',
   details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, TURN_SERVERS, TURN_SECRET, \
 TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, SITE_DIRECTORY, REDIS_URL, REGION, RATES, \
-GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
+SITE_NAME, SITE_PURPOSE, SITE_CONTACT, GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
   examples: [
     'lull start --port 8080',
     'lull start --lan',
