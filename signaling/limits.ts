@@ -97,6 +97,18 @@ export interface ServerLimits {
    */
   readonly turnSeconds: number;
 
+  /** 0 turns the relay off. */
+  readonly relayBytesPerDayMax: number;
+  readonly relayPeerByteRate: Rate;
+  readonly relayAddressByteRate: Rate;
+  /** To the other servers. Redis disconnects a subscriber that falls 32 MB behind. */
+  readonly relayBrokerByteRate: Rate;
+  /** What may wait for one reader: from one sender (the windows of a few links), and from all. */
+  readonly relayQueuedPerPairBytesMax: number;
+  readonly relayQueuedPerPeerBytesMax: number;
+  /** Above this total, the reader with the longest queue is disconnected. */
+  readonly relayQueuedBytesMax: number;
+
   readonly reportBodyBytesMax: number;
   /**
    * When the reports file is this large, the server rejects reports until the operator moves the
@@ -153,6 +165,14 @@ export const defaultServerLimits: ServerLimits = {
   stunRate: { burst: 2_000, perSecond: 200 },
   stunRateOfAll: { burst: 20_000, perSecond: 10_000 },
   turnSeconds: 24 * 3_600,
+
+  relayBytesPerDayMax: 3 * 2 ** 30,
+  relayPeerByteRate: { burst: 4 * 2 ** 20, perSecond: 4 * 2 ** 20 },
+  relayAddressByteRate: { burst: 8 * 2 ** 20, perSecond: 16 * 2 ** 20 },
+  relayBrokerByteRate: { burst: 4 * 2 ** 20, perSecond: 32 * 2 ** 20 },
+  relayQueuedPerPairBytesMax: 4 * 2 ** 20,
+  relayQueuedPerPeerBytesMax: 16 * 2 ** 20,
+  relayQueuedBytesMax: 128 * 2 ** 20,
 
   reportBodyBytesMax: 2 * reportBytesMax + 1_024,
   reportsFileBytesMax: 16 * 1024 * 1024,

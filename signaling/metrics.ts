@@ -40,6 +40,8 @@ const counters = {
   lull_reports_total: 'Donor reports saved.',
   lull_broker_losses_total: 'Lost connections to the broker.',
   lull_stun_answers_total: 'STUN responses sent.',
+  lull_relay_bytes_total: 'Bytes that the relay has accepted.',
+  lull_relay_drops_total: 'Frames that the relay has dropped, by reason.',
   lull_http_requests_total: 'HTTP requests, by status.',
 } as const;
 export type CounterName = keyof typeof counters;

@@ -46,6 +46,13 @@ export function optionsFromEnvironment(
     1,
     86_400,
   );
+  const relayGibPerDay = integer(
+    environment,
+    'RELAY_GIB_PER_DAY',
+    defaultServerLimits.relayBytesPerDayMax / 2 ** 30,
+    0,
+    1_000_000,
+  );
   return {
     port: integer(environment, 'PORT', 8787, 0, 65_535),
     host,
@@ -68,6 +75,7 @@ export function optionsFromEnvironment(
     limits: {
       groupPeersMax: integer(environment, 'GROUP_PEERS_MAX', groupPeersMax, 1, groupPeersMax),
       mergeAfterMs: mergeAfterSeconds * 1_000,
+      relayBytesPerDayMax: relayGibPerDay * 2 ** 30,
       socketsMax,
       socketsPerAddressMax,
       trackerKeysPerAddressMax:

@@ -179,6 +179,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       protocol: protocolVersion,
       operator: operator?.key ?? null,
       turn: turn !== null,
+      relay: limits.relayBytesPerDayMax > 0,
       rates: options.rates,
       description: options.description,
       get fingerprint() {
@@ -221,6 +222,18 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
           'Keys announced by the clients of this server.',
           {},
           directory.tracker.keyCount,
+        ],
+        [
+          'lull_relay_queued_bytes',
+          'Relayed bytes that wait for their readers.',
+          {},
+          directory.relay.queuedBytes,
+        ],
+        [
+          'lull_relay_quota_bytes',
+          'What the relay may still forward today.',
+          {},
+          directory.relay.quotaLeftBytes,
         ],
         ...(cluster === undefined
           ? []
@@ -310,6 +323,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       reachable: (peer, serverId) => introductions.onRemoteConnect(peer, serverId),
       unreachable: (peer, serverId) => introductions.onRemoteDisconnect(peer, serverId),
       frame: (to, text) => introductions.onRemoteFrame(to, text),
+      relayFrame: (to, bytes) => directory.relay.onRemoteFrame(to, bytes),
     });
   } catch (error) {
     void close();

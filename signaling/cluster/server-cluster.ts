@@ -89,6 +89,8 @@ const changeSchema = v.variant('kind', [
   v.object({ kind: v.literal('beat') }),
   /** A signaling frame for a peer connected to the receiving server. */
   v.object({ kind: v.literal('frame'), to: peerIdSchema, text: v.string() }),
+  /** The same for a frame of the relay. */
+  v.object({ kind: v.literal('relay'), to: peerIdSchema, base64: v.string() }),
 ]);
 type Change = v.InferOutput<typeof changeSchema>;
 
@@ -113,6 +115,7 @@ export interface ClusterListener {
   announced(announcement: ClusterAnnouncement, server: string): void;
   past(past: ClusterHistory): void;
   frame(to: PeerId, text: string): void;
+  relayFrame(to: PeerId, bytes: Uint8Array): void;
 }
 
 interface RemoteServer {
@@ -174,7 +177,7 @@ export class ServerCluster {
     return this.up && [...this.#servers.keys()].every((other) => this.#self < other);
   }
 
-  broadcast(change: Exclude<Change, { kind: 'frame' | 'all' | 'beat' }>): void {
+  broadcast(change: Exclude<Change, { kind: 'frame' | 'relay' | 'all' | 'beat' }>): void {
     this.#count++;
     this.#publish(change);
   }
@@ -184,6 +187,12 @@ export class ServerCluster {
     if (!this.up) return false;
     this.#publish({ kind: 'frame', to, text }, {}, server);
     return true;
+  }
+
+  /** False if the broker is down. */
+  forwardRelayFrame(to: PeerId, bytes: Uint8Array, server: string): boolean {
+    this.#publish({ kind: 'relay', to, base64: Buffer.from(bytes).toString('base64') }, {}, server);
+    return this.up;
   }
 
   /**
@@ -244,6 +253,8 @@ export class ServerCluster {
     if (message === undefined || message.from === this.#self) return;
     const { from, name, count, asks, change } = message;
     if (change.kind === 'frame') return this.#listener?.frame(change.to, change.text);
+    if (change.kind === 'relay')
+      return this.#listener?.relayFrame(change.to, Buffer.from(change.base64, 'base64'));
     let other = this.#servers.get(from);
     if (other === undefined) {
       other = {
@@ -288,7 +299,7 @@ export class ServerCluster {
   #apply(
     other: RemoteServer,
     server: string,
-    change: Exclude<Change, { kind: 'all' | 'frame' }>,
+    change: Exclude<Change, { kind: 'all' | 'frame' | 'relay' }>,
   ): void {
     const listener = this.#listener!;
     switch (change.kind) {

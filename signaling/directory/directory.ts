@@ -1,6 +1,6 @@
 // The group directory. It tells each tab which group it belongs to, who in that group is online and
 // which groups are neighbours. Its sockets also carry the tracker's frames, for clients that ask
-// for them.
+// for them, and the relay's.
 //
 //   socket: challenged --valid join--> member --close--> removed (the group is notified immediately)
 //               \--anything else, or joinMs--> refused
@@ -19,6 +19,7 @@ import {
   trackerQueryString,
   trackerRequestSchema,
 } from '../../web/kernel/protocol/signaling/tracker.ts';
+import { relayWireVersionMin } from '../../web/kernel/protocol/signaling/relay.ts';
 import { evictOldest } from '../../web/kernel/lib/collections/evict-oldest.ts';
 import { peerBelongsTo, type GroupId, type PeerId } from '../../web/kernel/lib/ids.ts';
 import { wireVersion } from '../../web/kernel/limits.ts';
@@ -35,6 +36,7 @@ import { isSignedBy } from '../verify-signature.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
 import type { SocketHandler } from '../http/socket-gate.ts';
+import { Relay } from '../relay/relay.ts';
 import { Tracker } from './tracker.ts';
 
 const refusalMessages: Readonly<Record<DirectoryRefusal, string>> = {
@@ -63,6 +65,7 @@ interface MemberConnection {
 export class GroupDirectory implements SocketHandler {
   readonly endpoint = 'directory';
   readonly tracker: Tracker;
+  readonly relay: Relay;
   readonly #groups: GroupRegistry;
   readonly #connections = new Map<PeerId, MemberConnection>();
   /** The last `neighbours` frame sent to each group, as JSON, keyed by group and network. */
@@ -97,6 +100,18 @@ export class GroupDirectory implements SocketHandler {
       },
       replicate: (peer, change) => others?.broadcast({ kind: 'announced', peer, change }),
     });
+    this.relay = new Relay({
+      limits,
+      metrics,
+      nowMs,
+      wallMs: Date.now,
+      report,
+      cluster: others,
+      locate: (peer) => {
+        const [member, connection] = [this.#groups.memberAt(peer), this.#connections.get(peer)];
+        return member && connection && { network: member.network, server: connection.server };
+      },
+    });
     this.#heartbeatTimer = setInterval(() => this.#sendHeartbeats(), directoryBeatEveryMs);
     this.#heartbeatTimer.unref();
     this.#regroupTimer = setInterval(() => this.#regroup(), limits.regroupEveryMs);
@@ -122,12 +137,13 @@ export class GroupDirectory implements SocketHandler {
       (text) => {
         if (member !== undefined) return this.#onTrackerFrame(member, text);
         const join = parseJoin(text);
-        const joined =
-          typeof join === 'string' ? this.#refuse(socket, join) : this.#join(socket, join, nonce);
+        if (typeof join === 'string') return this.#refuse(socket, join);
+        const joined = this.#join(socket, join, nonce);
         if (joined === undefined) return;
         member = joined.peer;
-        if (typeof join !== 'string' && join.v < wireVersion) this.#reportOutdated(request);
+        if (join.v < wireVersion) this.#reportOutdated(request);
         clearTimeout(joinTimeout);
+        if (join.v >= relayWireVersionMin) this.relay.connect(member, socket, address);
         if (!usesTracker) return;
         this.tracker.connect(joined, address);
         this.others?.broadcast({ kind: 'announced', peer: member, change: {}, reset: true });
@@ -186,7 +202,7 @@ export class GroupDirectory implements SocketHandler {
     const { member, others, replaced } = placement;
     const before = this.#connections.get(member.peer);
     this.tracker.disconnect(member.peer);
-    if (replaced !== undefined) this.#replace(replaced, member);
+    if (replaced !== undefined) this.#replace(replaced, member, true);
     const connection: MemberConnection = {
       socket,
       server: undefined,
@@ -226,9 +242,10 @@ export class GroupDirectory implements SocketHandler {
   }
 
   /** The same peer joined again before its old socket was seen to close. */
-  #replace(replaced: DirectoryMember, member: DirectoryMember): void {
+  #replace(replaced: DirectoryMember, member: DirectoryMember, isNewSocket: boolean): void {
     const socket = this.#connections.get(replaced.peer)?.socket;
     this.#connections.delete(replaced.peer);
+    if (isNewSocket) this.relay.disconnect(replaced.peer);
     socket?.close(4001, 'the same peer joined again');
     if (replaced.group !== member.group)
       this.#broadcast(this.#groups.membersOf(replaced.network, replaced.group), {
@@ -246,6 +263,7 @@ export class GroupDirectory implements SocketHandler {
   #leave(peer: PeerId): void {
     this.#connections.delete(peer);
     this.tracker.disconnect(peer);
+    this.relay.disconnect(peer);
     const member = this.#groups.memberAt(peer);
     if (member !== undefined)
       this.#broadcast(this.#groups.leave(member, this.nowMs()), { type: 'left', peer });
@@ -282,7 +300,7 @@ export class GroupDirectory implements SocketHandler {
       group,
       this.nowMs(),
     );
-    if (replaced !== undefined) this.#replace(replaced, member);
+    if (replaced !== undefined) this.#replace(replaced, member, connection?.since !== since);
     this.#connections.set(member.peer, { socket: undefined, server, since });
     if (connection?.server === server) this.tracker.move(member.peer, member.group);
     else this.tracker.disconnect(member.peer);

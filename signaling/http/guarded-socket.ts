@@ -1,5 +1,5 @@
 // Wraps a client's WebSocket and enforces its limits. Handlers see only complete text frames within
-// the allowed rates, and exactly one close.
+// the allowed rates, and exactly one close. A handler that takes binary frames limits them itself.
 import type { WebSocket } from 'ws';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';
@@ -10,6 +10,7 @@ export type SocketEndpoint = 'directory' | 'introductions';
 export interface GuardedSocketContext {
   readonly endpoint: SocketEndpoint;
   readonly frameRate: Rate;
+  readonly textBytesMax: number;
   readonly limits: ServerLimits;
   readonly metrics: ServerMetrics;
   readonly nowMs: () => number;
@@ -27,6 +28,9 @@ export class GuardedSocket {
   #pingedAt = 0;
   #roundTripMs = Number.MAX_SAFE_INTEGER;
   #onText: (text: string) => void = () => undefined;
+  #onBinary: ((bytes: Uint8Array) => void) | undefined;
+  #unsentBinaryBytes = 0;
+  #resumeTimer: NodeJS.Timeout | undefined;
   #onClose: () => void = () => undefined;
 
   constructor(
@@ -49,8 +53,13 @@ export class GuardedSocket {
     };
     socket.on('message', (data, isBinary) => {
       const frame = data as Buffer;
+      if (isBinary && this.#open && this.#onBinary !== undefined) {
+        this.#unansweredPings = 0;
+        return this.#onBinary(frame);
+      }
       if (!admit(frame.length)) return;
-      if (isBinary) this.terminate('binary');
+      if (frame.length > context.textBytesMax) this.terminate('frame-size');
+      else if (isBinary) this.terminate('binary');
       else this.#onText(frame.toString());
     });
     // Every ping makes us send a pong, so pings count like any other frame.
@@ -99,7 +108,29 @@ export class GuardedSocket {
       { endpoint: this.context.endpoint, direction: 'out' },
       text.length,
     );
-    if (this.socket.bufferedAmount > this.context.limits.unsentBytesMax) this.terminate('unsent');
+    const unsentBytes = this.socket.bufferedAmount - this.#unsentBinaryBytes;
+    if (unsentBytes > this.context.limits.unsentBytesMax) this.terminate('unsent');
+  }
+
+  onBinary(listener: (bytes: Uint8Array) => void): void {
+    this.#onBinary = listener;
+  }
+
+  /** Calls `written` once the frame has left this process's memory. */
+  sendBinary(bytes: Uint8Array, written: () => void): void {
+    this.#unsentBinaryBytes += bytes.length;
+    this.socket.send(bytes, () => {
+      this.#unsentBinaryBytes -= bytes.length;
+      written();
+    });
+  }
+
+  /** Stops reading for `ms` from now, so that TCP slows the client down. */
+  pause(ms: number): void {
+    if (ms === 0) return;
+    clearTimeout(this.#resumeTimer);
+    this.socket.pause();
+    this.#resumeTimer = setTimeout(() => this.socket.resume(), ms).unref();
   }
 
   /** Called every `pingEveryMs`. */

@@ -240,10 +240,11 @@ describe('the status endpoints', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
-      protocol: '7.4',
+      protocol: '8.4',
       operator: null,
       stunPort: null,
       turn: false,
+      relay: true,
     });
     expect(server.siteVersion).toMatch(/^[0-9a-f]{16}$/);
   });

@@ -4,6 +4,7 @@ import { STATUS_CODES, type IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
 import { forwardedFor, requestAddress, KeyedCounter } from '../client-address.ts';
+import { relayFrameBytesMax } from '../../web/kernel/protocol/signaling/relay.ts';
 import { GuardedSocket, type SocketEndpoint } from './guarded-socket.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics, RefusalReason } from '../metrics.ts';
@@ -47,7 +48,7 @@ export class SocketGate {
         maxPayload,
       });
     this.#servers = {
-      directory: server(limits.directoryFrameBytesMax),
+      directory: server(relayFrameBytesMax),
       introductions: server(limits.introductionFrameBytesMax),
     };
     this.#pingTimer = setInterval(() => this.#ping(), limits.pingEveryMs);
@@ -88,11 +89,11 @@ export class SocketGate {
       return refuse(429, 'sockets-address');
     // If the handshake is malformed, ws itself answers with 400 and never calls back.
     this.#servers[handler.endpoint].handleUpgrade(request, raw, head, (socket) => {
-      const frameRate =
-        handler.endpoint === 'directory' ? limits.directoryFrameRate : limits.introductionFrameRate;
+      const kind = handler.endpoint === 'directory' ? 'directory' : 'introduction';
       const guarded = new GuardedSocket(socket, {
         endpoint: handler.endpoint,
-        frameRate,
+        frameRate: limits[`${kind}FrameRate`],
+        textBytesMax: limits[`${kind}FrameBytesMax`],
         limits,
         metrics,
         nowMs: this.options.nowMs,

@@ -61,7 +61,8 @@ export class TestSocket {
   private constructor(url: string, options: ClientOptions) {
     this.socket = new WebSocket(url, options);
     this.socket.on('error', () => undefined);
-    this.socket.on('message', (data: Buffer) => {
+    this.socket.on('message', (data: Buffer, isBinary) => {
+      if (isBinary) return;
       this.#frames.push(JSON.parse(data.toString()));
       for (const wake of this.#waiting.splice(0)) wake();
     });

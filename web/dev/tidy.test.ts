@@ -510,7 +510,7 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 7,
+  version: 8,
   hashes: {
     apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',

@@ -3,6 +3,7 @@ import { equalBytes } from '../lib/bytes/bytes.ts';
 import { groupId, makePeerId, type PeerId } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../lib/encoding/wire-codec.ts';
+import { wireVersion } from '../limits.ts';
 import type { Link, Platform, Signer } from '../platform.ts';
 import { fragmentLast } from '../protocol/transport/frame.ts';
 import { hmacSha256 } from '../lib/identity/hmac.ts';
@@ -20,6 +21,7 @@ interface Tab {
   readonly self: Self;
 }
 
+const newer = `${wireVersion + 1} to ${wireVersion + 2}`;
 const plain: HandshakeOptions = { bindings: ['msgpack'], store: null, admits: () => undefined };
 
 /** Two tabs and a fresh link between them: the first dialled. */
@@ -70,8 +72,8 @@ async function hello(
   to: PeerId = link.remote,
 ) {
   const bytes = encodeWire({
-    v: 7,
-    vMin: 6,
+    v: wireVersion,
+    vMin: wireVersion - 1,
     network: self.network,
     peer: self.peer,
     identity: self.identity,
@@ -94,15 +96,28 @@ test('both sides authenticate each other, and agree on version and binding', asy
   const [a, b] = await both(
     clock,
     shake(near, ada, { bindings: ['soap', 'msgpack'] }),
-    shake(far, bob, { bindings: ['msgpack', 'soap'], versions: { v: 8, vMin: 7 } }),
+    shake(far, bob, {
+      bindings: ['msgpack', 'soap'],
+      versions: { v: wireVersion + 1, vMin: wireVersion },
+    }),
   );
   expect(a).toMatchObject({
     ok: true,
-    value: { peer: bob.self.peer, identity: bob.self.identity, binding: 'soap', version: 7 },
+    value: {
+      peer: bob.self.peer,
+      identity: bob.self.identity,
+      binding: 'soap',
+      version: wireVersion,
+    },
   });
   expect(b).toMatchObject({
     ok: true,
-    value: { peer: ada.self.peer, identity: ada.self.identity, binding: 'soap', version: 7 },
+    value: {
+      peer: ada.self.peer,
+      identity: ada.self.identity,
+      binding: 'soap',
+      version: wireVersion,
+    },
   });
 });
 
@@ -140,13 +155,13 @@ test('without a common version, both sides report a readable reason', async () =
   const [a, b] = await both(
     clock,
     shake(near, ada),
-    shake(far, bob, { versions: { v: 9, vMin: 8 } }),
+    shake(far, bob, { versions: { v: wireVersion + 2, vMin: wireVersion + 1 } }),
   );
   expect(faultOf(a!)).toBe(
-    'refused: The other tab speaks another protocol version (8 to 9; this one speaks 7). Reload this page to get the newer version.',
+    `refused: The other tab speaks another protocol version (${newer}; this one speaks ${wireVersion}). Reload this page to get the newer version.`,
   );
   expect(faultOf(b!)).toBe(
-    'refused: The other tab speaks another protocol version (7; this one speaks 8 to 9). The other tab is older: it should be reloaded.',
+    `refused: The other tab speaks another protocol version (${wireVersion}; this one speaks ${newer}). The other tab is older: it should be reloaded.`,
   );
 });
 
@@ -230,7 +245,7 @@ test.each<[string, Uint8Array]>([
     'a hello with fields of its own',
     sent({
       t: 'hello',
-      hello: encodeWire({ v: 7, vMin: 7, admin: true }),
+      hello: encodeWire({ v: wireVersion, vMin: wireVersion, admin: true }),
       proof: new Uint8Array(64),
     }),
   ],

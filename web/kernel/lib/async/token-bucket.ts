@@ -60,11 +60,20 @@ export class TokenBuckets {
   ) {}
 
   take(key: string): boolean {
+    return this.#bucketOf(key).take();
+  }
+
+  /** See `TokenBucket.reserve`. */
+  reserve(key: string, count: number): number {
+    return this.#bucketOf(key).reserve(count);
+  }
+
+  #bucketOf(key: string): TokenBucket {
     let bucket = this.#perKey.get(key);
     if (bucket === undefined) {
       this.#perKey.set(key, (bucket = new TokenBucket(this.rate, this.nowMs)));
       evictOldest(this.#perKey, 10_000);
     }
-    return bucket.take();
+    return bucket;
   }
 }

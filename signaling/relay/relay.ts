@@ -1,0 +1,210 @@
+// Forwards encrypted frames between peers of one network that cannot connect over WebRTC
+// (web/kernel/protocol/signaling/relay.ts). It keeps no state for a link.
+//
+// A fast sender is slowed down by not reading its socket. A slow reader never slows its senders,
+// whose other links would stall: their windows bound its queue, and frames beyond that are dropped.
+import { TokenBucket, TokenBuckets } from '../../web/kernel/lib/async/token-bucket.ts';
+import type { PeerId } from '../../web/kernel/lib/ids.ts';
+import { linksMax } from '../../web/kernel/limits.ts';
+import {
+  decodeRelayFrame,
+  encodeRelayFrame,
+  isRelayNotice,
+  type RelayFrame,
+  type RelayNotice,
+} from '../../web/kernel/protocol/signaling/relay.ts';
+import type { ServerCluster } from '../cluster/server-cluster.ts';
+import type { GuardedSocket } from '../http/guarded-socket.ts';
+import type { ServerLimits } from '../limits.ts';
+import type { ServerMetrics } from '../metrics.ts';
+import { DailyQuota } from './daily-quota.ts';
+
+export type RelaySocket = Pick<GuardedSocket, 'onBinary' | 'sendBinary' | 'pause' | 'terminate'>;
+
+export interface RelayOptions {
+  readonly limits: ServerLimits;
+  readonly metrics: ServerMetrics;
+  readonly nowMs: () => number;
+  readonly wallMs: () => number;
+  readonly report: (message: string) => void;
+  /** A connected peer's network, and its server's id unless that is this one. */
+  readonly locate: (peer: PeerId) => { network: string; server: string | undefined } | undefined;
+  readonly cluster?: Pick<ServerCluster, 'forwardRelayFrame'> | undefined;
+}
+
+interface Client {
+  readonly peer: PeerId;
+  readonly address: string;
+  readonly socket: RelaySocket;
+  readonly rate: TokenBucket;
+  /** The peers that it has sent to, least recent first. It is told when one of them leaves. */
+  readonly partners: Set<PeerId>;
+  /** What waits to be written to its socket, in all and by sender. */
+  queuedBytes: number;
+  readonly queuedFrom: Map<PeerId, number>;
+}
+
+/** What a frame costs in time and memory beyond its bytes, so that tiny ones are limited too. */
+const frameOverheadBytes = 512;
+const partnersMax = 4 * linksMax;
+const reportEveryMs = 3_600_000;
+const noLink = '0'.repeat(16);
+
+export class Relay {
+  readonly #clients = new Map<PeerId, Client>();
+  /** The inverse of `Client.partners`. */
+  readonly #watchers = new Map<PeerId, Set<Client>>();
+  readonly #quota: DailyQuota;
+  readonly #addressRates: TokenBuckets;
+  readonly #brokerRate: TokenBucket;
+  #queuedBytes = 0;
+  #reportedAt = -Infinity;
+
+  constructor(private readonly options: RelayOptions) {
+    const { limits, nowMs, wallMs } = options;
+    this.#quota = new DailyQuota(limits.relayBytesPerDayMax, wallMs);
+    this.#addressRates = new TokenBuckets(limits.relayAddressByteRate, nowMs);
+    this.#brokerRate = new TokenBucket(limits.relayBrokerByteRate, nowMs);
+  }
+
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
+  get quotaLeftBytes(): number {
+    return this.#quota.leftBytes;
+  }
+
+  /** The peer has proved its id on this socket. */
+  connect(peer: PeerId, socket: RelaySocket, address: string): void {
+    const client: Client = {
+      peer,
+      address,
+      socket,
+      rate: new TokenBucket(this.options.limits.relayPeerByteRate, this.options.nowMs),
+      partners: new Set(),
+      queuedBytes: 0,
+      queuedFrom: new Map(),
+    };
+    this.#clients.set(peer, client);
+    socket.onBinary((bytes) => this.#receive(client, bytes));
+  }
+
+  /** The peer's socket, here or on another server, has closed or been replaced. */
+  disconnect(peer: PeerId): void {
+    const client = this.#clients.get(peer);
+    if (client !== undefined) {
+      this.#clients.delete(peer);
+      this.#queuedBytes -= client.queuedBytes;
+      for (const partner of client.partners) this.#unwatch(client, partner);
+    }
+    for (const watcher of this.#watchers.get(peer) ?? []) {
+      this.#unwatch(watcher, peer);
+      this.#route(watcher.peer, { kind: 'gone', peer, link: noLink });
+    }
+  }
+
+  /** A frame that another server has accepted. */
+  onRemoteFrame(to: PeerId, bytes: Uint8Array): void {
+    const frame = decodeRelayFrame(bytes);
+    if (frame !== undefined) this.#bounce(to, frame, this.#enqueue(to, frame));
+  }
+
+  #receive(sender: Client, bytes: Uint8Array): void {
+    const { locate, metrics } = this.options;
+    const frame = decodeRelayFrame(bytes);
+    if (frame === undefined || isRelayNotice(frame.kind)) return sender.socket.terminate('binary');
+    const to = frame.peer;
+    const recipient = locate(to);
+    const cost = bytes.length + frameOverheadBytes;
+    sender.socket.pause(
+      Math.max(
+        sender.rate.reserve(cost),
+        this.#addressRates.reserve(sender.address, cost),
+        recipient?.server === undefined ? 0 : this.#brokerRate.reserve(bytes.length),
+      ),
+    );
+    const forwarded = { ...frame, peer: sender.peer };
+    if (recipient === undefined || recipient.network !== locate(sender.peer)?.network)
+      return this.#bounce(to, forwarded, 'gone');
+    // A close always passes, so that both ends of a link learn that the quota has ended it.
+    if (frame.kind !== 'close' && !this.#quota.take(sender.address, bytes.length)) {
+      this.#reportQuota();
+      return this.#bounce(to, forwarded, 'quota');
+    }
+    metrics.count('lull_relay_bytes_total', {}, bytes.length);
+    this.#watch(sender, to);
+    this.#bounce(to, forwarded, this.#route(to, forwarded));
+  }
+
+  /** Tells the sender of a frame for `to` why it was dropped, if it was. */
+  #bounce(to: PeerId, frame: RelayFrame, notice: RelayNotice | undefined): void {
+    if (notice === undefined || (frame.kind !== 'open' && frame.kind !== 'data')) return;
+    this.options.metrics.count('lull_relay_drops_total', { reason: notice });
+    this.#route(frame.peer, { kind: notice, peer: to, link: frame.link });
+  }
+
+  /** @returns why the frame was dropped */
+  #route(to: PeerId, frame: RelayFrame): RelayNotice | undefined {
+    const { locate, cluster } = this.options;
+    const server = locate(to)?.server;
+    if (server === undefined) return this.#enqueue(to, frame);
+    return cluster?.forwardRelayFrame(to, encodeRelayFrame(frame), server) ? undefined : 'gone';
+  }
+
+  #enqueue(to: PeerId, frame: RelayFrame): RelayNotice | undefined {
+    const { limits } = this.options;
+    const client = this.#clients.get(to);
+    if (client === undefined) return 'gone';
+    const bytes = encodeRelayFrame(frame);
+    const cost = bytes.length + frameOverheadBytes;
+    if (
+      client.queuedBytes + cost > limits.relayQueuedPerPeerBytesMax ||
+      (client.queuedFrom.get(frame.peer) ?? 0) + cost > limits.relayQueuedPerPairBytesMax
+    )
+      return 'overloaded';
+    this.#count(client, frame.peer, cost);
+    client.socket.sendBinary(bytes, () => this.#count(client, frame.peer, -cost));
+    if (this.#queuedBytes > limits.relayQueuedBytesMax) this.#dropSlowestReader();
+    return undefined;
+  }
+
+  #count(client: Client, from: PeerId, bytes: number): void {
+    if (this.#clients.get(client.peer) !== client) return;
+    this.#queuedBytes += bytes;
+    client.queuedBytes += bytes;
+    const queued = (client.queuedFrom.get(from) ?? 0) + bytes;
+    if (queued === 0) client.queuedFrom.delete(from);
+    else client.queuedFrom.set(from, queued);
+  }
+
+  #dropSlowestReader(): void {
+    [...this.#clients.values()]
+      .reduce((slowest, client) => (client.queuedBytes > slowest.queuedBytes ? client : slowest))
+      .socket.terminate('unsent');
+  }
+
+  #watch(client: Client, partner: PeerId): void {
+    client.partners.delete(partner);
+    client.partners.add(partner);
+    this.#watchers.set(partner, (this.#watchers.get(partner) ?? new Set()).add(client));
+    const [oldest] = client.partners;
+    if (client.partners.size > partnersMax) this.#unwatch(client, oldest!);
+  }
+
+  #unwatch(client: Client, partner: PeerId): void {
+    client.partners.delete(partner);
+    const watchers = this.#watchers.get(partner);
+    watchers?.delete(client);
+    if (watchers?.size === 0) this.#watchers.delete(partner);
+  }
+
+  #reportQuota(): void {
+    const { nowMs, report } = this.options;
+    if (nowMs() - this.#reportedAt < reportEveryMs) return;
+    this.#reportedAt = nowMs();
+    report(
+      'The relay has used up its quota until midnight UTC, so some tabs cannot reach each other. Raise RELAY_GIB_PER_DAY to allow more.',
+    );
+  }
+}
