@@ -113,8 +113,8 @@ async function run(): Promise<void> {
   });
   Object.assign(host, { rates: site.value.rates });
   snapshots.setState({ siteFingerprint: site.value.fingerprint });
-  const showRelay = () =>
-    snapshots.setState({ relay: { offered: site.value.hasRelay, only: relay.isOn() } });
+  const offered = site.value.relay || site.value.hasTurn;
+  const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
   showRelay();
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
     kernelStarter({

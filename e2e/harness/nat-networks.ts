@@ -3,10 +3,13 @@
 // leaves it.
 //
 //   home a --- router a ---+
-//                          +--- public: Lull, coturn
+//                          +--- public: Lull, coturn, nginx
 //   home b --- router b ---+
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { installOnDebian } from '../../web/client/node/chromium/browser.mjs';
 
@@ -21,6 +24,12 @@ const turnSecret = 'north';
  */
 export type NatKind = 'open' | 'strict' | 'no-udp';
 
+/**
+ * 'stun': the server answers STUN, and its relay is off. 'turn': the same, with a TURN server.
+ * 'http-only': default settings, behind a proxy that passes only HTTP.
+ */
+export type Hosting = 'stun' | 'turn' | 'http-only';
+
 export type Home = 'a' | 'b';
 
 export interface HomeNetworks {
@@ -32,9 +41,10 @@ export interface HomeNetworks {
    * change.
    */
   readonly linksAreUp: () => boolean;
-  readonly routers: (kind: NatKind) => void;
-  /** Replaces the running server, optionally with a TURN server. */
-  readonly serve: (turn: boolean) => Promise<void>;
+  /** By default, both homes get the same kind. */
+  readonly routers: (a: NatKind, b?: NatKind) => void;
+  /** Replaces the running servers. */
+  readonly serve: (hosting: Hosting) => Promise<void>;
   readonly close: () => Promise<void>;
 }
 
@@ -47,11 +57,30 @@ table ip lull {
   chain through { type filter hook forward priority filter; policy drop; ${kind === 'no-udp' ? 'meta l4proto udp drop;' : ''} ct state established,related accept; iifname "home" accept; }
 }`;
 
+const proxyConfig = (folder: string) => `
+daemon off; master_process off; pid ${folder}/pid; error_log stderr notice;
+events {}
+http {
+  access_log off;
+  server {
+    listen ${publicAddress}:${port};
+    location / {
+      proxy_pass http://127.0.0.1:${port};
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      proxy_set_header Upgrade $http_upgrade;
+      proxy_set_header Connection $http_connection;
+      proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
+    }
+  }
+}`;
+
 /** Programs by the Debian package that has them. */
 const tools = {
   iproute2: ['ip', '-V'],
   nftables: ['nft', '-v'],
   coturn: ['turnserver', '-h'],
+  nginx: ['nginx', '-v'],
 } as const;
 
 function ensureTools(): void {
@@ -120,6 +149,7 @@ export function createHomeNetworks(): HomeNetworks {
     throw error;
   }
   const running: ChildProcess[] = [];
+  const folder = mkdtempSync(join(tmpdir(), 'lull-homes-'));
   /** Starts a program in the public segment, and resolves once it has printed `up`. */
   const start = async (
     up: string,
@@ -159,14 +189,24 @@ export function createHomeNetworks(): HomeNetworks {
       (['home-a', 'home-b'] as const).every((home) =>
         execFileSync('ip', ['-n', name(home), 'link', 'show', 'line']).includes('state UP'),
       ),
-    routers: (kind) => {
-      for (const router of ['router-a', 'router-b'] as const)
+    routers: (a, b = a) => {
+      for (const [router, kind] of [
+        ['router-a', a],
+        ['router-b', b],
+      ] as const)
         execFileSync('ip', ['netns', 'exec', name(router), 'nft', '-f', '-'], {
           input: rules(kind),
         });
     },
-    serve: async (turn) => {
+    serve: async (hosting) => {
       await end();
+      if (hosting === 'http-only') {
+        const env = { PORT: String(port), TRUST_PROXY: '1', STUN_PORT: 'off' };
+        await start('Lull is at', process.execPath, [entry], env);
+        writeFileSync(join(folder, 'nginx.conf'), proxyConfig(folder));
+        return start('RLIMIT_NOFILE', 'nginx', ['-e', 'stderr', '-c', join(folder, 'nginx.conf')]);
+      }
+      const turn = hosting === 'turn';
       if (turn) {
         const addresses = [`--listening-ip=${publicAddress}`, `--relay-ip=${publicAddress}`];
         const secret = [
@@ -188,12 +228,14 @@ export function createHomeNetworks(): HomeNetworks {
       await start('Lull is at', process.execPath, [entry], {
         HOST: publicAddress,
         PORT: String(port),
+        RELAY_GIB_PER_DAY: '0',
         ...env,
       });
     },
     close: async () => {
       await end();
       deleteNamespaces();
+      rmSync(folder, { recursive: true, force: true });
     },
   };
 }

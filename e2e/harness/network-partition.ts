@@ -1,5 +1,5 @@
-// Partitions tabs from each other at the WebRTC level, without the site's knowledge. A link is
-// identified by the address in the remote handshake.
+// Partitions tabs from each other in WebRTC and on the relay, without the site's knowledge. A
+// direct link is identified by the address in the remote handshake.
 import type { Page } from 'playwright';
 import type { Profile } from './profile.ts';
 
@@ -46,6 +46,13 @@ export const enablePartitioning = (profile: Profile): Promise<unknown> =>
         watch(this, channel);
         return channel;
       }
+    };
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (data) {
+      // A relay frame names its recipient after the first byte.
+      const recipient = data instanceof Uint8Array ? [...data.subarray(1, 25)] : [];
+      const hex = recipient.map((byte) => byte.toString(16).padStart(2, '0')).join('');
+      if (!blocked.has(`${hex.slice(0, 32)}-${hex.slice(32)}`)) send.call(this, data);
     };
     globalThis.cutFrom = (peers) => {
       blocked = new Set(peers);

@@ -22,7 +22,7 @@ const server = await startServer();
 const profiles: Profile[] = [];
 let failed = false;
 try {
-  say(`the server is at ${server.url}; it only introduces tabs to each other`);
+  say(`the server is at ${server.url}; it only connects tabs to each other`);
   for (let i = 0; i <= donorCount; i++) profiles.push(await Profile.open());
   const pages = await Promise.all(profiles.map((profile) => profile.tab(server.url)));
   const [submitter, ...donors] = pages as [Page, ...Page[]];

@@ -2,8 +2,10 @@
 // renders its first page while this module loads.
 import { IceServers, type IceServersOptions } from './webrtc/ice-servers.ts';
 import { createOperatorApi } from './server/operator-api-client.ts';
-import { directoryUrlOf, peerDirectory } from './server/directory-client.ts';
+import { directoryUrlOf, peerDirectory, type PeerDirectory } from './server/directory-client.ts';
 import { peerjsTransport, peerServerAt } from './webrtc/peerjs-transport.ts';
+import { fallbackTransport } from './relay/fallback-transport.ts';
+import { RelayTransport } from './relay/relay-transport.ts';
 import type { RelayOnly } from './profile/relay-only-setting.ts';
 import { thisPagesSite, type SiteAccess } from './server/site-access.ts';
 import type { Site } from './server/site-config.ts';
@@ -14,7 +16,7 @@ import { startKernel, type Kernel, type KernelOptions } from '../kernel/kernel.t
 import { hexOf } from '../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../kernel/lib/ids.ts';
 import type { Outcome } from '../kernel/lib/outcome.ts';
-import type { Platform, Storage } from '../kernel/platform.ts';
+import type { Platform, Storage, Transport } from '../kernel/platform.ts';
 import {
   introductionProofBytes,
   introductionToken,
@@ -80,6 +82,23 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
     onSite?.(version);
     if (version !== site.siteVersion && (await hasOtherWireVersion(access.fetch))) onOutdated();
   };
+  const transportOn = (directory: PeerDirectory): Transport => {
+    const relayOnly = relay.isOn();
+    const direct = peerjsTransport({
+      clock,
+      random,
+      report,
+      tokenOf,
+      server: peerServerAt(access.url),
+      ice,
+      relayOnly,
+      after: directory.begun,
+      onServerLost: directory.onLost,
+    });
+    if (!site.relay) return direct;
+    const relayed = new RelayTransport({ clock, random, socket: directory.binary });
+    return relayOnly && !site.hasTurn ? relayed : fallbackTransport(direct, relayed, clock);
+  };
   const carried = new WeakSet<Storage>();
   return async (storage, profileRole, before) => {
     // Only once, however often the start is retried, because counters are added to the stored ones.
@@ -99,7 +118,6 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       url: directoryUrlOf(access.url),
       onSite: (version) => void checkSite(version),
     });
-    const server = peerServerAt(access.url);
     const platform: Platform = {
       ...ports,
       digest: webDigest,
@@ -107,17 +125,7 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       ...(operator && { operator }),
       storage,
       profileRole,
-      transport: peerjsTransport({
-        clock,
-        random,
-        report,
-        tokenOf,
-        server,
-        ice,
-        relayOnly: relay.isOn(),
-        after: directory.begun,
-        onServerLost: directory.onLost,
-      }),
+      transport: transportOn(directory),
       directory,
       sandbox: sandbox(),
     };

@@ -104,9 +104,12 @@ export interface Link {
   /** True on the side that dialled. */
   readonly dialled: boolean;
   /**
-   * The same bytes on both sides, and different for every link (the two DTLS fingerprints, sorted).
+   * The same bytes on both sides, and different for every link (the two DTLS fingerprints, sorted,
+   * or the public values of a relayed link's key exchange).
    */
   readonly binding: Uint8Array;
+  /** The link passes through the server, so any other link to that peer is preferred. */
+  readonly isFallback?: boolean;
   readonly control: Channel;
   readonly data: Channel;
   /** The current route; null while unknown. Absent if the transport has only one kind of route. */

@@ -59,7 +59,7 @@ test('tabs and the command line behind port-preserving NATs connect through STUN
   shell,
 }) => {
   homes.routers('open');
-  await homes.serve(false);
+  await homes.serve('stun');
   await computesFor(...(await tabs()), 'directly, over the internet');
   await computesForCommandLine(shell, withoutBrowser);
 });
@@ -68,19 +68,19 @@ test('tabs and the command line behind symmetric NATs connect only through TURN,
   shell,
 }) => {
   homes.routers('strict');
-  await homes.serve(false);
+  await homes.serve('stun');
   const pages = await tabs();
   for (const page of pages) {
     await expect(
       page.getByRole('status').filter({ hasText: 'One more tab is here' }),
-    ).toContainText('with a TURN server', {
+    ).toContainText('or with a TURN server', {
       timeout: 80_000,
     });
     await expect(page.getByRole('heading', { level: 1 })).toContainText('can be reached');
   }
-  await homes.serve(true);
+  await homes.serve('turn');
   await Promise.all(pages.map((page) => page.reload()));
-  await computesFor(...pages, 'through a relay');
+  await computesFor(...pages, 'through a TURN server');
   await computesForCommandLine(shell, withoutBrowser);
 });
 
@@ -88,17 +88,35 @@ test('with UDP blocked, tabs and the command line connect through TURN over TCP'
   shell,
 }) => {
   homes.routers('no-udp');
-  await homes.serve(true);
-  await computesFor(...(await tabs()), 'through a relay');
+  await homes.serve('turn');
+  await computesFor(...(await tabs()), 'through a TURN server');
   // Only TURN over TCP needs a browser.
   const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
   await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
   await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
 });
 
+const kinds = ['no-udp', 'strict', 'open'] as const;
+for (const [index, a] of kinds.entries())
+  for (const b of kinds.slice(index)) {
+    const tag = a === 'no-udp' && b === 'strict' ? [] : ['@soak-only'];
+    test(
+      `behind a proxy that passes only HTTP, homes connect through the relay (${a}, ${b})`,
+      { tag },
+      async ({ shell }) => {
+        homes.routers(a, b);
+        await homes.serve('http-only');
+        await computesFor(...(await tabs()), 'through this site’s relay');
+        // The donor's links end with the server, and come back by themselves.
+        await homes.serve('http-only');
+        await computesForCommandLine(shell, withoutBrowser);
+      },
+    );
+  }
+
 test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
   homes.routers('open');
-  await homes.serve(true);
+  await homes.serve('turn');
   const [submitter, donor] = await tabs();
   await submitter.addInitScript(recordAddresses);
   await submitter.reload();
@@ -117,15 +135,24 @@ test('with "relay only" no address of a donor reaches the other home, even when 
   await donor.getByLabel('Hide my address').check();
   await expect.poll(peer).not.toBe(before);
   await donor.getByRole('link', { name: 'Network' }).click();
-  await computesFor(submitter, donor, 'through a relay');
+  await computesFor(submitter, donor, 'through a TURN server');
   expect(await heard()).toEqual([relay]);
 
-  await homes.serve(false);
+  await homes.serve('stun');
   await Promise.all([submitter.reload(), donor.reload()]);
   await expect(
     submitter.getByRole('status').filter({ hasText: 'One more tab is here' }),
   ).toBeVisible({ timeout: 80_000 });
   expect(await heard()).toEqual([]);
+
+  // The server's own relay hides it too.
+  await homes.serve('http-only');
+  await Promise.all([submitter.reload(), donor.reload()]);
+  await waitForMembers(donor, 2, 30_000);
+  expect(await heard()).toEqual([]);
+
+  await homes.serve('stun');
+  await Promise.all([submitter.reload(), donor.reload()]);
   await donor.getByRole('button', { name: 'Show my address and connect' }).click();
   await waitForMembers(donor, 2, 30_000);
 });

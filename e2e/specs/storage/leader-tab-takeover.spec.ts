@@ -19,6 +19,10 @@ test('a second tab that takes over keeps its own data and job, and everything th
   await profile.context.addInitScript(() => {
     const fails = () => Promise.reject(new Error('There is no way out of this tab.'));
     Object.assign(RTCPeerConnection.prototype, { createOffer: fails, setRemoteDescription: fails });
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (data) {
+      if (typeof data === 'string') send.call(this, data);
+    };
   });
   const second = await profile.tab(cluster.server.url);
   await second.waitForFunction(

@@ -1,5 +1,5 @@
-// The relay-only setting: connect only through the site's TURN server, so that other tabs never see
-// this browser's IP address.
+// The relay-only setting: connect only through the site's relay or TURN server, so that other tabs
+// never see this browser's IP address.
 import type { TextStorage } from './network-store.ts';
 import { localStorageIfAllowed } from '../storage/site-data.ts';
 

@@ -1,5 +1,5 @@
 // The Directory port over the signaling server's WebSocket
-// (web/kernel/protocol/signaling/directory.ts).
+// (web/kernel/protocol/signaling/directory.ts). Its binary messages are the relay's.
 //
 //   waiting --delay--> opening --challenge, proof--> proving --welcome--> up
 //      ^                  |                             |                 |
@@ -51,8 +51,23 @@ export interface DirectorySocket {
   onmessage: ((event: { data: unknown }) => void) | null;
   onclose: (() => void) | null;
   onerror: (() => void) | null;
-  send(text: string): void;
+  binaryType?: string;
+  send(data: string | Uint8Array<ArrayBuffer>): void;
   close(): void;
+}
+
+export interface BinaryListener {
+  message(bytes: Uint8Array): void;
+  /** Messages in either direction may have been lost. */
+  down(): void;
+}
+
+/** The binary messages of the directory's socket. Those sent while it is not up are dropped. */
+export interface BinaryPort {
+  isUp(): boolean;
+  send(bytes: Uint8Array<ArrayBuffer>): void;
+  /** Sets the only listener. */
+  listen(listener: BinaryListener): void;
 }
 
 export interface PeerDirectoryOptions {
@@ -73,6 +88,7 @@ const openWebSocket = (url: string): DirectorySocket => new WebSocket(url) as Di
 
 export interface PeerDirectory extends Directory {
   readonly tracker: TrackerPort;
+  readonly binary: BinaryPort;
   /**
    * Resolves once its socket has been requested. Browsers open the sockets to one host
    * sequentially, in request order.
@@ -98,6 +114,7 @@ export function peerDirectory({
 }: PeerDirectoryOptions): PeerDirectory {
   let running: Connection | undefined;
   let tracker: TrackerListener | undefined;
+  let binary: BinaryListener | undefined;
   let begin = () => {};
   const begun = new Promise<void>((resolve) => (begin = resolve));
   const lossListeners = new Set<() => void>();
@@ -111,6 +128,11 @@ export function peerDirectory({
       listen: (listener) => void (tracker = listener),
       send: (request) => running?.sendToTracker(request),
     },
+    binary: {
+      isUp: () => running?.isUp === true,
+      listen: (listener) => void (binary = listener),
+      send: (bytes) => running?.sendBinary(bytes),
+    },
     start(join, listener) {
       running?.stop();
       running = new Connection(
@@ -119,6 +141,7 @@ export function peerDirectory({
         listener,
         () => tracker,
         () => lossListeners.forEach((run) => run()),
+        () => binary,
       );
       running.open();
       begin();
@@ -148,6 +171,7 @@ class Connection {
     private readonly listener: DirectoryListener,
     private readonly tracker: () => TrackerListener | undefined,
     private readonly onLost: () => void,
+    private readonly binary: () => BinaryListener | undefined,
   ) {
     this.#group = join.lastGroup;
   }
@@ -164,6 +188,7 @@ class Connection {
       return this.#retry('The server cannot be reached from this page.');
     }
     this.#socket = socket;
+    socket.binaryType = 'arraybuffer';
     // Ignore events from an abandoned socket.
     const current = (run: () => void) => {
       if (this.#socket === socket) run();
@@ -184,7 +209,20 @@ class Connection {
     if (this.#hasTracker) this.#socket?.send(JSON.stringify(request));
   }
 
+  get isUp(): boolean {
+    return this.#socket !== undefined && this.#upSince !== undefined;
+  }
+
+  sendBinary(bytes: Uint8Array<ArrayBuffer>): void {
+    if (this.isUp) this.#socket?.send(bytes);
+  }
+
   #receive(socket: DirectorySocket, data: unknown): void {
+    if (this.isUp && data instanceof ArrayBuffer) {
+      // On a slow line, the heartbeats may be queued behind these.
+      this.#watchSilence();
+      return this.binary()?.message(new Uint8Array(data));
+    }
     const frame = parseFrame(data);
     if (frame === undefined)
       return this.#retry('The server sent a message that this page does not understand.');
@@ -291,6 +329,7 @@ class Connection {
     this.#socket = undefined;
     this.#hasTracker = false;
     this.tracker()?.state(false);
+    this.binary()?.down();
     if (socket === undefined) return;
     socket.onmessage = null;
     socket.onclose = null;

@@ -26,6 +26,7 @@ const configSchema = v.object({
   stunPort: v.optional(v.nullable(v.number()), null),
   /** Whether /turn.json has credentials for a TURN server. */
   turn: v.optional(v.boolean(), false),
+  relay: v.optional(v.boolean(), false),
   rates: v.fallback(v.nullable(ratesSchema), null),
   fingerprint: v.nullish(v.string(), null),
   description: v.fallback(v.nullable(siteDescriptionSchema), null),
@@ -44,7 +45,9 @@ export interface Site {
   /** Of the site's certificate, if that is self-signed. */
   readonly fingerprint: string | null;
   /** Whether there is a TURN server at all: under /turn.json, or among `iceServers`. */
-  readonly hasRelay: boolean;
+  readonly hasTurn: boolean;
+  /** Whether the server itself relays. */
+  readonly relay: boolean;
   readonly bootDocument: string;
 }
 
@@ -74,7 +77,7 @@ export async function loadSite(
     }));
     const { siteVersion, protocol, operator, stunPort, turn, rates, fingerprint } = parsed.output;
     const own = stunPort === null ? [] : [{ urls: `stun:${url.hostname}:${stunPort}` }];
-    const hasRelay =
+    const hasTurn =
       turn || iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('turn'));
     return success({
       siteVersion,
@@ -82,7 +85,8 @@ export async function loadSite(
       operator,
       iceServers: [...own, ...iceServers],
       turn,
-      hasRelay,
+      hasTurn,
+      relay: parsed.output.relay,
       rates,
       fingerprint,
       description: parsed.output.description,

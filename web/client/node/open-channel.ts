@@ -40,8 +40,9 @@ async function browserFallbackReason(
 ): Promise<string | undefined> {
   if (env['LULL_PEER'] === 'browser') return 'LULL_PEER is set';
   if (opened.site.protocol !== protocolVersion) return 'The site runs another version of Lull';
-  // All that a browser adds is TURN over TCP, so without a relay the fallback would not help.
-  if (opened.site.hasRelay && !(await isReachableOverUdp(await iceUrlsOf(opened))))
+  // All that a browser adds is TURN over TCP, which the server's own relay makes unnecessary.
+  const { hasTurn, relay } = opened.site;
+  if (hasTurn && !relay && !(await isReachableOverUdp(await iceUrlsOf(opened))))
     return 'UDP is blocked';
   return undefined;
 }

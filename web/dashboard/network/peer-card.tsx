@@ -18,11 +18,11 @@ import {
   type PeerStatus,
 } from './peer-status.ts';
 
-/** '12 ms', prefixed with 'via relay' if the link uses TURN. */
+/** '12 ms', prefixed with 'via relay' unless the link is direct. */
 export const formatPeerLink = ({ rttMs }: Pick<Member, 'rttMs'>, way?: LinkDetails) =>
   rttMs === null
     ? 'via a peer'
-    : `${way?.route === 'relay' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
+    : `${way?.route === 'relay' || way?.route === 'server' ? 'via relay, ' : ''}${count(Math.max(1, rttMs))} ms`;
 
 /**
  * What this tab knows about a peer of its group, and what that peer reports running and storing.

@@ -441,11 +441,12 @@ export class NetworkManager implements RemoteSender {
     const old = this.#sessions.get(proven.peer);
     const session = new LinkSession(this.#host, link, proven, codec);
     this.#all.add(session);
-    const preferred = (candidate: LinkSession) =>
-      candidate.link.dialled === self.peer < candidate.peer;
+    // Direct links first, then those that the peer with the lower id dialled.
+    const rankOf = ({ link, peer }: LinkSession) =>
+      (link.isFallback === true ? 0 : 2) + Number(link.dialled === self.peer < peer);
     const isSimultaneous =
       old !== undefined && platform.clock.now() - old.openedAt < simultaneousMs;
-    if (old !== undefined && isSimultaneous && preferred(old) && !preferred(session)) {
+    if (old !== undefined && isSimultaneous && rankOf(old) > rankOf(session)) {
       session.retire();
     } else {
       this.#sessions.set(proven.peer, session);

@@ -3,6 +3,7 @@
 import { peerId, type PeerId } from '../lib/ids.ts';
 import type { Outcome } from '../lib/outcome.ts';
 import type { Channel, Link, Transport } from '../platform.ts';
+import type { LinkRoute } from '../protocol/contracts/network.ts';
 import { assertEqual, assertTrue, type SuiteApi, type Until } from './contract-suite.ts';
 
 export interface TransportUnderTest {
@@ -13,6 +14,8 @@ export interface TransportUnderTest {
   readonly farPeer: PeerId;
   /** An address that no transport listens on. */
   readonly absentPeer: PeerId;
+  /** Default: 'local'. */
+  readonly route?: LinkRoute;
   readonly until: Until;
   dispose(): void;
 }
@@ -74,10 +77,13 @@ export function transportContract({ test }: SuiteApi, make: () => TransportUnder
     },
   );
 
-  linkTest('a link reports its route, if the transport has several', async ({ link, inbound }) => {
-    for (const end of [link, inbound])
-      assertEqual((await end.route?.()) ?? 'local', 'local', 'within one machine');
-  });
+  linkTest(
+    'a link reports its route, if the transport has several',
+    async ({ link, inbound, route = 'local' }) => {
+      for (const end of [link, inbound])
+        assertEqual((await end.route?.()) ?? 'local', route, 'within one machine');
+    },
+  );
 
   linkTest(
     'two links have different bindings',

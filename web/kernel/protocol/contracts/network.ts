@@ -25,16 +25,27 @@ const linkSchema = v.strictObject({
 });
 export type LinkInfo = v.InferOutput<typeof linkSchema>;
 
-/** A link's route: within one network, directly over the internet, or through a TURN server. */
-const linkRoutes = ['local', 'internet', 'relay'] as const;
+/**
+ * A link's route: within one network, directly over the internet, through a TURN server, or through
+ * the site's own.
+ */
+const linkRoutes = ['local', 'internet', 'relay', 'server'] as const;
 export type LinkRoute = (typeof linkRoutes)[number];
 
 /**
  * Why two tabs could not connect. 'no-stun': the site has no STUN server. 'no-udp': none responded,
  * as when UDP is blocked. 'no-turn': NAT traversal failed and there is no TURN server.
  * 'turn-silent': it does not respond. 'far-side': it does, so the problem is at the other end.
+ * 'relay-quota': the site's own relay would help, but has used up its quota.
  */
-export const obstacles = ['no-stun', 'no-udp', 'no-turn', 'turn-silent', 'far-side'] as const;
+export const obstacles = [
+  'no-stun',
+  'no-udp',
+  'no-turn',
+  'turn-silent',
+  'far-side',
+  'relay-quota',
+] as const;
 export type Obstacle = (typeof obstacles)[number];
 
 export const networkContract = contract({

@@ -1,0 +1,75 @@
+// Combines a direct transport with a relay. A dial tries the direct one first, and takes whichever
+// link opens sooner. While a relayed link is open its dialler keeps trying directly, and the network
+// manager moves to the direct link once there is one.
+import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
+import type { PeerId } from '../../kernel/lib/ids.ts';
+import type { Outcome } from '../../kernel/lib/outcome.ts';
+import type { Clock, Link, Transport } from '../../kernel/platform.ts';
+
+/** The head start of a direct dial. Most need less than a second. */
+export const relayAfterMs = 2_000;
+/** The first retry comes soon, because it is the one that uses a TURN server. */
+const retryFirstMs = 1_000;
+const retryMsMax = 600_000;
+
+export function fallbackTransport(direct: Transport, relay: Transport, clock: Clock): Transport {
+  let onLink: ((link: Link) => void) | undefined;
+  const adopt = (link: Link) => (onLink === undefined ? link.close() : onLink(link));
+
+  async function dial(peer: PeerId): Promise<Outcome<Link>> {
+    const directly = direct.dial(peer);
+    let early: Outcome<Link> | undefined;
+    await waitAtMost(
+      clock,
+      relayAfterMs,
+      directly.then((outcome) => void (early = outcome)),
+    );
+    if (early?.ok === true) return early;
+    const relaying = relay.dial(peer);
+    const first = await Promise.race([
+      directly.then((outcome) => (outcome.ok ? outcome : relaying)),
+      relaying.then((outcome) => (outcome.ok ? outcome : directly)),
+    ]);
+    if (!first.ok) return directly;
+    if (first.value.isFallback === true) void upgrade(first.value, directly);
+    else void relaying.then((late) => late.ok && late.value.close());
+    return first;
+  }
+
+  async function upgrade(relayed: Link, attempt: Promise<Outcome<Link>>): Promise<void> {
+    let isOpen = true;
+    const closed = whenClosed(relayed).then(() => void (isOpen = false));
+    for (let waitMs = retryFirstMs; ; waitMs = Math.min(4 * waitMs, retryMsMax)) {
+      const outcome = await attempt;
+      if (outcome.ok) {
+        adopt(outcome.value);
+        // The relayed link stays open until its transfers end.
+        await Promise.race([closed, whenClosed(outcome.value)]);
+      }
+      await waitAtMost(clock, waitMs, closed);
+      if (!isOpen) return;
+      attempt = direct.dial(relayed.remote);
+    }
+  }
+
+  return {
+    async start(self, listener) {
+      onLink ??= listener;
+      const [started] = await Promise.all([direct.start(self, adopt), relay.start(self, adopt)]);
+      return started;
+    },
+    dial,
+    introduces: () => direct.introduces() || relay.introduces(),
+    dialThrough: (peer, carry) => direct.dialThrough(peer, carry),
+    answer: (peer, offer) => direct.answer(peer, offer),
+    // What prevents direct links does not keep any peer unreachable.
+    obstacle: () => relay.obstacle?.() ?? null,
+    stop() {
+      onLink = undefined;
+      direct.stop();
+      relay.stop();
+    },
+  };
+}
+
+const whenClosed = (link: Link) => new Promise<void>((resolve) => link.onClose(resolve));

@@ -1,0 +1,50 @@
+// The frames of one relayed link, as a duplex stream of payloads.
+import type { Fault } from '../../kernel/lib/outcome.ts';
+import { relayWindowBytes } from '../../kernel/protocol/signaling/relay.ts';
+
+/** Twice the windows of both planes. A peer that sends more ignores them. */
+const unreadBytesMax = 4 * relayWindowBytes;
+const payloadOverheadBytes = 64;
+
+export class RelayConnection {
+  /** Why it ended; undefined while it is open. */
+  fault: Fault | undefined;
+  readonly #unread: Uint8Array[] = [];
+  #unreadBytes = 0;
+  #wakeReader: (() => void) | undefined;
+
+  constructor(
+    private readonly post: (payload: Uint8Array) => void,
+    private readonly onEnd: () => void,
+  ) {}
+
+  send(payload: Uint8Array): void {
+    if (this.fault === undefined) this.post(payload);
+  }
+
+  /** One call at a time. Rejects once the connection has ended and all payloads have been read. */
+  async receive(): Promise<Uint8Array> {
+    if (this.#unread.length === 0 && this.fault === undefined)
+      await new Promise<void>((resolve) => (this.#wakeReader = resolve));
+    const payload = this.#unread.shift();
+    if (payload === undefined) throw new Error(this.fault?.message);
+    this.#unreadBytes -= payload.length + payloadOverheadBytes;
+    return payload;
+  }
+
+  /** A payload has arrived. */
+  push(payload: Uint8Array): void {
+    this.#unread.push(payload);
+    this.#unreadBytes += payload.length + payloadOverheadBytes;
+    if (this.#unreadBytes > unreadBytesMax)
+      this.end({ code: 'overloaded', message: 'The other tab sent too much data at once.' });
+    this.#wakeReader?.();
+  }
+
+  end(fault: Fault): void {
+    if (this.fault !== undefined) return;
+    this.fault = fault;
+    this.#wakeReader?.();
+    this.onEnd();
+  }
+}

@@ -1,0 +1,156 @@
+// The Transport port through the site's server, for peers that cannot connect over WebRTC. Links
+// are encrypted from end to end, and last only as long as both peers' sockets.
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import type { PeerId } from '../../kernel/lib/ids.ts';
+import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
+import { connectTimeoutMs } from '../../kernel/limits.ts';
+import type { Clock, Link, Random, Transport } from '../../kernel/platform.ts';
+import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
+import {
+  decodeRelayFrame,
+  encodeRelayFrame,
+  relayLinkIdBytes,
+  type RelayFrame,
+  type RelayNotice,
+} from '../../kernel/protocol/signaling/relay.ts';
+import type { BinaryPort } from '../server/directory-client.ts';
+import { relayAfterMs } from './fallback-transport.ts';
+import { exchangeKeys } from './key-exchange.ts';
+import { RelayConnection } from './relay-connection.ts';
+import { RelayLink } from './relay-link.ts';
+
+export interface RelayTransportOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly socket: BinaryPort;
+}
+
+const openMsMax = connectTimeoutMs - relayAfterMs;
+/** In each direction, so that strangers' dials cannot prevent this tab's. */
+const openingMax = 32;
+
+const serverIsDown = failure('unreachable', 'The server is unreachable, and so is its relay.');
+const faults: Readonly<Record<RelayNotice | 'close', Fault>> = {
+  close: { code: 'unreachable', message: 'The other tab closed the connection.' },
+  gone: { code: 'unreachable', message: 'The other tab is offline.' },
+  overloaded: { code: 'overloaded', message: 'The site’s relay is overloaded.' },
+  quota: { code: 'overloaded', message: 'The site’s relay has used up its quota for today.' },
+};
+
+export class RelayTransport implements Transport {
+  #started: { readonly self: PeerId; readonly onLink: (link: Link) => void } | undefined;
+  /** By peer and link id. */
+  readonly #connections = new Map<string, RelayConnection>();
+  readonly #opening = { dialled: 0, inbound: 0 };
+  #obstacle: Obstacle | null = null;
+
+  constructor(private readonly options: RelayTransportOptions) {
+    options.socket.listen({
+      message: (bytes) => this.#receive(bytes),
+      down: () => this.#endAll('', serverIsDown.fault),
+    });
+  }
+
+  async start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>> {
+    this.#started ??= { self, onLink };
+    return success(undefined);
+  }
+
+  stop(): void {
+    this.#started = undefined;
+    this.#endAll('', { code: 'unreachable', message: 'This tab has closed its connections.' });
+  }
+
+  introduces(): boolean {
+    return this.#started !== undefined && this.options.socket.isUp();
+  }
+
+  async dial(remote: PeerId): Promise<Outcome<Link>> {
+    if (!this.introduces()) return serverIsDown;
+    if (remote === this.#started?.self)
+      return failure('unreachable', 'A tab cannot connect to itself.');
+    if (this.#opening.dialled >= openingMax)
+      return failure('overloaded', 'Too many connections are being opened.');
+    const link = hexOf(this.options.random.bytes(relayLinkIdBytes));
+    return this.#open(this.#connect(remote, link, 'open'), remote, 'dialled');
+  }
+
+  /** Members introduce tabs only while the server is down. */
+  async dialThrough(): Promise<Outcome<Link>> {
+    return serverIsDown;
+  }
+
+  async answer(): Promise<Outcome<string>> {
+    return failure('refused', 'The other tab connects only through the relay.');
+  }
+
+  obstacle(): Obstacle | null {
+    return this.#obstacle;
+  }
+
+  #receive(bytes: Uint8Array): void {
+    const frame = decodeRelayFrame(bytes);
+    if (frame === undefined) return;
+    const { kind, peer, link, payload } = frame;
+    const connection = this.#connections.get(peer + link);
+    if (kind === 'quota') this.#obstacle = 'relay-quota';
+    if (kind === 'gone') this.#endAll(peer, faults.gone);
+    else if (kind !== 'open' && kind !== 'data') connection?.end(faults[kind]);
+    else if (connection !== undefined) connection.push(payload);
+    else if (kind === 'open' && this.#started !== undefined && this.#opening.inbound < openingMax)
+      void this.#accept(frame);
+    else this.#post({ kind: 'close', peer, link });
+  }
+
+  async #accept({ peer, link, payload }: Required<RelayFrame>): Promise<void> {
+    const connection = this.#connect(peer, link, 'data');
+    connection.push(payload);
+    const opened = await this.#open(connection, peer, 'inbound');
+    if (opened.ok) this.#started?.onLink(opened.value);
+  }
+
+  /** @param kind that of the first frame to be sent */
+  #connect(peer: PeerId, link: string, kind: 'open' | 'data'): RelayConnection {
+    const connection = new RelayConnection(
+      (payload) => {
+        this.#post({ kind, peer, link, payload });
+        kind = 'data';
+      },
+      () => {
+        this.#connections.delete(peer + link);
+        this.#post({ kind: 'close', peer, link });
+      },
+    );
+    this.#connections.set(peer + link, connection);
+    return connection;
+  }
+
+  async #open(
+    connection: RelayConnection,
+    remote: PeerId,
+    side: 'dialled' | 'inbound',
+  ): Promise<Outcome<Link>> {
+    this.#opening[side]++;
+    const cancel = this.options.clock.after(openMsMax, () =>
+      connection.end({ code: 'too-late', message: 'Connecting through the relay timed out.' }),
+    );
+    const cipher = await exchangeKeys(connection, side === 'dialled').catch(() =>
+      connection.end({ code: 'malformed', message: 'The key exchange through the relay failed.' }),
+    );
+    cancel();
+    this.#opening[side]--;
+    if (connection.fault !== undefined) return { ok: false, fault: connection.fault };
+    this.#obstacle = null;
+    return success(new RelayLink(connection, cipher!, remote, side === 'dialled'));
+  }
+
+  /** Ends the connections to one peer, or with '' to all. */
+  #endAll(peer: PeerId | '', fault: Fault): void {
+    for (const [key, connection] of this.#connections)
+      if (key.startsWith(peer)) connection.end(fault);
+  }
+
+  #post(frame: RelayFrame): void {
+    this.options.socket.send(encodeRelayFrame(frame));
+  }
+}
