@@ -44,7 +44,7 @@ Exit codes:
   2    invalid arguments or input
   3    the site or the browser cannot be reached
   4    standard output cannot be written; the job is kept
-  130  Ctrl-C; the job is cancelled
+  130  Ctrl-C; the job is cancelled, or paused if results remain unwritten
   141  broken pipe; the job is paused
   143  SIGTERM (129 if the terminal was closed); the job is paused`;
 

@@ -80,7 +80,7 @@ const commonFlags = {
 const behaviour = `Results go to standard output in input order. A failed or unfinished item prints null (nothing, for a compiled program), and \
 is reported on standard error. If no site is specified or running, the job runs on this machine.
 
-Ctrl-C prints the finished results and cancels the job. SIGTERM prints them and pauses it.`;
+Ctrl-C prints the finished results and cancels the job, or pauses it if they cannot all be written. SIGTERM prints them and pauses it.`;
 
 function parseCommonFlags(
   invocation: Invocation,
