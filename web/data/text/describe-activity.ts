@@ -63,6 +63,8 @@ function describeWait(wait: WaitCause): string {
       return `Waiting for group ${wait.group}, which has items of the job and does not respond.`;
     case 'refused':
       return wait.message;
+    case 'unreachable':
+      return `Other tabs are online, but cannot be reached. ${wait.message}`;
     case 'ledger-full':
       return `${wait.message} The job waits until older jobs expire or are deleted with \`lull delete\`.`;
     case 'last-checks':

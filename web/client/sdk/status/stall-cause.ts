@@ -2,6 +2,8 @@
 import type { GroupId } from '../../../kernel/lib/ids.ts';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { Census } from '../../../kernel/protocol/contracts/census.ts';
+import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
+import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
 import {
   constraintsOf,
   type ExclusionCode,
@@ -19,6 +21,8 @@ export interface StallFacts {
   readonly silentLeaseholder: GroupId | undefined;
   /** Null while the server is unreachable. */
   readonly census: Census | null;
+  /** Why some members of this tab's group cannot be reached; null if all can. */
+  readonly obstacle: Obstacle | null;
 }
 
 const noStorage: ExclusionCode = 'no-storage';
@@ -41,9 +45,11 @@ export function stallCause({
   silentHome,
   silentLeaseholder,
   census,
+  obstacle,
 }: StallFacts): WaitCause | undefined {
   if (exclusions.includes(noStorage)) return { cause: 'no-storage' };
   if (exclusions.includes('')) return undefined;
+  if (obstacle !== null) return { cause: 'unreachable', message: obstacleAdvice[obstacle] };
   if (silentHome !== undefined) return { cause: 'silent-home', group: groupNameOf(silentHome) };
   if (silentLeaseholder !== undefined)
     return { cause: 'silent-leaseholder', group: groupNameOf(silentLeaseholder) };

@@ -144,3 +144,17 @@ test('a job names the group that has its items and does not respond', async () =
   );
   expect(await net.settle(job.values())).toEqual(tripled(1));
 });
+
+test('a job whose only donor cannot be reached says so, with the remedy, and runs once it can', async () => {
+  const group = new TestGroup({ seed: 'no route', script: () => ({ ms: 10, value: 0 }) });
+  const submitter = await group.start('submitter', {
+    transport: (plain) => ({ ...plain, obstacle: () => 'relay-quota' }),
+  });
+  group.network.partition((peer) => Number(peer === submitter.kernel.self.peer));
+  await group.donate(await group.start('donor'));
+  const job = lullOf(group, submitter).map('export default (n) => n', [1, 2]);
+  await group.clock.until(() => isWaitingFor(job, 'unreachable'), 60_000, 'the reason');
+  expect(job.reason).toMatch(/^Other tabs are online, but cannot be reached\. .* quota/);
+  group.network.partition(undefined);
+  expect(await group.clock.finish(job.done, 120_000)).toBe('done');
+});

@@ -3,6 +3,9 @@
 import { GroupCaller } from '../../../kernel/group-caller.ts';
 import type { GroupId, JobId } from '../../../kernel/lib/ids.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { membershipClient } from '../../../kernel/clients/membership.ts';
+import { networkClient } from '../../../kernel/clients/network.ts';
+import type { Obstacle } from '../../../kernel/protocol/contracts/network.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { trackerClient } from '../../../kernel/clients/tracker.ts';
@@ -122,6 +125,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
     silentHome: undefined as GroupId | undefined,
     silentLeaseholder: undefined as GroupId | undefined,
     census: null,
+    obstacle: await obstacleOf(bus),
   };
   for (const group of new Set([home, ...current, ...recent])) {
     const reply = await caller.call(group, (peer) =>
@@ -139,6 +143,13 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   return activityOf(
     stallCause({ ...facts, census: tracker.ok ? tracker.value.body.census : null }),
   );
+}
+
+async function obstacleOf(bus: Bus): Promise<Obstacle | null> {
+  const unreached = await membershipClient.countUnreached(bus);
+  if (!unreached.ok || unreached.value.body.peers === 0) return null;
+  const routes = await networkClient.listRoutes(bus);
+  return routes.ok ? routes.value.body.obstacle : null;
 }
 
 /** Groups that hold shards of the job, and recent holders that may have returned theirs. */

@@ -17,6 +17,8 @@ export type WaitCause =
   /** The named group does not respond. */
   | { readonly cause: 'silent-home' | 'silent-leaseholder'; readonly group: string }
   | { readonly cause: 'refused' | 'ledger-full'; readonly message: string }
+  /** Other peers are online, but no route leads to them. The message is the remedy. */
+  | { readonly cause: 'unreachable'; readonly message: string }
   | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | 'site-upgraded' };
 
 /** Why donors' results differ, if the job's function is not to blame. */
