@@ -13,7 +13,8 @@ from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._typed_json import load_typed
 
-_RECONNECTS_MAX = 3
+# The last is after 16 s, well within the grace period in web/terminal/gateway/attached-jobs.ts.
+_RECONNECTS_MAX = 6
 # Longer than it can take to find that no gateway responds or starts.
 _STABLE_SECONDS = 300
 
@@ -71,7 +72,10 @@ def follow_results(
             # Only failures in quick succession count.
             if time.monotonic() - retried_at >= _STABLE_SECONDS:
                 failures = 0
-            if error.code != "unreachable" or failures == _RECONNECTS_MAX:
+            if error.code != "unreachable":
                 raise
+            if failures == _RECONNECTS_MAX:
+                message = f"Gave up after {failures} attempts to reconnect. {error}"
+                raise LullError(message, error.code) from None
             time.sleep(0.25 * 2**failures)
             failures, retried_at = failures + 1, time.monotonic()

@@ -3,6 +3,8 @@
 import contextlib
 import subprocess
 import sys
+import time
+from unittest import mock
 
 import pytest
 from open_gateway import sent
@@ -64,6 +66,50 @@ def test_only_cuts_in_quick_succession_fail_a_call(manual, monkeypatch, is_stabl
         manual.deliver(sent(manual, 1), result(0))
         call.wait()
     assert call.successful() == is_stable
+
+
+def outage(gateway, monkeypatch, seconds):
+    """Cuts the stream, and breaks each request until the client has slept for that long."""
+    send, slept = lull._gateway._send, []
+
+    def through_proxy(*request, **options):
+        if sum(slept) < seconds:
+            raise BrokenPipeError("Broken pipe")
+        return send(*request, **options)
+
+    await_streams(gateway, 1)
+    monkeypatch.setattr(_lines, "time", mock.Mock(wraps=time, sleep=slept.append))
+    monkeypatch.setattr(lull._gateway, "_send", through_proxy)
+    cut(gateway)
+
+
+def test_a_pool_survives_an_outage(manual, monkeypatch):
+    with lull.Pool() as pool:
+        call = pool.apply_async(abs, [0])
+        outage(manual, monkeypatch, 15)
+        manual.deliver(sent(manual, 1), result(0))
+        assert call.get() == 0
+    assert [job.batches for job in manual.jobs] == [[1]]
+
+
+def test_a_pool_gives_up_within_the_grace_period_and_says_why(manual, monkeypatch):
+    with lull.Pool() as pool, pytest.raises(lull.LullError, match="reconnect.*Broken pipe"):
+        call = pool.apply_async(abs, [0])
+        outage(manual, monkeypatch, 30)
+        manual.deliver(sent(manual, 1), result(0))
+        call.get()
+
+
+def test_a_pool_that_returns_too_late_learns_why_its_job_was_cancelled(manual, monkeypatch):
+    def oversleep(_):
+        manual.call("endGracePeriods")
+        manual.until(lambda: manual.jobs[0].release.get("state") == "discarded")
+
+    monkeypatch.setattr(_lines, "time", mock.Mock(wraps=time, sleep=oversleep))
+    with lull.Pool() as pool, pytest.raises(lull.LullError, match="client was disconnected"):
+        call = pool.apply_async(abs, [0])
+        cut(manual)
+        call.get()
 
 
 def test_a_call_that_is_being_sent_survives_the_cut_of_an_idle_job(manual, monkeypatch):

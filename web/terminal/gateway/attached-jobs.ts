@@ -5,10 +5,12 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job } from '../../client/api/types.ts';
 
-/** lull.py makes its last attempt after 1.75 s. */
-export const gracePeriodMs = 5_000;
+/** lull.py makes its last attempt after 16 s, or later on a busy machine. */
+export const gracePeriodMs = 30_000;
 /** Longer, because a script that is busy in compiled code holds up the thread that would attach. */
 export const firstGracePeriodMs = 60_000;
+
+const cancelledMessage = 'The job was cancelled because its client was disconnected for too long.';
 
 interface Attachment {
   /** Open streams, and broken ones in their grace period. */
@@ -19,6 +21,7 @@ interface Attachment {
 
 export class AttachedJobs {
   readonly #byJob = new Map<string, Attachment>();
+  readonly #cancelled = new WeakSet<Job>();
 
   constructor(private readonly gracePeriod: (ms: number) => Promise<unknown>) {}
 
@@ -29,7 +32,7 @@ export class AttachedJobs {
     await this.gracePeriod(firstGracePeriodMs);
     if (attachment.streams > 0 || this.#byJob.get(job.id) !== attachment) return;
     this.#byJob.delete(job.id);
-    await end(job, attachment.sent);
+    await this.#end(job, attachment.sent);
   }
 
   /** Keeps the job attached while `stream` runs, which records the items that it has sent. */
@@ -46,20 +49,22 @@ export class AttachedJobs {
     } catch (error) {
       // The client's calls fail with this error, so nobody would read their results.
       if (error instanceof LullError && error.code === 'storage') await job.cancel();
-      throw error;
+      throw this.#cancelled.has(job) ? new LullError('job-ended', cancelledMessage) : error;
     } finally {
       // A job that finishes during the grace period is abandoned all the same.
       const isAbandoned = disconnected.aborted && !hasEnded(job);
       if (isAbandoned) await this.gracePeriod(gracePeriodMs);
       if (--attachment.streams === 0) {
         this.#byJob.delete(job.id);
-        if (isAbandoned) await end(job, attachment.sent);
+        if (isAbandoned) await this.#end(job, attachment.sent);
       }
     }
   }
-}
 
-async function end(job: Job, sent: RangeSet): Promise<void> {
-  if (sent.size < job.progress.items) await job.cancel();
-  else if (job.open) await job.close();
+  async #end(job: Job, sent: RangeSet): Promise<void> {
+    if (sent.size < job.progress.items) {
+      if (!hasEnded(job)) this.#cancelled.add(job);
+      await job.cancel();
+    } else if (job.open) await job.close();
+  }
 }
