@@ -9,7 +9,7 @@ import sys
 
 from lull._errors import LullError
 
-_CREDENTIAL = re.compile(
+CREDENTIAL_PATH = re.compile(
     r"(^|/)\.(aws|azure|config|docker|env(\.[^/]*)?|envrc|git|git-credentials|gnupg|kube|netrc"
     r"|npmrc|pgpass|pypirc|renviron|s3cfg|ssh)(/|$)",
     re.IGNORECASE,
@@ -23,11 +23,11 @@ def skips_hidden_files(default: str) -> bool:
 
 def screen_hidden_files(folder: str, paths: list[str]) -> list[str]:
     """Those of a folder's files that may be sent. `paths` are relative to it, with slashes."""
-    credentials = [path for path in paths if _CREDENTIAL.search(path)]
+    credentials = [path for path in paths if CREDENTIAL_PATH.search(path)]
     if credentials and not _setting() and _is_interactive():
         found = f"{folder} has files that often hold credentials: {_list_of(credentials)}."
         if not _confirm_once(f"{found} Send them to donors?"):
-            paths, credentials = [path for path in paths if not _CREDENTIAL.search(path)], []
+            paths, credentials = [path for path in paths if not CREDENTIAL_PATH.search(path)], []
     # Credentials come first, because a long list is cut short.
     if hidden := _list_of(credentials + [path for path in paths if "/." in f"/{path}"]):
         _warn_once(

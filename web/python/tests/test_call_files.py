@@ -92,6 +92,24 @@ def test_a_script_without_outputs_still_runs_with_warnings(open_gateway, main):
     assert os.getcwd() not in open_gateway.jobs[0].spec["code"]
 
 
+@pytest.mark.filterwarnings("error::lull.LullWarning")
+def test_a_hidden_folder_that_was_sent_is_not_reported_as_unseen(open_gateway, main):
+    os.makedirs("data/.git/refs/heads")
+    pathlib.Path("data/.git/refs/heads/main").touch()
+    with lull.Executor(shared=["data"]) as pool:
+        assert pool.submit(main.run, "len(list(os.walk('data')))").result() == 4
+
+
+def test_no_warning_advises_sharing_credentials(open_gateway, main, monkeypatch):
+    monkeypatch.setenv("LULL_HIDDEN_FILES", "skip")
+    os.rename("data/.key", "data/.env")
+    cases = ["os.listdir('data')", "os.path.exists('data/.env')", "os.path.exists('run.ini')"]
+    with pytest.warns(lull.LullWarning) as caught, lull.Executor(shared=["data"]) as pool:
+        list(pool.map(main.run, cases))
+    said = sorted(("data/.env" in str(w.message), "shared=" in str(w.message)) for w in caught)
+    assert said == [(False, True), (True, False), (True, False)]
+
+
 def test_without_outputs_an_absolute_path_has_only_its_last_name(open_gateway, main):
     far = os.path.abspath("../far")
     with lull.Executor(shared=[far]) as pool, pytest.warns(match="know by another path"):

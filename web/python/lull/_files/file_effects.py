@@ -15,6 +15,7 @@ from lull._errors import LullError, warn
 from lull._files.output_writer import BeginAppend, OutputWriter
 from lull._files.paths import is_safe_to_look_up
 from lull._files.workspace import Workspace
+from lull._hidden_files import CREDENTIAL_PATH
 
 _NOT_SHARED = "looked for {}, which exists here but not on donors. If it needs it, use shared=."
 _OUTPUT_NOT_SHARED = (
@@ -43,15 +44,16 @@ class FileEffects:
         begin_append: BeginAppend | None = None,
     ) -> None:
         for message, path in _file_differences(effects, workspace):
-            text = printable(f"{subject} {message.format(path[:300])}")
+            wording = _with_safe_advice(message, path.removeprefix(workspace.cwd))
+            text = printable(f"{subject} {wording.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
             if workspace.rules.is_strict and message != _NOT_LISTED:
                 # The donor may have cached a default instead, which later calls use unseen.
                 if message == _NOT_SHARED:
                     self._lasting_error = text
                 raise LullError(text)
-            if message not in self._warned:
-                self._warned.add(message)
+            if wording not in self._warned:
+                self._warned.add(wording)
                 warn(text)
         if self._lasting_error:
             raise LullError(self._lasting_error)
@@ -89,6 +91,12 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
                 if not is_seen or (workspace.is_output(entry) and workspace.has_changed(entry)):
                     reason = None if name.startswith(".") else _why_unseen(entry, workspace)
                     yield reason or _NOT_LISTED, os.path.join(path, name)
+
+
+def _with_safe_advice(message: str, path: str) -> str:
+    if "shared=" in message and CREDENTIAL_PATH.search(path.replace(os.sep, "/")):
+        return f"{message.partition('. ')[0]}. Keep it private if it holds credentials."
+    return message
 
 
 def _why_unseen(path: str, workspace: Workspace) -> str | None:

@@ -48,8 +48,13 @@ class Workspace:
             self._add(name, source)
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
+        self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
         self.folders = {self.resolve(folder) for folder in self._folders}
-        self._real_roots = [self.resolve(top) for top in self._places.values()]
+        # A hidden folder is on donors only if a file below it is.
+        for folder in {os.path.dirname(path) for path in self.versions}:
+            while folder not in self.folders and any(is_within(folder, top) for top in roots):
+                self.folders.add(folder)
+                folder = os.path.dirname(folder)
         self.layout = self._layout() if self.rules.needs_layout else {}
         """The arguments of `lull_worker.record_effects`."""
 
