@@ -24,6 +24,20 @@ def test_a_misspelt_option_is_refused_with_the_nearest_name():
         lull.Executor(redundency=2)
 
 
+@pytest.mark.parametrize(
+    ("kind", "name", "hint"),
+    [
+        (lull.Pool, "proceses", 'Did you mean "processes"'),
+        (lull.Executor, "max_worker", 'Did you mean "max_workers"'),
+        (lull.Executor, "initialiser", 'Did you mean "initializer"'),
+        (lull.Pool, "colour", "Known: processes, .*, context, compare, "),
+    ],
+)
+def test_the_parameters_of_a_constructor_are_known_names(kind, name, hint):
+    with pytest.raises(lull.LullError, match=hint):
+        kind(**{name: 2})
+
+
 def test_joblib_and_dask_notice_a_misspelt_option(manual):
     warning = 'Unknown option "limts". Did you mean "limits"'
     with pytest.warns(lull.LullWarning, match=warning):

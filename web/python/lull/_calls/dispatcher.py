@@ -38,7 +38,7 @@ class Dispatcher:
     """If it `shares_jobs`, a later dispatcher with the same code reuses the donors' interpreters.
 
     Its thread lives only while calls are unsettled, and keeps the program from exiting until then,
-    unless it `is_daemon`.
+    unless it `is_daemon`. A misspelt option may be meant as a parameter of `front_end`.
     """
 
     def __init__(
@@ -49,10 +49,11 @@ class Dispatcher:
         shares_jobs: bool = False,
         is_daemon: bool = False,
         watches_arguments: bool = False,
+        front_end: type | None = None,
     ) -> None:
         if initializer is not None and not callable(initializer):
             raise TypeError("initializer must be a callable")
-        self._options = checked_options(options)
+        self._options = checked_options(options, front_end)
         self._is_daemon = is_daemon
         self._files = FileSession(options)
         self._has_reported_failure = False

@@ -39,7 +39,7 @@ class Executor(concurrent.futures.Executor):
             )
         # Scripts read this to decide how to split their data.
         self._max_workers = max_workers or os.cpu_count() or 1
-        self._dispatcher = Dispatcher(options, initializer, initargs)
+        self._dispatcher = Dispatcher(options, initializer, initargs, front_end=Executor)
 
     def submit(
         self, fn: Callable[..., _Value], /, *args: Any, **kwargs: Any

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import pathlib
 from typing import Any
 
@@ -17,10 +18,12 @@ CALL_OPTIONS = (
 _CALL_MS_DEFAULT = 24 * 3_600_000
 
 
-def checked_options(options: dict[str, Any]) -> dict[str, Any]:
+def checked_options(options: dict[str, Any], front_end: type | None) -> dict[str, Any]:
     """With the contents of packages, which decide whether an earlier job can be reused."""
     for name in options.keys() - CALL_OPTIONS:
-        raise LullError(unknown_name_message(name, CALL_OPTIONS))
+        parameters = inspect.signature(front_end).parameters.values() if front_end else ()
+        own = [each.name for each in parameters if each.kind != each.VAR_KEYWORD]
+        raise LullError(unknown_name_message(name, [*own, *CALL_OPTIONS]))
     if not isinstance(options.get("redundancy", 1), int):
         # The other checks hold results back until the job ends.
         raise LullError("Here, redundancy= must be a number. lull.map has the other kinds.")

@@ -48,7 +48,9 @@ class Pool:
         self._processes = processes or os.cpu_count() or 1
         self._pool = [None] * self._processes
         options = {"outputs": (), **options}
-        self._dispatcher = Dispatcher(options, initializer, initargs, is_daemon=True)
+        self._dispatcher = Dispatcher(
+            options, initializer, initargs, is_daemon=True, front_end=Pool
+        )
         self._callback_lock = threading.RLock()
         self._iterators: list[ResultIterator] = []
         self._is_running, self._is_terminated = True, False
