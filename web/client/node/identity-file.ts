@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { badInput } from '../sdk/errors.ts';
+import { badInput, messageOf } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
 
 export const secretPattern = /^[0-9a-f]{64}$/;
@@ -28,9 +28,7 @@ export async function readOrCreateIdentity(file: string): Promise<string> {
     }
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
-      throw badInput(
-        `Cannot create the identity file ${file}: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      throw badInput(`Cannot create the identity file ${file}: ${messageOf(error)}`);
   }
   const secret = (await readFile(file, 'utf8')).trim();
   if (!secretPattern.test(secret))

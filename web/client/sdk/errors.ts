@@ -1,5 +1,5 @@
 // The errors that the public API throws. The message is for users, the code for programs.
-import { unwrap, type FaultCode, type Outcome } from '../../kernel/lib/outcome.ts';
+import type { FaultCode, Outcome } from '../../kernel/lib/outcome.ts';
 import type { ItemFailure } from '../api/types.ts';
 
 export type LullErrorCode = FaultCode | 'bad-input' | 'aborted' | 'job-ended';
@@ -17,6 +17,13 @@ export class LullError extends Error {
 
 export const badInput = (message: string, options?: ErrorOptions): LullError =>
   new LullError('bad-input', message, options);
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);
+
+/** For a value that could not be encoded or cloned. */
+export const cannotSend = (subject: string, cause: unknown): LullError =>
+  badInput(`${subject} cannot be sent: ${messageOf(cause)}.`, { cause });
 
 /**
  * A permanently failed item. The message names the item, the stack comes from the donor, and the
@@ -38,7 +45,7 @@ export class ItemError extends Error {
  * Unwraps an outcome, or throws a LullError with the fault's code. `context` prefixes the message.
  */
 export function valueOf<T>(outcome: Outcome<T>, context: string): T {
-  if (outcome.ok) return unwrap(outcome);
+  if (outcome.ok) return outcome.value;
   throw new LullError(outcome.fault.code, `${context}: ${outcome.fault.message}`);
 }
 

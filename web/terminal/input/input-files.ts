@@ -8,6 +8,7 @@ import { lookup as mediaTypeOf } from 'mrmime';
 import { blobOf } from '../../client/node/shared-files.ts';
 import { NotTextError, textIn } from '../../data/text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
+import { messageOf } from '../../client/sdk/errors.ts';
 
 export class InputFiles {
   #spooled = 0;
@@ -72,11 +73,5 @@ export function throwReadError(error: unknown, file = 'The input'): never {
   if (error instanceof NotTextError) throw new UsageError(`${file}: ${error.message}`);
   const { code = '', path = file } = error as NodeJS.ErrnoException;
   const reason = readErrorReasons[code];
-  throw new UsageError(
-    reason !== undefined
-      ? `${path} cannot be read: ${reason}.`
-      : error instanceof Error
-        ? error.message
-        : String(error),
-  );
+  throw new UsageError(reason ? `${path} cannot be read: ${reason}.` : messageOf(error));
 }

@@ -1,6 +1,7 @@
 // Reads lines from a file or a pipe in the background, and returns them in batches.
 import { LineReader } from '../../data/text/split-lines.ts';
 import { UsageError } from '../commands/definition.ts';
+import { messageOf } from '../../client/sdk/errors.ts';
 
 /** Per batch. Further input stays in the pipe, which blocks its writer. */
 const linesMax = 50_000;
@@ -85,9 +86,8 @@ export class LineBatcher {
       try {
         JSON.parse(line);
       } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error);
         throw new UsageError(
-          `Line ${this.#lineCount} is not valid JSON (${reason}). Use --lines for plain text, or --table for a CSV.`,
+          `Line ${this.#lineCount} is not valid JSON (${messageOf(error)}). Use --lines for plain text, or --table for a CSV.`,
         );
       }
     }

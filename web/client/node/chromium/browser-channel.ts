@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { bridgeScript } from 'virtual:bridge-script';
 import { WebSocketServer, type WebSocket } from 'ws';
-import { LullError } from '../../sdk/errors.ts';
+import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
 import type { SiteAddress } from '../site.ts';
@@ -71,7 +71,7 @@ export async function openBrowserChannel(
     return { port, close };
   } catch (error) {
     await close();
-    const [reason] = (error instanceof Error ? error.message : String(error)).split('\n');
+    const [reason] = messageOf(error).split('\n');
     throw new LullError(
       'unreachable',
       `${cause}, so a browser is needed, but none could be started: ${reason}`,

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { backoffMs } from '../../../kernel/lib/async/backoff.ts';
 import { defaultLimits } from '../../../kernel/protocol/contracts/default-limits.ts';
-import { LullError } from '../../sdk/errors.ts';
+import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';
 import { importIdentityIntoProfile } from './import-identity.ts';
@@ -127,8 +127,7 @@ export class HeadlessDonor {
   }
 }
 
-const firstLineOf = (error: unknown) =>
-  (error instanceof Error ? error.message : String(error)).split('\n')[0];
+const firstLineOf = (error: unknown) => messageOf(error).split('\n')[0];
 
 async function openDonorTab(
   profile: Profile,

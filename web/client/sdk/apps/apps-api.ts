@@ -32,7 +32,7 @@ import {
 } from './create-app-manifest.ts';
 import { pipelineCalls } from './pipeline-calls.ts';
 import type { App, AppInfo, Apps } from '../../api/app-types.ts';
-import { badInput, LullError, valueOf } from '../errors.ts';
+import { badInput, cannotSend, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
@@ -293,8 +293,6 @@ async function encodedCall(value: unknown): Promise<Uint8Array> {
   try {
     return await encodeWithFiles(value, callBytesMax);
   } catch (error) {
-    throw badInput(
-      `The call cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
-    );
+    throw cannotSend('The call', error);
   }
 }

@@ -14,7 +14,7 @@ import type {
   UpgradeOptions,
 } from '../../api/app-types.ts';
 import { checkedExpiry, checkOptions, noticeUnknown } from '../argument-checks.ts';
-import { badInput } from '../errors.ts';
+import { badInput, cannotSend } from '../errors.ts';
 import { listSharedFiles, isObjectRef } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import {
@@ -113,9 +113,7 @@ function encodedArgs(args: unknown): Uint8Array {
     const encoded = encodeValue(args);
     if (encoded.length <= appArgsBytesMax) return encoded;
   } catch (error) {
-    throw badInput(
-      `"args" cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
-    );
+    throw cannotSend('"args"', error);
   }
   throw badInput(
     `"args" must be at most ${appArgsBytesMax / 1024} KiB. Pass larger data as a shared file.`,

@@ -12,7 +12,7 @@ import { dormancyContract } from '../../../kernel/protocol/contracts/dormancy.ts
 import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { deferred } from '../lib/deferred.ts';
-import { LullError } from '../errors.ts';
+import { LullError, messageOf } from '../errors.ts';
 import type { InputCodec } from '../inputs/upload-inputs.ts';
 import { followRemoteGroupJobs } from './remote-group-jobs.ts';
 import { restartableBus } from './restartable-bus.ts';
@@ -126,8 +126,5 @@ export class PageKernel implements KernelHost {
  */
 const attempt = (start: () => Promise<Outcome<Kernel>>): Promise<Outcome<Kernel>> =>
   start().catch((error: unknown) =>
-    failure(
-      'internal',
-      `Lull could not start: ${error instanceof Error ? error.message : String(error)}`,
-    ),
+    failure('internal', `Lull could not start: ${messageOf(error)}`),
   );

@@ -19,7 +19,7 @@ import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.t
 import { jobsPublishEveryMs } from '../../../kernel/limits.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { deferred } from '../lib/deferred.ts';
-import { LullError } from '../errors.ts';
+import { LullError, messageOf } from '../errors.ts';
 import type { JobState } from '../../api/types.ts';
 import { removalReason } from '../release/removal.ts';
 import type { JobActivity, Transfer } from '../../../kernel/lib/jobs/activity.ts';
@@ -138,8 +138,7 @@ export class JobLifecycle {
 
   failSubmission(error: unknown): void {
     this.promises.ready.reject(error);
-    const message = error instanceof Error ? error.message : String(error);
-    this.#enter({ name: 'rejected', message });
+    this.#enter({ name: 'rejected', message: messageOf(error) });
   }
 
   markRemoved(message: string): void {

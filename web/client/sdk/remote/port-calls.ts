@@ -1,7 +1,7 @@
 // The RPC client of the port protocol: calls, result streams and keep-alive pings. All pending
 // calls reject when the connection ends.
 import type { JobMethod } from '../../api/job-methods.ts';
-import { badInput, LullError, throwIfAborted } from '../errors.ts';
+import { cannotSend, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../../api/types.ts';
 import {
   concurrentCallsMax,
@@ -187,12 +187,7 @@ export class PortCalls {
         this.port.postMessage(message);
       } catch (error) {
         this.#pending.delete(id);
-        reject(
-          badInput(
-            `An argument cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
-            { cause: error },
-          ),
-        );
+        reject(cannotSend('An argument', error));
       }
     });
   }

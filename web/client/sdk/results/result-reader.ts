@@ -15,7 +15,7 @@ import { acceptedSpansMax } from '../../../kernel/protocol/jobs/ledger-event.ts'
 import { isAudited, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { LullError, valueOf } from '../errors.ts';
+import { LullError, messageOf, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { ResultBlobCache } from './result-blob-cache.ts';
 import type { Result } from '../../api/types.ts';
@@ -398,6 +398,5 @@ const donorsOf = ({ by, checked }: DecidedSpan) => [
   by,
   ...(checked?.others.map((other) => other.by) ?? []),
 ];
-const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 const amountOf = (ms: number) => (Number.isFinite(ms) && ms > 0 ? ms : 0);
 const acceptanceKey = (span: DecidedSpan) => `${span.event}/${span.range[0]}-${span.range[1]}`;

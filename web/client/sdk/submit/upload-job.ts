@@ -6,7 +6,7 @@ import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts'
 import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { checkedExpiry } from '../argument-checks.ts';
 import { checkingFields } from './checking-manifest-fields.ts';
-import { badInput, LullError } from '../errors.ts';
+import { badInput, cannotSend, LullError } from '../errors.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
@@ -109,14 +109,9 @@ async function uploadCode(
 }
 
 async function encodedArgs(args: unknown): Promise<Uint8Array> {
-  let bytes: Uint8Array;
-  try {
-    bytes = await encodeWithFiles(args, argsBytesMax);
-  } catch (error) {
-    throw badInput(
-      `The arguments cannot be sent: ${error instanceof Error ? error.message : String(error)}.`,
-    );
-  }
+  const bytes = await encodeWithFiles(args, argsBytesMax).catch((error: unknown) => {
+    throw cannotSend('The arguments', error);
+  });
   if (bytes.length > argsBytesMax)
     throw new LullError(
       'too-large',
