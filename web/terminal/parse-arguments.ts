@@ -17,8 +17,8 @@ import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
 import { version } from './version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
-import { noticeUnknown } from '../client/sdk/argument-checks.ts';
 import { variableNames } from '../client/node/variable-names.ts';
+import { noticeUnknown } from '../client/sdk/option-names.ts';
 
 const sections = {
   Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],

@@ -1,6 +1,6 @@
 // `connect()` in Node.
 import { availableParallelism } from 'node:os';
-import { checkOptions, noticeUnknown } from '../sdk/argument-checks.ts';
+import { checkOptions } from '../sdk/argument-checks.ts';
 import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
@@ -13,7 +13,7 @@ import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
 import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
-import { namesOf, optionNames } from '../sdk/option-names.ts';
+import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
 import { variableNames } from './variable-names.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {

@@ -2,7 +2,6 @@
 import { jobLifeMsDefault, jobLifeMsMax } from '../../kernel/limits.ts';
 import { badInput } from './errors.ts';
 import type { JobSpec } from '../api/types.ts';
-import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
@@ -12,30 +11,6 @@ const isSignal = (value: unknown): value is AbortSignal =>
   'aborted' in value &&
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
-
-/** @throws LullError 'bad-input' for any unknown option */
-export function refuseUnknown(options: unknown, known: readonly string[]): void {
-  const [unknown] = isObject(options) ? unknownNamesIn(options, { known }) : [];
-  if (unknown !== undefined) throw badInput(unknown.message);
-}
-
-const warned = new Set<string>();
-
-/**
- * Warns once of each unknown option, where earlier releases ignored them.
- * @throws LullError 'bad-input' if ignoring one would expose something
- */
-export function noticeUnknown(
-  options: unknown,
-  rules: NameRules,
-  warn = (message: string) => console.warn(`Lull: ${message}`),
-): void {
-  for (const { message, exposes } of isObject(options) ? unknownNamesIn(options, rules) : []) {
-    if (exposes) throw badInput(message);
-    if (!warned.has(message)) warn(message);
-    warned.add(message);
-  }
-}
 
 /** Options that map, put, get and connect have in common. @throws LullError 'bad-input' */
 export function checkOptions(value: unknown): void {

@@ -32,8 +32,7 @@ import type { Job, Lull } from '../api/types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
-import { refuseUnknown, noticeUnknown } from './argument-checks.ts';
-import { optionNames } from './option-names.ts';
+import { noticeUnknown, optionNames, refuseUnknown } from './option-names.ts';
 import { jobFeed, type LocalLull } from './jobs/job-feed.ts';
 
 const searchTimeoutMs = 30_000;

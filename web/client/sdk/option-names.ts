@@ -1,7 +1,10 @@
-// The names of the options that have no table in web/client/api. /sdk.js includes them.
+// Notices misspelt options, and names those that have no table in web/client/api. /sdk.js includes
+// this file.
 import type { AppCode } from '../api/app-types.ts';
 import type { ConnectOptions } from '../api/connection-types.ts';
 import type { GetOptions, PutOptions, ReduceOptions, StreamOptions } from '../api/types.ts';
+import { unknownNamesIn, type NameRules } from '../../kernel/lib/unknown-names.ts';
+import { badInput } from './errors.ts';
 
 /** The compiler keeps the names in step with the type. */
 export const namesOf = <Options>(names: Record<keyof Options, true>): string[] =>
@@ -37,3 +40,30 @@ export const optionNames = {
   reduced: { known: namesOf<ReduceOptions>({ acknowledge: true, onProgress: true }) },
   stream: { known: namesOf<StreamOptions>({ order: true, encoded: true }) },
 };
+
+const unknownIn = (options: unknown, rules: NameRules) =>
+  typeof options === 'object' && options !== null ? unknownNamesIn(options, rules) : [];
+
+/** @throws LullError 'bad-input' for any unknown option */
+export function refuseUnknown(options: unknown, known: readonly string[]): void {
+  const [unknown] = unknownIn(options, { known });
+  if (unknown !== undefined) throw badInput(unknown.message);
+}
+
+const warned = new Set<string>();
+
+/**
+ * Warns once of each unknown option, where earlier releases ignored them.
+ * @throws LullError 'bad-input' if ignoring one would expose something
+ */
+export function noticeUnknown(
+  options: unknown,
+  rules: NameRules,
+  warn = (message: string) => console.warn(`Lull: ${message}`),
+): void {
+  for (const { message, exposes } of unknownIn(options, rules)) {
+    if (exposes) throw badInput(message);
+    if (!warned.has(message)) warn(message);
+    warned.add(message);
+  }
+}

@@ -37,8 +37,7 @@ import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { noticeUnknown } from '../argument-checks.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */

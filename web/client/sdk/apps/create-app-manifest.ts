@@ -13,7 +13,7 @@ import type {
   RestartOptions,
   UpgradeOptions,
 } from '../../api/app-types.ts';
-import { checkedExpiry, checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { checkedExpiry, checkOptions } from '../argument-checks.ts';
 import { badInput, cannotSend } from '../errors.ts';
 import { listSharedFiles, isObjectRef } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -34,7 +34,7 @@ import {
 } from '../runtimes/make-programs-stoppable.ts';
 import type { ObjectRef } from '../../api/types.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { accessNames } from '../option-names.ts';
+import { accessNames, noticeUnknown } from '../option-names.ts';
 
 const defaults = { replicas: 3, callMs: 10_000 };
 

@@ -6,8 +6,7 @@ import { expressionOf } from '../functions/serialize-function.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { isObjectRef } from '../inputs/list-shared-files.ts';
 import type { ObjectRef } from '../../api/types.ts';
-import { noticeUnknown } from '../argument-checks.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 /** Turns functions into a checked module, and leaves other code as it is. @throws LullError 'bad-input' */
 export async function linkedAppCode(

@@ -36,8 +36,7 @@ import { nextPageBytes, tablePageBytes } from './page-size.ts';
 import { readTableInput } from './table-input.ts';
 import { unsendableItem } from './unsendable-item.ts';
 import type { Inputs, ObjectRef } from '../../api/types.ts';
-import { noticeUnknown } from '../argument-checks.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 export interface UploadedInput {
   readonly input: JobInput;

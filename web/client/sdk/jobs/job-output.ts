@@ -10,7 +10,7 @@ import { recomputeInvalid } from '../results/invalid-results.ts';
 import { LostResults } from '../results/lost-result-detector.ts';
 import { ResultReader } from '../results/result-reader.ts';
 import { ResultStreams } from './result-streams.ts';
-import { checkItemRange, noticeUnknown } from '../argument-checks.ts';
+import { checkItemRange } from '../argument-checks.ts';
 import type { Job, Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';
 import { throwIfRemoved } from '../release/removal.ts';
@@ -18,7 +18,7 @@ import { StorageDeadline } from '../status/storage-deadline.ts';
 import { ResultDownload } from '../results/result-download.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 const refetchAfterMs = 1_000;
 

@@ -1,14 +1,14 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
 import { parseInvite } from '../../../kernel/lib/identity/invite-link.ts';
 import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
-import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import type { Lull } from '../../api/types.ts';
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
 import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 const timeoutMsDefault = 20_000;
 const secretForm = /^[0-9a-f]{64}$/;

@@ -6,10 +6,10 @@ import { linkedAppCode } from '../apps/serialize-app-code.ts';
 import { pipelineCalls } from '../apps/pipeline-calls.ts';
 import type { App, AppInfo, Apps, AppSource, HostOptions } from '../../api/app-types.ts';
 import { badInput } from '../errors.ts';
-import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import type { PortCalls } from './port-calls.ts';
 import type { Preflight } from '../functions/preflight.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 /** `take` receives the list of apps from each state update. */
 export function remoteApps(

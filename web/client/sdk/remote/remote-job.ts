@@ -21,8 +21,7 @@ import type { JobKey, SentJob, ResultOrder, SentList } from './port-protocol.ts'
 import { Listeners } from '../lib/listeners.ts';
 import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
-import { noticeUnknown } from '../argument-checks.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
 
 /**

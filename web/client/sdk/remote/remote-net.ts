@@ -6,7 +6,7 @@ import { deferred } from '../lib/deferred.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { jobStarters, submitSpec } from '../spec/spec-from-arguments.ts';
 import { JobQuota } from '../submit/job-quota.ts';
-import { checkOptions, noticeUnknown } from '../argument-checks.ts';
+import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
@@ -31,7 +31,7 @@ import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Usage } from '../../api/usage-types.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 

@@ -2,8 +2,7 @@
 // its caller has everything.
 import type { Job, ReduceOptions, Result, StreamOptions } from '../../api/types.ts';
 import { allResults, allValues, foldValues } from './collect.ts';
-import { noticeUnknown } from '../argument-checks.ts';
-import { optionNames } from '../option-names.ts';
+import { noticeUnknown, optionNames } from '../option-names.ts';
 
 export abstract class JobResults {
   abstract stream(options?: StreamOptions): AsyncIterable<Result>;

@@ -23,7 +23,7 @@ import type { UsageLine } from '../../../kernel/protocol/usage-schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import type { Amounts, Usage, UsageOptions, UsageRow } from '../../api/usage-types.ts';
-import { refuseUnknown } from '../argument-checks.ts';
+import { refuseUnknown } from '../option-names.ts';
 
 const timeoutMs = 120_000;
 const settleMsMax = 2_000;
