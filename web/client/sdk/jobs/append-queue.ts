@@ -7,13 +7,13 @@ import type { FaultCode } from '../../../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
-import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
+import { writeSetting } from '../lib/write-setting.ts';
 
 /**
  * How many races against other tabs this one may lose before it gives up. Each retry follows the
@@ -22,8 +22,6 @@ import { bisectOnError } from '../lib/bisect-on-error.ts';
 const triesMax = 32;
 /** The limit on items in a batch that combines several lists. */
 const batchItemsMax = 65_536;
-
-type Setting = Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>;
 
 interface OwnAppend {
   readonly input: JobInput;
@@ -184,7 +182,7 @@ export class AppendQueue {
         await this.#dropPending();
         throw new LullError('job-ended', 'The job is closed.');
       }
-      const written = await this.#writeSetting({
+      const written = await writeSetting(this.bus(), this.job(), {
         append: { after: tail, first: items, input: next.input },
       });
       if (!written.ok) {
@@ -233,7 +231,7 @@ export class AppendQueue {
     for (let tries = 1; ; tries++) {
       const { open, tail } = await this.#detail();
       if (!open) return;
-      const written = await this.#writeSetting({ close: { after: tail } });
+      const written = await writeSetting(this.bus(), this.job(), { close: { after: tail } });
       if (!written.ok && !(await this.#lostRace(written.fault.code, tail)))
         valueOf(written, 'The job could not be closed');
       if (tries >= triesMax)
@@ -261,11 +259,6 @@ export class AppendQueue {
       await ledgerClient.getFold(this.bus(), { job: this.job() }),
       'The ledger did not respond',
     ).body;
-  }
-
-  #writeSetting(change: Setting) {
-    const body: EventBody = { kind: 'setting', version: 1, ...change };
-    return ledgerClient.createEvent(this.bus(), { job: this.job(), body });
   }
 }
 

@@ -3,12 +3,12 @@ import type { JobId, PeerId } from '../../../kernel/lib/ids.ts';
 import type { Clock } from '../../../kernel/platform.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { deletedReason, goneReason } from '../release/removal.ts';
+import { findRelease, findReleases } from '../release/releases.ts';
 
 const findTimeoutMs = 60_000;
 const retryMs = 300;
@@ -49,27 +49,19 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
     if (!host.isNew() && host.clock.now() >= until)
       throw new LullError(
         'not-found',
-        absenceReason(await releasesOf(host.bus(), job), host.clock.wall()),
+        absenceReason(await findReleases(host.bus(), job), host.clock.wall()),
       );
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
   // The ledger applies what this finds.
-  const releases = releasesOf(host.bus(), job);
+  const finding = findRelease(host.bus(), summary);
   if (summary.away && !isFollowed) await findInRemoteGroups();
   // The first peer may have just left, so fall back to the others.
   for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
     if ((await catchUpJob(host.bus(), job, peer)) !== 'no answer') break;
-  const { submitter, nonce } = summary.manifest;
-  const release = (await releases).find(
-    ({ owner, subject }) => owner === submitter && subject === nonce,
-  );
+  const release = await finding;
   if (release?.state === 'deleted') throw new LullError('not-found', deletedReason);
   return { ...(release && { release }), ...((await lookUp()) ?? summary) };
-}
-
-async function releasesOf(bus: Bus, job: JobId): Promise<Release[]> {
-  const reply = await blocksClient.findReleases(bus, { id: job });
-  return reply.ok ? reply.value.body.releases : [];
 }
 
 /** Without the manifest, a release's owner cannot be checked. So it only selects the message. */

@@ -7,10 +7,9 @@ import type { TableCell } from '../../../data/values/table-cell.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { decodeItemForPython } from '../../../data/values/python/decode-item.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { failedRangesMax, type EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
+import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { AppendQueue, listOf } from './append-queue.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
@@ -60,6 +59,7 @@ import { JobOutput } from './job-output.ts';
 import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { rangesToRetry } from './ranges-to-retry.ts';
+import { writeSetting, type Setting } from '../lib/write-setting.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -385,11 +385,9 @@ export class JobHandle extends JobResults implements Job {
     const lacksInputs = async () => !(await hasInputs(bus, summary, ranges));
     await throwIfRemoved(bus, summary, ranges, this.host.wall(), lacksInputs);
     await this.#autoRelease.retain();
-    // The ledger chooses the real number of the round.
-    const round = 1;
     for (let at = 0; at < ranges.length; at += failedRangesMax)
       await this.#writeSetting({
-        round: { round, ranges: ranges.slice(at, at + failedRangesMax) },
+        round: { round: 1, ranges: ranges.slice(at, at + failedRangesMax) },
       });
     await this.lifecycle.waitUntil(() => !hasEnded(this));
   }
@@ -403,17 +401,11 @@ export class JobHandle extends JobResults implements Job {
   }
 
   async #writeSetting(
-    change: Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>,
+    change: Setting,
     isPublished: (summary: JobSummary) => boolean = () => true,
   ): Promise<void> {
     const { id } = await this.#requireSubmitter();
-    // The ledger assigns the real version, and the number of a new round.
-    const body: EventBody = { kind: 'setting', version: 1, ...change };
-    const reply = await ledgerClient.createEvent(
-      this.host.bus(),
-      { job: id, body },
-      { timeoutMs: settingTimeoutMs },
-    );
+    const reply = await writeSetting(this.host.bus(), id, change, { timeoutMs: settingTimeoutMs });
     valueOf(reply, 'The change could not be recorded');
     await this.lifecycle.waitUntil((summary) => hasEnded(this) || isPublished(summary));
   }

@@ -7,6 +7,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
+import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 
 type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
 export type ReleaseChange = Pick<Update, 'state' | 'received' | 'evictableAt'>;
@@ -32,11 +33,13 @@ export async function retainJob(bus: Bus, job: JobSummary): Promise<void> {
   if (job.manifest.autoRelease) await releaseJob(bus, job, { evictableAt: null });
 }
 
-export const isReleaseOf = ({ manifest }: JobSummary, { owner, subject }: Release): boolean =>
-  owner === manifest.submitter && subject === manifest.nonce;
-
 /** Also asks other stores, because this tab may have joined after the release. */
-export async function findRelease(bus: Bus, job: JobSummary): Promise<Release | undefined> {
-  const reply = await blocksClient.findReleases(bus, { id: job.id });
-  return reply.ok ? reply.value.body.releases.find((one) => isReleaseOf(job, one)) : undefined;
+export async function findReleases(bus: Bus, id: JobId | ObjectId): Promise<Release[]> {
+  const reply = await blocksClient.findReleases(bus, { id });
+  return reply.ok ? reply.value.body.releases : [];
 }
+
+export const findRelease = async (bus: Bus, job: JobSummary): Promise<Release | undefined> =>
+  (await findReleases(bus, job.id)).find(
+    ({ owner, subject }) => owner === job.manifest.submitter && subject === job.manifest.nonce,
+  );

@@ -3,10 +3,10 @@ import { union } from '../../../kernel/lib/collections/range-list.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { auditExcludedMax } from '../../../kernel/limits.ts';
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { hasDonors, openRound } from './new-round.ts';
+import { writeSetting } from '../lib/write-setting.ts';
 
 /**
  * Resolves to whether the items will be computed again. They are not if no other donor is online,
@@ -23,8 +23,8 @@ export async function recomputeInvalid(
   const excluded = [...new Set([...before, ...invalid.map(({ by }) => by)])];
   if (excluded.length > auditExcludedMax || !(await hasDonors(bus, excluded))) return false;
   if (excluded.length > before.length) {
-    const body = { kind: 'setting' as const, version: 1, audit: { failedSamples: 0, excluded } };
-    if (!(await ledgerClient.createEvent(bus, { job: job.id, body })).ok) return false;
+    const audit = { failedSamples: 0, excluded };
+    if (!(await writeSetting(bus, job.id, { audit })).ok) return false;
   }
   return openRound(bus, job, union(invalid.map(({ range }) => range)));
 }

@@ -11,6 +11,7 @@ import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { retainJob } from '../release/releases.ts';
+import { writeSetting } from '../lib/write-setting.ts';
 
 /** Resolves to whether it was recorded. Ranges beyond the limit of one event are left for later. */
 export async function openRound(
@@ -19,13 +20,8 @@ export async function openRound(
   ranges: readonly [number, number][],
 ): Promise<boolean> {
   await retainJob(bus, job);
-  // The ledger chooses the version and the round.
-  const body = {
-    kind: 'setting' as const,
-    version: 1,
-    round: { round: 1, ranges: ranges.slice(0, failedRangesMax) },
-  };
-  return (await ledgerClient.createEvent(bus, { job: job.id, body })).ok;
+  const round = { round: 1, ranges: ranges.slice(0, failedRangesMax) };
+  return (await writeSetting(bus, job.id, { round })).ok;
 }
 
 /** Whether another tab in this group or a neighbouring one could compute now. */

@@ -3,14 +3,13 @@ import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import type { AppView } from '../../../kernel/protocol/contracts/apps.ts';
 import { loadHistory } from '../../../kernel/load-history.ts';
-import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf, type JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
-import { updateRelease } from '../release/releases.ts';
+import { findReleases, updateRelease } from '../release/releases.ts';
 import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
 
 /** @throws LullError 'refused' unless it is an own file; 'conflict' if it is in use */
@@ -43,10 +42,7 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
 export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
   if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
   const id = objectIdOf(ref);
-  const found = await blocksClient.findReleases(bus, { id });
-  const release = found.ok
-    ? found.value.body.releases.find(({ subject }) => subject === id)
-    : undefined;
+  const release = (await findReleases(bus, id)).find(({ subject }) => subject === id);
   if (release?.state !== 'deleted') throw error;
   // Without the file's manifest, its owner cannot be checked.
   throw new LullError('not-found', `The file was deleted by ${nameOf(release.owner)}.`);

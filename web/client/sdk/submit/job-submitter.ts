@@ -23,6 +23,7 @@ import { callSemaphore } from '../lib/call-semaphore.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 import type { Preflight } from '../functions/preflight.ts';
+import { writeSetting } from '../lib/write-setting.ts';
 
 const announceTimeoutMs = 30_000;
 const closableMsMax = 15_000;
@@ -88,7 +89,7 @@ export class JobSubmitter {
       throwIfAborted(spec.signal);
     } catch (error) {
       // A job that is already announced must not run after the caller has received an error.
-      if (handle.id !== '') await this.#cancel(handle.id);
+      if (handle.id !== '') await writeSetting(this.host.bus(), handle.id, { cancelled: true });
       await uploads.release(handle.id);
       throw error;
     }
@@ -175,12 +176,5 @@ export class JobSubmitter {
       if (handle.closable || !isPending || isOver() || host.clock.now() >= deadline) return;
       await jobs.nextChange(closablePollMs);
     }
-  }
-
-  #cancel(job: JobId) {
-    return ledgerClient.createEvent(this.host.bus(), {
-      job,
-      body: { kind: 'setting', version: 1, cancelled: true },
-    });
   }
 }

@@ -1,0 +1,17 @@
+import type { JobId } from '../../../kernel/lib/ids.ts';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import type { EventBody } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import type { Bus } from '../../../kernel/service.ts';
+
+export type Setting = Omit<Extract<EventBody, { kind: 'setting' }>, 'kind' | 'version'>;
+
+/** Changes an own job (rule 10). The ledger assigns the real version, and the number of a round. */
+export function writeSetting(
+  bus: Bus,
+  job: JobId,
+  change: Setting,
+  options?: { timeoutMs: number },
+) {
+  const body: EventBody = { kind: 'setting', version: 1, ...change };
+  return ledgerClient.createEvent(bus, { job, body }, options);
+}
