@@ -1,13 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Span } from './types.ts';
-import {
-  decidedRanges,
-  decidedRows,
-  failedRanges,
-  itemsInRanges,
-  unseenRanges,
-} from './decided-ranges.ts';
+import { decidedRanges, decidedRows, failedRanges } from './decided-ranges.ts';
+import { countItems, subtract } from '../../kernel/lib/collections/range-list.ts';
 
 const spans: Span[] = [
   { range: [0, 10], state: 'committed', by: 'a' },
@@ -23,7 +18,7 @@ describe('decided items', () => {
       [10, 12],
       [30, 33],
     ]);
-    expect(itemsInRanges(decidedRanges(spans))).toBe(15);
+    expect(countItems(decidedRanges(spans))).toBe(15);
   });
 
   it('map to consecutive rows despite gaps', () => {
@@ -55,11 +50,11 @@ describe('unseen ranges', () => {
   it('equal the set difference', () => {
     fc.assert(
       fc.property(ranges, ranges, (all, seen) => {
-        const left = unseenRanges(all, seen);
+        const left = subtract(all, seen);
         expect([...members(left)].sort((a, b) => a - b)).toEqual(
           [...members(all)].filter((item) => !members(seen).has(item)).sort((a, b) => a - b),
         );
-        expect(itemsInRanges(left)).toBe(members(left).size);
+        expect(countItems(left)).toBe(members(left).size);
       }),
     );
   });

@@ -1,9 +1,9 @@
 import type { Job, Result } from './types.ts';
 import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
-import { decidedRanges, itemsInRanges } from './decided-ranges.ts';
+import { decidedRanges } from './decided-ranges.ts';
+import { countItems } from '../../kernel/lib/collections/range-list.ts';
+import { pageItemsMax } from './method.ts';
 
-/** The maximum number of results that the SDK returns per call. */
-const pageItemsMax = 2_000;
 /** A page arrives whole, so this bounds both its memory and the wait for it. */
 const pageBytes = 16 * 1024 * 1024;
 
@@ -18,7 +18,7 @@ export async function* finishedResults(
   const { items, committed, failed } = job.progress;
   const ranges = decidedRanges((await job.overview()).spans);
   // An overview is truncated when a job has very many spans.
-  if (itemsInRanges(ranges) < committed + failed) ranges.push([ranges.at(-1)?.[1] ?? 0, items]);
+  if (countItems(ranges) < committed + failed) ranges.push([ranges.at(-1)?.[1] ?? 0, items]);
   let next = from;
   let pageItems = 1;
   for (const [first, end] of ranges) {

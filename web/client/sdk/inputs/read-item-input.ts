@@ -1,6 +1,6 @@
 // Reads the input value of a single item, for job.inputs() and for failure reports. Locates it the
 // same way as the executor.
-import type { Packed } from '../../../kernel/lib/bytes/packed-list.ts';
+import { slicePacked, type Packed } from '../../../kernel/lib/bytes/packed-list.ts';
 import { readPage } from '../../../kernel/lib/jobs/input-pages.ts';
 import { decodeItem } from '../../../data/values/table-row-codec.ts';
 import { segmentBytes } from '../../../kernel/limits.ts';
@@ -59,10 +59,7 @@ async function valueIn(
             readPage(input.perSegment, segment, (at) => fetchSegment(bus, input.object, at)),
           );
         const page = await pages.get(key);
-        if (page === undefined) return unknownInput;
-        return decode(
-          page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!),
-        );
+        return page ? decode(slicePacked(page, within, within + 1).bytes) : unknownInput;
       }
       case 'lines': {
         const { segment, within } = positionOf(input.perSegment, index);

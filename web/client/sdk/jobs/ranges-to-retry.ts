@@ -1,30 +1,20 @@
-import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
 import { LullError } from '../errors.ts';
+import { intersect, union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
 
 /** The listed items that have finished, or else all failed ones. @throws LullError if there are none */
 export function rangesToRetry(
   decided: readonly DecidedSpan[],
   items: number,
   indices: readonly number[] | undefined,
-): [number, number][] {
-  const requested = indices === undefined ? undefined : new Set(indices);
-  const again = new RangeSet();
-  for (const { range, outcome } of decided) {
-    if (requested !== undefined) {
-      for (let index = range[0]; index < range[1]; index++)
-        if (requested.has(index)) again.add(index, index + 1);
-    } else if (outcome === 'failed') again.add(...range);
-  }
-  const ranges = [...again.spans()].map(([first, end]): [number, number] => [first, end]);
-  if (ranges.length === 0 && indices?.some((index) => index >= items))
+): RangeList {
+  const eligible = decided.filter(({ outcome }) => indices !== undefined || outcome === 'failed');
+  const finished = union(eligible.map(({ range }) => range));
+  const requested = indices?.map((index) => [index, index + 1] as const);
+  const ranges = requested === undefined ? finished : intersect(finished, requested);
+  if (ranges.length > 0) return ranges;
+  if (indices === undefined) throw new LullError('not-found', 'No item has failed.');
+  if (indices.some((index) => index >= items))
     throw new LullError('not-found', `No such item: the job has ${items} items, numbered from 0.`);
-  if (ranges.length === 0)
-    throw new LullError(
-      'not-found',
-      requested === undefined
-        ? 'No item has failed.'
-        : 'None of the listed items has finished yet.',
-    );
-  return ranges;
+  throw new LullError('not-found', 'None of the listed items has finished yet.');
 }

@@ -21,6 +21,7 @@ import { ResultBlobCache } from './result-blob-cache.ts';
 import type { Result } from '../../api/types.ts';
 import { votesByItem } from '../../../kernel/formats/job-rules.ts';
 import type { TrackDownload } from './result-download.ts';
+import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
 
 const spansPerQuery = 1_000;
 /**
@@ -275,10 +276,7 @@ export class ResultReader {
         ...logs,
       };
     }
-    const bytes = blob.values.bytes.subarray(
-      at === 0 ? 0 : blob.values.ends[at - 1]!,
-      blob.values.ends[at]!,
-    );
+    const { bytes } = slicePacked(blob.values, at, at + 1);
     try {
       return { index, value: decode(bytes), ...origin, tookMs, ...logs };
     } catch (thrown) {

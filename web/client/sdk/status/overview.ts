@@ -12,6 +12,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { ResultReader } from '../results/result-reader.ts';
 import type { Overview, Span } from '../../api/types.ts';
+import { uncovered } from '../../../kernel/lib/collections/uncovered-ranges.ts';
 
 export const overviewSpansMax = 10_000;
 /** How long one call may read bundles. A caller that watches a running job polls again soon. */
@@ -97,29 +98,13 @@ const checkFields = ({
  * and so is the result.
  */
 export function overlaySpans(upper: readonly Span[], lower: readonly Span[]): Span[] {
-  const spans: Span[] = [];
   let reached = 0;
-  let next = 0;
-  const fill = (until: number) => {
-    while (next < lower.length && lower[next]!.range[0] < until) {
-      const { range, state, by } = lower[next]!;
-      const first = Math.max(range[0], reached);
-      const end = Math.min(range[1], until);
-      if (first < end) {
-        spans.push({ range: [first, end], state, by });
-        reached = end;
-      }
-      if (range[1] > until) return;
-      next++;
-    }
-  };
-  for (const span of upper) {
-    fill(span.range[0]);
-    spans.push(span);
-    reached = Math.max(reached, span.range[1]);
-  }
-  fill(Infinity);
-  return spans;
+  // Claims may overlap each other.
+  const disjoint = lower.map(({ range: [first, end], ...span }): Span => {
+    return { range: [Math.max(first, reached), (reached = Math.max(end, reached))], ...span };
+  });
+  const covered = upper.map(({ range }) => range);
+  return [...upper, ...uncovered(disjoint, covered)].toSorted((a, b) => a.range[0] - b.range[0]);
 }
 
 /**

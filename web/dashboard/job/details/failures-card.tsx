@@ -3,8 +3,9 @@ import type { Job, Overview } from '../../../client/api/types.ts';
 import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count, plural, formatInline } from '../../../data/text/format.ts';
-import { failedRanges, itemsInRanges } from '../../../client/api/decided-ranges.ts';
+import { failedRanges } from '../../../client/api/decided-ranges.ts';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
+import { countItems } from '../../../kernel/lib/collections/range-list.ts';
 
 /** The maximum number of failed items that are fetched for grouping. */
 const examinedMax = 1_000;
@@ -140,7 +141,7 @@ function useFailed(
             ),
           );
       if (isActive) setFound(all);
-      return all.length < itemsInRanges(ranges);
+      return all.length < countItems(ranges);
     };
     void read()
       .catch(() => true)

@@ -3,8 +3,8 @@ import type { Job, Overview } from '../../../client/api/types.ts';
 import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
-import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
-import { union } from '../../../kernel/lib/collections/range-list.ts';
+import { decidedRanges } from '../../../client/api/decided-ranges.ts';
+import { countItems, subtract, union } from '../../../kernel/lib/collections/range-list.ts';
 import { save } from '../../downloads/save-blob.ts';
 
 const tilesPerRead = 16;
@@ -56,7 +56,7 @@ export function TiledPicture({
         }
         // An incomplete range stays unseen, so it is retried.
         if (results.length === stop - at) state.ranges = union([...state.ranges, [at, stop]]);
-        setTiles(itemsInRanges(state.ranges));
+        setTiles(countItems(state.ranges));
       }
     };
     const paint = async () => {
@@ -65,7 +65,7 @@ export function TiledPicture({
         // Newer overviews can arrive during a fetch; continue until the latest is painted.
         for (let done: Overview | null = null; done !== state.latest && state.mounted;) {
           const current: Overview = state.latest;
-          for (const [first, end] of unseenRanges(decidedRanges(current.spans), state.ranges))
+          for (const [first, end] of subtract(decidedRanges(current.spans), state.ranges))
             await paintRange(first, end);
           done = current;
         }
@@ -77,7 +77,7 @@ export function TiledPicture({
     };
     let timer: ReturnType<typeof setTimeout> | undefined;
     void paint().then(() => {
-      if (state.mounted && unseenRanges(decidedRanges(state.latest.spans), state.ranges).length > 0)
+      if (state.mounted && subtract(decidedRanges(state.latest.spans), state.ranges).length > 0)
         timer = setTimeout(paintAgain, retryMs);
     });
     return () => clearTimeout(timer);

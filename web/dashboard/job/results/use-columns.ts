@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'react';
 import type { Job, Span } from '../../../client/api/types.ts';
 import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
-import { decidedRanges, itemsInRanges, unseenRanges } from '../../../client/api/decided-ranges.ts';
-import { union } from '../../../kernel/lib/collections/range-list.ts';
+import { decidedRanges } from '../../../client/api/decided-ranges.ts';
+import { countItems, subtract, union } from '../../../kernel/lib/collections/range-list.ts';
 
 const perRead = 500;
 /** A pause between reads that lets the page render. */
@@ -44,7 +44,7 @@ export class ColumnLoader {
       return;
     }
     // Fewer decided items than were loaded: some are being recomputed.
-    if (itemsInRanges(decidedRanges(spans)) < itemsInRanges(this.#seen)) {
+    if (countItems(decidedRanges(spans)) < countItems(this.#seen)) {
       this.#columns = new NumericColumns();
       this.#seen = [];
     }
@@ -64,7 +64,7 @@ export class ColumnLoader {
   #missing(): Range | undefined {
     return this.#columns.size >= columnRowsMax
       ? undefined
-      : unseenRanges(union(decidedRanges(this.#spans)), this.#seen)[0];
+      : subtract(union(decidedRanges(this.#spans)), this.#seen)[0];
   }
 
   async #load(): Promise<void> {
