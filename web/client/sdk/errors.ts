@@ -54,3 +54,14 @@ export const abortedError = (): LullError => new LullError('aborted', 'The opera
 export function throwIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted) throw abortedError();
 }
+
+/** Rejects as soon as the signal aborts. The work itself continues. */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(abortedError());
+    if (signal?.aborted) abort();
+    signal?.addEventListener('abort', abort, { once: true });
+    // Node 20 forgets a listener's own `signal` option at a garbage collection.
+    void work.then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort));
+  });
+}

@@ -1,7 +1,7 @@
 // Uploads and downloads objects (lull.put and lull.get). Both stream in segments, so an upload
 // never holds a whole file in memory.
 import type { Bus } from '../../../kernel/service.ts';
-import { objectId, type ObjectId } from '../../../kernel/lib/ids.ts';
+import { isHex64, objectId, type ObjectId } from '../../../kernel/lib/ids.ts';
 import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
 import {
   slowTransferMsMax,
@@ -14,7 +14,7 @@ import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { JobTag } from '../../../kernel/protocol/objects/release.ts';
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
-import { abortedError, badInput, LullError, throwIfAborted, valueOf } from '../errors.ts';
+import { badInput, LullError, throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { GetOptions, ObjectRef, PutOptions } from '../../api/types.ts';
 
@@ -31,6 +31,7 @@ export const getWindow = 8;
  * But a Blob is made in one go, so it should not be much larger than this.
  */
 export const segmentsPerBlob = 16;
+const slow = { timeoutMs: slowTransferMsMax };
 
 export interface StoredObject extends ObjectRef {
   /** How many other stores have acknowledged the complete object. */
@@ -75,15 +76,9 @@ export async function putSegments(
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
     const request = { ...described, segments: [0], coded: true };
-    const placing = blocksClient.putObject(bus, request, {
-      buffers: head,
-      timeoutMs: slowTransferMsMax,
-    });
-    let placed: Awaited<typeof placing> | undefined;
-    const window = new TransferWindow(1, signal);
-    await window.add(placing.then((reply) => void (placed = reply)));
-    await window.end();
-    const { id, copies } = valueOf(placed!, 'The upload could not be completed').body;
+    const placing = blocksClient.putObject(bus, request, { buffers: head, ...slow });
+    const placed = await unlessAborted(placing, signal);
+    const { id, copies } = valueOf(placed, 'The upload could not be completed').body;
     settings.onSegment?.(size);
     return { object: id, size, name, type, copies };
   }
@@ -93,36 +88,17 @@ export async function putSegments(
   );
   const { put } = created.body;
   try {
-    const insert = async (segment: Uint8Array): Promise<void> => {
+    // The order of the calls is the order of the segments.
+    await transferEach(chained(head, rest), putWindow, signal, async (segment) => {
       const size = segment.length;
-      valueOf(
-        await blocksClient.addSegment(
-          bus,
-          { put, data: 0 },
-          { buffers: [segment], timeoutMs: slowTransferMsMax },
-        ),
-        'A segment could not be stored',
-      );
+      const options = { buffers: [segment], ...slow };
+      const added = await blocksClient.addSegment(bus, { put, data: 0 }, options);
+      valueOf(added, 'A segment could not be stored');
       settings.onSegment?.(size);
-    };
-    const window = new TransferWindow(putWindow, signal);
-    for await (const segment of chained(head, rest)) {
-      throwIfAborted(signal);
-      // The order of the calls is the order of the segments.
-      await window.add(insert(segment));
-    }
-    await window.end();
-    const stored = valueOf(
-      await blocksClient.finishPut(bus, { put }, { timeoutMs: slowTransferMsMax }),
-      'The upload could not be completed',
-    );
-    return {
-      object: stored.body.id,
-      size: stored.body.size,
-      name,
-      type,
-      copies: stored.body.copies,
-    };
+    });
+    const stored = await blocksClient.finishPut(bus, { put }, slow);
+    const { id, size, copies } = valueOf(stored, 'The upload could not be completed').body;
+    return { object: id, size, name, type, copies };
   } catch (error) {
     await blocksClient.abortPut(bus, { put });
     throw error;
@@ -186,11 +162,8 @@ export async function putObject(
 }
 
 export async function fetchObjectManifest(bus: Bus, id: ObjectId): Promise<ObjectManifest> {
-  const reply = valueOf(
-    await blocksClient.getManifest(bus, { id }, { timeoutMs: slowTransferMsMax }),
-    'The object was not found',
-  );
-  return reply.body.manifest;
+  const reply = await blocksClient.getManifest(bus, { id }, slow);
+  return valueOf(reply, 'The object was not found').body.manifest;
 }
 
 export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Promise<Uint8Array> {
@@ -202,14 +175,8 @@ export async function fetchSegment(bus: Bus, id: ObjectId, segment: number): Pro
 }
 
 async function requestSegment(bus: Bus, object: ObjectId, segment: number, borrowed: boolean) {
-  return valueOf(
-    await blocksClient.readSegment(
-      bus,
-      { object, segment, borrowed },
-      { timeoutMs: slowTransferMsMax },
-    ),
-    'A segment of the object could not be fetched',
-  );
+  const reply = await blocksClient.readSegment(bus, { object, segment, borrowed }, slow);
+  return valueOf(reply, 'A segment of the object could not be fetched');
 }
 
 /** @throws LullError; the signal's reason */
@@ -223,76 +190,42 @@ export async function getObject(
   throwIfAborted(options.signal);
   const manifest = await fetchObjectManifest(bus, id);
   // With one Blob for every few segments, the browser can keep them outside the page's heap.
-  const parts: Blob[] = [];
-  const received = new Map<number, readonly Uint8Array[]>();
-  const take = (part: number): Uint8Array<ArrayBuffer>[] => {
-    const first = part * segmentsPerBlob;
-    const indexes = Array.from({ length: segmentsPerBlob }, (_, i) => first + i);
-    const chunks = indexes.flatMap((index) => received.get(index) ?? []);
-    for (const index of indexes) received.delete(index);
-    return chunks as Uint8Array<ArrayBuffer>[];
-  };
-  const partOf = (index: number) => Math.floor(index / segmentsPerBlob);
-  const left = Array.from({ length: partOf(manifest.segments.length) }, () => segmentsPerBlob);
+  const parts: (readonly BlobPart[] | undefined)[] = [];
   let done = 0;
-  const fetch = async (index: number): Promise<void> => {
+  const indices = chained(manifest.segments.keys());
+  await transferEach(indices, getWindow, options.signal, async (index) => {
     const { buffers } = await requestSegment(bus, id, index, true);
-    received.set(index, buffers);
-    const part = partOf(index);
-    if (left[part] !== undefined && --left[part] === 0) parts[part] = new Blob(take(part));
+    parts[index] = buffers as readonly BlobPart[];
+    const first = index - (index % segmentsPerBlob);
+    const arrived = parts.slice(first, first + segmentsPerBlob).filter((part) => !!part);
+    if (arrived.length === segmentsPerBlob) {
+      parts.fill([], first, first + segmentsPerBlob);
+      parts[first] = [new Blob(arrived.flat())];
+    }
     done += totalLength(buffers);
     if (options.signal?.aborted !== true) options.onProgress?.(done, manifest.size);
-  };
-  const window = new TransferWindow(getWindow, options.signal);
-  for (let index = 0; index < manifest.segments.length; index++) {
-    throwIfAborted(options.signal);
-    await window.add(fetch(index));
-  }
-  await window.end();
-  // The last segments may not fill a Blob of their own.
-  return new Blob([...parts, ...take(parts.length)], { type: manifest.type });
+  });
+  return new Blob(parts.flat() as BlobPart[], { type: manifest.type });
 }
 
-/** Bounds the number of transfers in flight. The first failure, or the signal, ends it. */
-class TransferWindow {
-  readonly #running = new Set<Promise<void>>();
-  #stopListening!: () => void;
-  readonly #aborted: Promise<never>;
-
-  constructor(
-    private readonly sizeMax: number,
-    signal: AbortSignal | undefined,
-  ) {
-    this.#aborted = new Promise((_, reject) => {
-      const end = () => reject(abortedError());
-      if (signal?.aborted === true) end();
-      signal?.addEventListener('abort', end, { once: true });
-      // Node 20 forgets a listener's own `signal` option at a garbage collection.
-      this.#stopListening = () => signal?.removeEventListener('abort', end);
-    });
-    this.#aborted.catch(() => undefined);
-  }
-
-  /**
-   * Resolves when another transfer may start.
-   * @throws the error of a failed transfer, or LullError 'aborted'
-   */
-  async add(work: Promise<void>): Promise<void> {
-    this.#running.add(work);
-    // Failed work stays in the set, so that the next wait rejects with its error.
-    void work.then(
-      () => this.#running.delete(work),
-      () => undefined,
-    );
-    while (this.#running.size >= this.sizeMax)
-      await Promise.race([...this.#running, this.#aborted]);
-  }
-
-  /** Resolves when all transfers are done. @throws like `add` */
-  async end(): Promise<void> {
-    await Promise.race([Promise.all(this.#running), this.#aborted]);
-    this.#stopListening();
-  }
+/**
+ * Starts a transfer for each value in turn, `width` at a time. The first failure, or the signal,
+ * ends them without waiting for those in flight.
+ */
+function transferEach<T>(
+  values: AsyncGenerator<T>,
+  width: number,
+  signal: AbortSignal | undefined,
+  transfer: (value: T) => Promise<void>,
+): Promise<unknown> {
+  // The lanes share the generator, so one that throws closes it for all.
+  const lane = async () => {
+    for await (const value of values) {
+      throwIfAborted(signal);
+      await transfer(value);
+    }
+  };
+  return unlessAborted(Promise.all(Array.from({ length: width }, lane)), signal);
 }
 
 export async function fetchObjectBytes(bus: Bus, id: ObjectId): Promise<Uint8Array<ArrayBuffer>> {
@@ -302,11 +235,7 @@ export async function fetchObjectBytes(bus: Bus, id: ObjectId): Promise<Uint8Arr
 /** @throws LullError 'bad-input' unless `ref` is an object id or an ObjectRef */
 export function objectIdOf(ref: unknown): ObjectId {
   const text = typeof ref === 'object' && ref !== null && 'object' in ref ? ref.object : ref;
-  try {
-    if (typeof text === 'string') return objectId(text);
-  } catch {
-    // Reported below.
-  }
+  if (typeof text === 'string' && isHex64(text)) return objectId(text);
   throw badInput(
     `Invalid object reference "${String(text).slice(0, 40)}": expected an id of 64 hex digits, or the result of put().`,
   );
