@@ -1,5 +1,5 @@
 // Reads a job's results for its handle, and reports what keeps its readers waiting.
-import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { countItems } from '../../../kernel/lib/collections/range-list.ts';
 import { decodeForPython } from '../../../data/values/decode-value.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
@@ -14,37 +14,14 @@ import { checkItemRange } from '../argument-checks.ts';
 import type { Job, Result, StreamOptions } from '../../api/types.ts';
 import type { AutoRelease } from '../release/auto-release.ts';
 import { throwIfRemoved } from '../release/removal.ts';
-import { StorageDeadline } from '../status/storage-deadline.ts';
 import { ResultDownload } from '../results/result-download.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobLifecycle } from './job-lifecycle.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 
-const refetchAfterMs = 1_000;
-
 export class JobOutput {
-  readonly streams = new ResultStreams({
-    snapshot: async () => {
-      const { items, committed, failed } = await this.job.loaded();
-      return {
-        items,
-        decided: committed + failed,
-        open: this.job.open,
-        isStopped: wasStopped(this.job),
-      };
-    },
-    reader: () => this.reader,
-    nextChange: (sooner) => {
-      this.#storageDeadline.check(this.job.summary!, this.host.now());
-      return this.host.nextChange(refetchAfterMs, sooner);
-    },
-    ended: () => this.job.waitUntil(() => hasEnded(this.job)),
-  });
-  readonly #lost = new LostResults(
-    () => this.host.bus(),
-    () => this.host.now(),
-  );
-  readonly #storageDeadline = new StorageDeadline();
+  readonly streams: ResultStreams;
+  readonly #lost: LostResults;
   #reader: ResultReader | undefined;
   #download: ResultDownload | undefined;
 
@@ -52,7 +29,10 @@ export class JobOutput {
     private readonly host: JobHost,
     private readonly job: JobLifecycle,
     private readonly autoRelease: AutoRelease,
-  ) {}
+  ) {
+    this.streams = new ResultStreams(host, job, () => this.reader);
+    this.#lost = new LostResults(host);
+  }
 
   /** Only once the job is loaded. */
   get reader(): ResultReader {

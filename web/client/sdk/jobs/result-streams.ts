@@ -4,26 +4,13 @@ import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { DecisionBuffer } from './decision-buffer.ts';
 import type { ResultReader } from '../results/result-reader.ts';
 import type { Result } from '../../api/types.ts';
+import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { StorageDeadline } from '../status/storage-deadline.ts';
+import type { JobHost } from './job-host.ts';
+import type { JobLifecycle } from './job-lifecycle.ts';
 
 const resultsPerRead = 2_000;
-
-export interface StreamedJob {
-  /**
-   * The last published state. `isStopped`: the job failed or was cancelled, so missing results will
-   * not arrive.
-   */
-  snapshot(): Promise<{
-    readonly items: number;
-    readonly decided: number;
-    readonly open: boolean;
-    readonly isStopped: boolean;
-  }>;
-  reader(): ResultReader;
-  /** Resolves on the next change to the job, when `sooner` resolves, or after a timeout. */
-  nextChange(sooner: Promise<void>): Promise<void>;
-  /** Resolves once the end of the job is published, or after a timeout. */
-  ended(): Promise<void>;
-}
+const refetchAfterMs = 1_000;
 
 export class ResultStreams {
   /** One buffer for each active stream. */
@@ -33,8 +20,13 @@ export class ResultStreams {
    * new count.
    */
   #itemsMin = 0;
+  readonly #storageDeadline = new StorageDeadline();
 
-  constructor(private readonly job: StreamedJob) {}
+  constructor(
+    private readonly host: JobHost,
+    private readonly job: JobLifecycle,
+    private readonly reader: () => ResultReader,
+  ) {}
 
   get isActive(): boolean {
     return this.#buffers.size > 0;
@@ -47,21 +39,21 @@ export class ResultStreams {
   }
 
   async *inOrder(decode?: (bytes: Uint8Array) => unknown): AsyncGenerator<Result, void> {
-    const { job } = this;
-    const decisions = new DecisionBuffer(this.#buffers);
+    const { job, reader } = this;
+    const decisions = new DecisionBuffer();
+    this.#buffers.add(decisions);
     try {
       for (let at = 0; ;) {
         // Read the state first, so that items decided or appended during the read are not missed.
         const { items, open, isStopped } = await this.#snapshot();
         decisions.take();
         if (at >= items) {
-          if (!open) return await job.ended();
-          await job.nextChange(decisions.waitFor(at));
+          if (!open) return await job.waitUntil(() => hasEnded(job));
+          await this.#nextChange(decisions.waitFor(at));
           continue;
         }
-        const { results, end } = await job
-          .reader()
-          .readBatch(at, Math.min(items, at + resultsPerRead), decode);
+        const until = Math.min(items, at + resultsPerRead);
+        const { results, end } = await reader().readBatch(at, until, decode);
         for (const result of results) {
           if (result.index !== at) break;
           at++;
@@ -72,15 +64,15 @@ export class ResultStreams {
           // Missing results will never arrive, so skip to the next available one.
           const next =
             results.find((result) => result.index > at)?.index ??
-            (await job.reader().spans(end, items))[0]?.range[0];
+            (await reader().spans(end, items))[0]?.range[0];
           if (next === undefined) return;
           at = next;
           continue;
         }
-        await job.nextChange(decisions.waitFor(at));
+        await this.#nextChange(decisions.waitFor(at));
       }
     } finally {
-      decisions.stop();
+      this.#buffers.delete(decisions);
     }
   }
 
@@ -88,19 +80,18 @@ export class ResultStreams {
     skipped: readonly Span[],
     decode?: (bytes: Uint8Array) => unknown,
   ): AsyncGenerator<Result, void> {
-    const { job } = this;
+    const { job, reader } = this;
     // Tracked by item, because spans are split and merged as they are accepted or as later results
     // arrive.
     const yielded = new RangeSet();
     for (const range of skipped) yielded.add(...range);
-    const decisions = new DecisionBuffer(this.#buffers);
+    const decisions = new DecisionBuffer();
+    this.#buffers.add(decisions);
     const fresh = async function* (ranges: Iterable<Span>): AsyncGenerator<Result, void> {
       for (const range of ranges) {
         for (const [first, end] of [...yielded.gaps(...range)]) {
           for (let at = first; at < end;) {
-            const batch = await job
-              .reader()
-              .readBatch(at, Math.min(end, at + resultsPerRead), decode);
+            const batch = await reader().readBatch(at, Math.min(end, at + resultsPerRead), decode);
             for (const result of batch.results) {
               yielded.add(result.index, result.index + 1);
               yield result;
@@ -113,13 +104,13 @@ export class ResultStreams {
     try {
       for (let begun = false; ; begun = true) {
         const { items, decided, open, isStopped } = await this.#snapshot();
-        if (yielded.size >= items && !open) return await job.ended();
+        if (yielded.size >= items && !open) return await job.waitUntil(() => hasEnded(job));
         const before = yielded.size;
         yield* fresh(decisions.take());
         // Catch up on items that were decided before this stream began or under another kernel, or
         // that could not be fetched when announced.
         if (!begun || isStopped || yielded.size < decided) {
-          const spans = await job.reader().spans(0, items);
+          const spans = await reader().spans(0, items);
           yield* fresh(
             spans
               .filter(({ checked, accepted }) => accepted || !checked?.provisional)
@@ -127,15 +118,26 @@ export class ResultStreams {
           );
         }
         if (isStopped && yielded.size === before) return;
-        if (yielded.size < items || open) await job.nextChange(decisions.waitForAny());
+        if (yielded.size < items || open) await this.#nextChange(decisions.waitFor());
       }
     } finally {
-      decisions.stop();
+      this.#buffers.delete(decisions);
     }
   }
 
+  /** The last published state. Once the job has stopped, missing results will not arrive. */
   async #snapshot() {
-    const snapshot = await this.job.snapshot();
-    return { ...snapshot, items: Math.max(snapshot.items, this.#itemsMin) };
+    const { items, committed, failed } = await this.job.loaded();
+    return {
+      items: Math.max(items, this.#itemsMin),
+      decided: committed + failed,
+      open: this.job.open,
+      isStopped: wasStopped(this.job),
+    };
+  }
+
+  #nextChange(sooner: Promise<void>): Promise<void> {
+    this.#storageDeadline.check(this.job.summary!, this.host.now());
+    return this.host.nextChange(refetchAfterMs, sooner);
   }
 }

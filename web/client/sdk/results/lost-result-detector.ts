@@ -29,22 +29,19 @@ export class LostResults {
   /** Since when each result has been lost without a remedy. */
   readonly #lostSince = new Map<ObjectId, number>();
 
-  constructor(
-    private readonly bus: () => Bus,
-    private readonly now: () => number,
-  ) {}
+  constructor(private readonly host: { bus(): Bus; now(): number }) {}
 
   /**
    * Opens a new round for the `unreadable` spans that have been so for long.
    * @throws LullError 'not-found' if that stays impossible
    */
   async recompute(job: JobSummary, unreadable: readonly DecidedSpan[]): Promise<void> {
-    const bus = this.bus();
+    const bus = this.host.bus();
     // Forget short outages. Remember long ones, because the reader will meet more results from the
     // same holders.
     if (unreadable.length === 0)
       for (const [holders, { since, at }] of this.#failing)
-        if (at - since < lostAfterMs && this.now() - at >= recoveredAfterMs)
+        if (at - since < lostAfterMs && this.host.now() - at >= recoveredAfterMs)
           this.#failing.delete(holders);
     // Accepted ones too: reading one result accepts its whole delivery, and an audit accepts results
     // that nobody has read.
@@ -77,9 +74,9 @@ export class LostResults {
   }
 
   #giveUpEventually({ result, range }: DecidedSpan, obstacle: string): void {
-    const since = this.#lostSince.get(result) ?? this.now();
+    const since = this.#lostSince.get(result) ?? this.host.now();
     evictOldest(this.#lostSince.set(result, since), lostResultsMax);
-    if (this.now() - since < giveUpAfterMs) return;
+    if (this.host.now() - since < giveUpAfterMs) return;
     // The next reader gets the remaining results first.
     this.#lostSince.clear();
     throw new LullError(
@@ -89,7 +86,7 @@ export class LostResults {
   }
 
   async #overdueAmong(spans: readonly DecidedSpan[], job: JobSummary): Promise<DecidedSpan[]> {
-    const group = await membershipClient.getView(this.bus());
+    const group = await membershipClient.getView(this.host.bus());
     if (!group.ok) return [];
     const { members } = group.value.body;
     return spans.filter((span) => this.#recordFailure(span) >= gracePeriodMs(span, job, members));
@@ -98,7 +95,7 @@ export class LostResults {
   /** Returns for how long reads from the span's holders have been failing. */
   #recordFailure({ shard }: DecidedSpan): number {
     const holders = shard?.groups.toSorted().join() ?? 'home';
-    const now = this.now();
+    const now = this.host.now();
     const before = this.#failing.get(holders);
     const since = before === undefined || now - before.at > 4 * lostAfterMs ? now : before.since;
     this.#failing.set(holders, { since, at: now });
