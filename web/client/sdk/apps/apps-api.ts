@@ -39,6 +39,7 @@ import { usageClient } from '../../../kernel/clients/usage.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
+import { decodeArgs } from '../lib/decode-args.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
 const longTimeout = { timeoutMs: callTimeoutMsMax };
@@ -267,7 +268,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   history: history.number,
   code: manifest.code,
   codeHash: manifest.codeHash,
-  args: argsIn(manifest.args),
+  args: decodeArgs(manifest.args),
   callMs: manifest.callMs,
   memoryMiB: manifest.memoryMiB,
   createdAt: manifest.createdAt,
@@ -278,15 +279,6 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   problem,
   warning,
 });
-
-/** The args are untrusted: invalid ones must not break the list of apps. */
-function argsIn(encoded: Uint8Array | undefined): unknown {
-  try {
-    return encoded && decodeValue(encoded);
-  } catch {
-    return undefined;
-  }
-}
 
 async function encodedCall(value: unknown): Promise<Uint8Array> {
   try {

@@ -4,6 +4,7 @@ import { badInput, LullError } from '../errors.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { alterationsOf } from '../../../data/values/altered-values.ts';
 import type { Analysis, AnalysisRequest } from './analysis-types.ts';
+import { listOf } from '../inputs/input-forms.ts';
 
 export type OuterNames = (fn: object) => readonly string[];
 
@@ -47,7 +48,7 @@ export class Preflight {
   checkJob({ inputs, args, transient }: JobSpec): void {
     // Each job gets its own warnings. Those of a wrapped function were given with its calls.
     if (!transient) this.#warned.clear();
-    this.checkValues({ inputs: (inputs as { items?: unknown } | undefined)?.items, args });
+    this.checkValues({ inputs: listOf(inputs), args });
   }
 
   #warn(message: string): void {

@@ -14,6 +14,7 @@ import type { UploadedInput } from '../inputs/upload-inputs.ts';
 import type { Inputs } from '../../api/types.ts';
 import { bisectOnError } from '../lib/bisect-on-error.ts';
 import { writeSetting } from '../lib/write-setting.ts';
+import { listOf } from '../inputs/input-forms.ts';
 
 /**
  * How many races against other tabs this one may lose before it gives up. Each retry follows the
@@ -261,8 +262,3 @@ export class AppendQueue {
     ).body;
   }
 }
-
-export const listOf = (inputs: Inputs): readonly unknown[] | undefined =>
-  typeof inputs === 'object' && inputs !== null && 'items' in inputs && Array.isArray(inputs.items)
-    ? inputs.items
-    : undefined;

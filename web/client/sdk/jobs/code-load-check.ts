@@ -7,7 +7,7 @@ import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { semanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { fetchObjectBytes } from '../storage/put-get-objects.ts';
+import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { ownProgram } from '../inputs/store-shared-files.ts';
 
 /**
@@ -42,27 +42,21 @@ export class CodeLoadCheck {
 }
 
 async function report(bus: Bus, { id }: JobSummary, message: string): Promise<boolean> {
-  return (
-    await ledgerClient.createEvent(bus, {
-      job: id,
-      body: { kind: 'unloadable', message },
-    })
-  ).ok;
+  const body = { kind: 'unloadable' as const, message };
+  return (await ledgerClient.createEvent(bus, { job: id, body })).ok;
 }
 
 /** True if the code loads here, or this tab has reported that it does not. */
 async function loadOrReport(bus: Bus, summary: JobSummary): Promise<boolean> {
   const { id, manifest } = summary;
-  const code = new TextDecoder().decode(await fetchObjectBytes(bus, manifest.code));
+  const code = await fetchObjectText(bus, manifest.code);
   const request = {
     ...ownProgram(manifest, code),
     semantics: semanticsOf(id, manifest),
     values: [],
     itemMs: confirmMs,
   };
-  const tried = await executorClient.evaluate(bus, request, {
-    timeoutMs: 60_000,
-  });
+  const tried = await executorClient.evaluate(bus, request, { timeoutMs: 60_000 });
   if (!tried.ok) return false;
   const { message } = tried.value.body;
   return !message.startsWith(cannotLoad) || report(bus, summary, message.slice(cannotLoad.length));

@@ -1,17 +1,16 @@
 // The local implementation of `Job`. Its state machine is drawn in job-lifecycle.ts.
 import { jobOptions } from '../../api/job-spec.ts';
-import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
+import type { IdentityId, JobId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import type { TableCell } from '../../../data/values/table-cell.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { decodeItemForPython } from '../../../data/values/python/decode-item.ts';
-import { decodeValue } from '../../../data/values/decode-value.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
 import { failedRangesMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
-import { AppendQueue, listOf } from './append-queue.ts';
+import { AppendQueue } from './append-queue.ts';
 import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { allValues, throwIfStopped } from '../results/collect.ts';
@@ -21,7 +20,7 @@ import {
   type InputPageCache,
 } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
-import { fetchObjectBytes } from '../storage/put-get-objects.ts';
+import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { moveItem } from './move-item.ts';
 import { overviewOf } from '../status/overview.ts';
 import { runReduceStep } from '../results/reduce-step.ts';
@@ -60,6 +59,8 @@ import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { rangesToRetry } from './ranges-to-retry.ts';
 import { writeSetting, type Setting } from '../lib/write-setting.ts';
+import { decodeArgs } from '../lib/decode-args.ts';
+import { inputsOf, listOf } from '../inputs/input-forms.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
@@ -142,12 +143,7 @@ export class JobHandle extends JobResults implements Job {
     return activity.kind === 'uploading' ? activity.doneBytes / activity.totalBytes : undefined;
   }
   get args(): unknown {
-    try {
-      return this.lifecycle.summary && decodeValue(this.lifecycle.summary.manifest.args);
-    } catch {
-      // The manifest is untrusted, so its args may be invalid.
-      return undefined;
-    }
+    return decodeArgs(this.lifecycle.summary?.manifest.args);
   }
   get submitter(): IdentityId {
     return this.lifecycle.summary?.manifest.submitter ?? this.host.bus().self.identity;
@@ -229,29 +225,23 @@ export class JobHandle extends JobResults implements Job {
     const { id, manifest } = await this.lifecycle.loaded();
     if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
     const bus = this.host.bus();
-    const code = new TextDecoder().decode(await fetchObjectBytes(bus, manifest.reduce));
+    const code = await fetchObjectText(bus, manifest.reduce);
     const program = {
       ...reduceProgram(manifest, code),
       ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
     };
-    return runReduceStep(
-      bus,
-      program,
-      manifest.args,
-      await allValues(this, options.onProgress, this.stream({ encoded: true })),
-    );
+    const values = await allValues(this, options.onProgress, this.stream({ encoded: true }));
+    return runReduceStep(bus, program, manifest.args, values);
   }
 
   async source(): ReturnType<Job['source']> {
     const { id, manifest } = await this.lifecycle.loaded();
     const { runtime, code, reduce } = manifest;
     const { seeded, seed } = reduceSemanticsOf(id, manifest);
-    const textOf = async (object: ObjectId) =>
-      new TextDecoder().decode(await fetchObjectBytes(this.host.bus(), object));
     return {
       runtime,
-      code: await textOf(code),
-      reduce: reduce === null ? null : await textOf(reduce),
+      code: await fetchObjectText(this.host.bus(), code),
+      reduce: reduce === null ? null : await fetchObjectText(this.host.bus(), reduce),
       ...(seeded && { reduceSeed: seed }),
     };
   }
@@ -363,9 +353,7 @@ export class JobHandle extends JobResults implements Job {
     await this.#requireSubmitter();
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    const first = await this.#appends.append(
-      Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs),
-    );
+    const first = await this.#appends.append(inputsOf(inputs));
     this.host.changed(this);
     return first;
   }

@@ -23,6 +23,7 @@ import { isLegacyTerminal, withoutGaps } from './legacy-terminal.ts';
 import type { PortCalls } from './port-calls.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
+import { inputsOf, listOf } from '../inputs/input-forms.ts';
 
 /**
  * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
@@ -211,10 +212,8 @@ export class RemoteJob extends JobResults implements Job {
   }
 
   async append(inputs: Inputs | readonly unknown[]): Promise<number> {
-    const raw = Array.isArray(inputs)
-      ? { items: inputs as readonly unknown[] }
-      : (inputs as Inputs);
-    this.checkItems?.((raw as { items?: unknown } | undefined)?.items);
+    const raw = inputsOf(inputs);
+    this.checkItems?.(listOf(raw));
     // Waiting lists would otherwise take every slot, and leave none for the job's own input.
     if (!this.#isAnnounced) await this.ready;
     return this.host.withInputs(raw, (sent) => this.#call('append', sent) as Promise<number>);

@@ -34,6 +34,7 @@ import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import { listOf } from '../inputs/input-forms.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -136,17 +137,11 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     const raw: unknown = inputs;
     if (typeof raw === 'object' && raw !== null && 'files' in inputs)
       return sendInputs({ items: filesAsItems(inputs.files) });
+    const items = listOf(inputs);
     // The frame rejects invalid inputs, with the proper message.
-    if (
-      typeof raw !== 'object' ||
-      raw === null ||
-      !('items' in inputs) ||
-      !Array.isArray(inputs.items)
-    )
-      return inputs as SentInputs;
+    if (items === undefined) return inputs as SentInputs;
     noticeUnknown(inputs, optionNames.inputs);
     const list = nextList++;
-    const { items } = inputs;
     let at = 0;
     do {
       const last = at + valuesPerMessageMax >= items.length;

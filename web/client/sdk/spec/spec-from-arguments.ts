@@ -3,7 +3,8 @@ import { jobNameCharsMax } from '../../../kernel/limits.ts';
 import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
-import type { Inputs, Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
+import type { Job, JobSpec, Lull, RunOptions } from '../../api/types.ts';
+import { inputsOf } from '../inputs/input-forms.ts';
 
 type MapArguments = Parameters<Lull['map']>;
 
@@ -56,6 +57,3 @@ function runSpec(command: string, options: RunOptions): JobSpec {
     inputs: inputsOf(options.inputs),
   };
 }
-
-const inputsOf = (inputs: Inputs | readonly unknown[]): Inputs =>
-  Array.isArray(inputs) ? { items: inputs as readonly unknown[] } : (inputs as Inputs);

@@ -232,6 +232,9 @@ export async function fetchObjectBytes(bus: Bus, id: ObjectId): Promise<Uint8Arr
   return new Uint8Array(await (await getObject(bus, id)).arrayBuffer());
 }
 
+export const fetchObjectText = async (bus: Bus, id: ObjectId): Promise<string> =>
+  (await getObject(bus, id)).text();
+
 /** @throws LullError 'bad-input' unless `ref` is an object id or an ObjectRef */
 export function objectIdOf(ref: unknown): ObjectId {
   const text = typeof ref === 'object' && ref !== null && 'object' in ref ? ref.object : ref;
