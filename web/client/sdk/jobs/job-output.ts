@@ -49,7 +49,7 @@ export class JobOutput {
   }
 
   async *stream(
-    handle: Job,
+    handle: Pick<Job, 'state' | 'reason'>,
     { order, encoded, ...others }: StreamOptions = {},
   ): AsyncGenerator<Result, void> {
     noticeUnknown(others, optionNames.stream);

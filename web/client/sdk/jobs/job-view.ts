@@ -1,0 +1,235 @@
+// The half of a local `Job` that anybody may use: its state, results, input and code. Its state
+// machine is drawn in job-lifecycle.ts.
+import type { IdentityId, JobId } from '../../../kernel/lib/ids.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
+import type { TableCell } from '../../../data/values/table-cell.ts';
+import { cellsOf } from '../../../data/values/table-row-codec.ts';
+import { decodeItemForPython } from '../../../data/values/python/decode-item.ts';
+import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import { LullError } from '../errors.ts';
+import { allValues } from '../results/collect.ts';
+import {
+  readItemInput,
+  type ValueDecoder,
+  type InputPageCache,
+} from '../inputs/read-item-input.ts';
+import { Listeners } from '../lib/listeners.ts';
+import { fetchObjectText } from '../storage/put-get-objects.ts';
+import { overviewOf } from '../status/overview.ts';
+import { runReduceStep } from '../results/reduce-step.ts';
+import { checkItemRange } from '../argument-checks.ts';
+import { reduceProgram } from '../inputs/store-shared-files.ts';
+import { toStanding } from '../status/deprecated-standing.ts';
+import { queryJobStatus } from '../status/job-status.ts';
+import type {
+  Job,
+  JobState,
+  Overview,
+  Progress,
+  ReduceOptions,
+  Result,
+  JobStatus,
+  Standing,
+  StreamOptions,
+} from '../../api/types.ts';
+import type { Finding } from '../../api/usage-types.ts';
+import { jobFindings } from '../status/anomaly-findings.ts';
+import { AutoRelease } from '../release/auto-release.ts';
+import { JobResults } from '../results/job-results.ts';
+import type { JobActivity } from '../../../kernel/lib/jobs/activity.ts';
+import { describeActivity } from '../../../data/text/describe-activity.ts';
+import type { JobHost } from './job-host.ts';
+import { JobLifecycle } from './job-lifecycle.ts';
+import { JobOutput } from './job-output.ts';
+import { JobPoller } from './job-poller.ts';
+import { noProgress } from './job-snapshot.ts';
+import { decodeArgs } from '../lib/decode-args.ts';
+
+export abstract class JobView extends JobResults {
+  notes: readonly string[] = [];
+  readonly lifecycle: JobLifecycle;
+  readonly poller: JobPoller;
+  protected readonly output: JobOutput;
+  protected readonly autoRelease = new AutoRelease(
+    { bus: () => this.host.bus(), wall: () => this.host.wall() },
+    () => ({ ...this.lifecycle.summary!, items: this.itemCount }),
+  );
+  readonly #listeners = new Listeners();
+
+  constructor(
+    protected readonly host: JobHost,
+    public id: JobId | '',
+    public name: string,
+    private readonly handleCreatedAt: number,
+  ) {
+    super();
+    this.lifecycle = new JobLifecycle(host, () => {
+      this.changed();
+      this.#listeners.notify();
+    });
+    this.poller = new JobPoller(host, this.lifecycle, () => this.#listeners.size > 0);
+    this.output = new JobOutput(host, this.lifecycle, this.autoRelease);
+  }
+
+  protected abstract get itemCount(): number;
+  /** Tells the host that the job's snapshot may have changed. */
+  protected abstract changed(): void;
+
+  get state(): JobState {
+    return this.lifecycle.state;
+  }
+  get activity(): JobActivity {
+    return this.lifecycle.activity;
+  }
+  get reason(): string {
+    return describeActivity(this.activity);
+  }
+  get open(): boolean {
+    return this.lifecycle.open;
+  }
+  get closable(): boolean {
+    return this.poller.closable;
+  }
+  get ready(): Promise<void> {
+    return this.lifecycle.promises.ready.promise;
+  }
+  get done(): Promise<JobState> {
+    return this.lifecycle.promises.done.promise;
+  }
+  get isRemoved(): boolean {
+    return this.lifecycle.phase === 'removed';
+  }
+  get uploadedShare(): number | undefined {
+    const { activity } = this;
+    return activity.kind === 'uploading' ? activity.doneBytes / activity.totalBytes : undefined;
+  }
+  get args(): unknown {
+    return decodeArgs(this.lifecycle.summary?.manifest.args);
+  }
+  get submitter(): IdentityId {
+    return this.lifecycle.summary?.manifest.submitter ?? this.host.bus().self.identity;
+  }
+  get hasReduce(): boolean {
+    return this.lifecycle.summary !== undefined && this.lifecycle.summary.manifest.reduce !== null;
+  }
+  get createdAt(): number {
+    return this.lifecycle.summary?.manifest.createdAt ?? this.handleCreatedAt;
+  }
+
+  get progress(): Progress {
+    const summary = this.lifecycle.summary;
+    if (summary === undefined) return noProgress;
+    const { committed, failed, ratePerSecond } = summary;
+    const items = this.itemCount;
+    const left = items - committed - failed;
+    const etaSeconds =
+      left > 0 && ratePerSecond > 0 ? left / ratePerSecond : left > 0 || this.open ? null : 0;
+    return {
+      items,
+      committed,
+      running: hasEnded(this) ? 0 : Math.min(this.poller.claimed, left),
+      failed,
+      ratePerSecond,
+      etaSeconds,
+    };
+  }
+
+  /** Call when these items have been decided. */
+  decided(ranges: readonly Range[]): void {
+    this.output.streams.decided(ranges);
+  }
+
+  /** Called periodically. */
+  renewLease(): void {
+    if (this.output.streams.isActive) this.autoRelease.renewLease();
+  }
+
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  stream(options?: StreamOptions): AsyncGenerator<Result, void> {
+    return this.output.stream(this, options);
+  }
+
+  peek(from: number, max: number): Promise<Result[]> {
+    return this.output.peek(from, max);
+  }
+
+  protected async runReduceStep(options: ReduceOptions): Promise<unknown> {
+    const { id, manifest } = await this.lifecycle.loaded();
+    if (manifest.reduce === null) throw new LullError('not-found', 'This job has no reduce step.');
+    const bus = this.host.bus();
+    const code = await fetchObjectText(bus, manifest.reduce);
+    const program = {
+      ...reduceProgram(manifest, code),
+      ...(manifest.v >= 3 && { semantics: reduceSemanticsOf(id, manifest) }),
+    };
+    const values = await allValues(this, options.onProgress, this.stream({ encoded: true }));
+    return runReduceStep(bus, program, manifest.args, values);
+  }
+
+  async source(): ReturnType<Job['source']> {
+    const { id, manifest } = await this.lifecycle.loaded();
+    const { runtime, code, reduce } = manifest;
+    const { seeded, seed } = reduceSemanticsOf(id, manifest);
+    return {
+      runtime,
+      code: await fetchObjectText(this.host.bus(), code),
+      reduce: reduce === null ? null : await fetchObjectText(this.host.bus(), reduce),
+      ...(seeded && { reduceSeed: seed }),
+    };
+  }
+
+  async overview(): Promise<Overview> {
+    const summary = await this.lifecycle.loaded();
+    return overviewOf(this.host.bus(), summary, this.output.reader, (peer) =>
+      this.host.identityOf(peer),
+    );
+  }
+
+  async status(): Promise<JobStatus> {
+    const { id, away, home } = await this.lifecycle.loaded();
+    return {
+      ...(await queryJobStatus(this.host.bus(), id)),
+      ...(away && { homeGroup: groupNameOf(home) }),
+    };
+  }
+
+  async standing(): Promise<Standing> {
+    return toStanding(await this.status());
+  }
+
+  async findings(): Promise<Finding[]> {
+    const summary = await this.lifecycle.loaded();
+    return jobFindings(this.host.bus(), summary.id, hasEnded(summary));
+  }
+
+  inputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max);
+  }
+
+  encodedInputs(from: number, max: number): Promise<unknown[]> {
+    return this.#inputs(from, max, decodeItemForPython);
+  }
+
+  async #inputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
+    checkItemRange(from, max);
+    const { id, items, manifest } = await this.lifecycle.loaded();
+    const indices = Array.from(
+      { length: Math.max(0, Math.min(items, from + max) - from) },
+      (_, i) => from + i,
+    );
+    const pages: InputPageCache = new Map();
+    return Promise.all(
+      indices.map((index) => readItemInput(this.host.bus(), id, manifest, index, pages, decode)),
+    );
+  }
+
+  async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {
+    return (await this.inputs(from, max)).map((item) => cellsOf(item) ?? null);
+  }
+}
