@@ -5,7 +5,10 @@ import { readFileSync } from 'node:fs';
 import type { TaskMember, TaskParameter } from 'virtual:task-members';
 
 export const taskMembers = (): TaskMember[] =>
-  membersOf(readFileSync(new URL('../../client/api/types.ts', import.meta.url), 'utf8'), 'Task');
+  membersOf(
+    readFileSync(new URL('../../client/api/task-types.ts', import.meta.url), 'utf8'),
+    'Task',
+  );
 
 /**
  * Each member and each comment must be on a single line.

@@ -1,4 +1,4 @@
-/** Generated from the declarations in api/types.ts by dev/build/sdk-plugin.ts. */
+/** Generated from the declarations in api/task-types.ts by dev/build/sdk-plugin.ts. */
 declare module 'virtual:task-members' {
   export interface TaskParameter {
     readonly name: string;

@@ -1,0 +1,120 @@
+// The public types of a job's handle.
+import type { JobMethods } from './job-methods.ts';
+import type { IdentityId, JobId } from '../../kernel/lib/ids.ts';
+import type { Result } from './result-types.ts';
+import type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
+
+export type JobState =
+  | 'uploading'
+  | 'queued'
+  | 'running'
+  | 'paused'
+  | 'done'
+  | 'failed'
+  | 'cancelled';
+
+export interface Progress {
+  /** For an open job, the items it has so far. */
+  readonly items: number;
+  readonly committed: number;
+  /**
+   * Items in parts that some member has claimed, or in shards that a group has not delivered yet.
+   */
+  readonly running: number;
+  readonly failed: number;
+  readonly ratePerSecond: number;
+  /** null while it is not known. */
+  readonly etaSeconds: number | null;
+}
+
+/** A job at one moment, as plain data. Every client sees the same. */
+export interface JobSnapshot {
+  readonly id: JobId | string;
+  readonly name: string;
+  readonly state: JobState;
+  readonly activity: JobActivity;
+  /** The activity as a message; '' if the state says it all. */
+  readonly reason: string;
+  /**
+   * Whether the job accepts more input. An open job ends only when it is closed and all its items
+   * are done.
+   */
+  readonly open: boolean;
+  readonly progress: Progress;
+  /** True once `ready` has resolved and another member also stores the job. */
+  readonly closable: boolean;
+  /**
+   * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
+   * the page that submitted the job.
+   */
+  readonly notes: readonly string[];
+  /** Who submitted the job. Only this identity may pause, resume or cancel it. */
+  readonly submitter: IdentityId;
+  readonly hasReduce: boolean;
+  /** By the submitter's clock, in ms since 1970. */
+  readonly createdAt: number;
+}
+
+export interface Job<Value = unknown>
+  extends JobSnapshot, AsyncIterable<Result<Value>>, JobMethods<Value> {
+  /** Resolves when this tab may be closed. Rejects if the job could not be submitted. */
+  readonly ready: Promise<void>;
+  /** From 0 to 1 while the job runs during its upload. Only the site's own pages have it. */
+  readonly uploadedShare?: number | undefined;
+  /**
+   * Resolves with the final state, or the last known one if the connection ends first. Never
+   * rejects. After `retry`, this is a new promise.
+   */
+  readonly done: Promise<JobState>;
+  /**
+   * Results in input order, from the first one on. If the job failed without any result, for
+   * example because its code cannot be loaded, the loop throws with code 'job-ended' and the
+   * reason. So does `asCompleted`.
+   */
+  [Symbol.asyncIterator](): AsyncIterator<Result<Value>>;
+  /**
+   * All results in input order, once the job has ended. An open job only ends after it is closed.
+   */
+  results(): Promise<Result<Value>[]>;
+  /**
+   * All values in input order. If items have failed, rejects with an AggregateError that lists
+   * them.
+   */
+  values(): Promise<Value[]>;
+  asCompleted(): AsyncIterable<Result<Value>>;
+  /** Like a loop over the job, but leaves it to you to `acknowledge` the results. */
+  stream(options?: StreamOptions): AsyncIterable<Result<Value>>;
+  /**
+   * For clients in Python: results with Python values left encoded as `{ 'lull:python': bytes }`.
+   * Default order: 'input'.
+   */
+  encodedResults(order?: 'input' | 'completed'): AsyncIterable<Result>;
+  /**
+   * Folds the values in input order as they come, so that they need not all be in memory:
+   * `step(before, value, index)`, starting with `initial`. Rejects with an ItemError at the first
+   * failed item, and with code 'job-ended' if the job ended early.
+   */
+  reduce<A>(step: (before: A, value: Value, index: number) => A, initial: A): Promise<A>;
+  /** The job's arguments: `task.args`. */
+  readonly args: unknown;
+  /** Runs the reduce step over all values. Rejects if the job has none. */
+  reduced(options?: ReduceOptions): Promise<unknown>;
+  subscribe(listener: () => void): () => void;
+}
+
+export interface StreamOptions {
+  /** Default: 'input'. */
+  readonly order?: 'input' | 'completed';
+  /** Leaves Python values encoded, as `encodedResults` does. */
+  readonly encoded?: boolean;
+}
+
+export interface ReduceOptions {
+  /** False leaves it to you to `acknowledge` the job. */
+  readonly acknowledge?: boolean;
+  /**
+   * Called with the number of results read so far, and of all results. Once all are read, the step
+   * itself runs.
+   */
+  readonly onProgress?: (items: number, of: number) => void;
+}

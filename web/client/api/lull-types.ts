@@ -1,0 +1,152 @@
+// The public API, `globalThis.lull`, with the options and results of its methods.
+import type { Inputs, ObjectRef } from './data.ts';
+import type { JobSpec } from './job-spec.ts';
+import type { Apps } from './app-types.ts';
+import type { IdentityId, PeerId } from '../../kernel/lib/ids.ts';
+import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
+import type { Usage, UsageOptions } from './usage-types.ts';
+import type { Job } from './job-types.ts';
+import type { Task } from './task-types.ts';
+import type { GroupInfo, Metrics, PeerInfo } from './network-types.ts';
+
+/** Options of a command line. */
+export type RunOptions = Partial<Omit<JobSpec, 'code' | 'runtime' | 'packages' | 'inputs'>> & {
+  readonly inputs: readonly unknown[] | Inputs;
+};
+
+/**
+ * The value of one item of a command line. A non-zero exit code fails the item, with the end of the
+ * program's output as the message.
+ */
+export interface CommandResult {
+  /** Standard output, as bytes if it is not valid UTF-8. */
+  readonly stdout: string | Uint8Array;
+  /** The files written to the directory `out`, by relative path. */
+  readonly files: Readonly<Record<string, File>>;
+  readonly exitCode: 0;
+}
+
+/** Options of the job behind a wrapped function. */
+export type WrapOptions = Partial<Omit<JobSpec, 'code' | 'inputs' | 'open' | 'reduce'>>;
+
+/** What callers pass: the arguments of the function, without the `task` at the end. */
+type Called<Args extends readonly unknown[]> = Args extends readonly [...infer Leading, infer Last]
+  ? unknown extends Last
+    ? Args
+    : Task extends Last
+      ? Leading
+      : Args
+  : Args;
+
+/** A function whose calls run in other people's tabs. */
+export interface Wrapped<Args extends readonly unknown[], Value> {
+  /**
+   * Rejects with an ItemError if the function threw, and with code 'job-ended' if the job was
+   * cancelled or failed.
+   */
+  (...args: Args): Promise<Value>;
+  /** Stops accepting calls. Pending calls still get their results. */
+  close(): Promise<void>;
+}
+
+/** What your data occupies in the stores within reach. All `bytes` include the copies. */
+export interface StorageUse {
+  readonly bytes: number;
+  /** The bytes of each of `jobs()`, by its id. */
+  readonly jobs: Readonly<Record<string, number>>;
+  readonly files: readonly {
+    readonly ref: ObjectRef;
+    /** In ms since 1970. */
+    readonly expiresAt: number;
+    readonly bytes: number;
+  }[];
+}
+
+export interface PutOptions {
+  readonly name?: string;
+  readonly type?: string;
+  readonly expiresAt?: Date;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (doneBytes: number, allBytes: number) => void;
+}
+export interface GetOptions {
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (doneBytes: number, allBytes: number) => void;
+}
+
+export interface Lull extends Apps {
+  /** Resolves once this tab has joined a group, or found that it is alone. */
+  readonly ready: Promise<void>;
+  readonly self: {
+    readonly peer: PeerId;
+    readonly identity: IdentityId;
+    readonly name: string;
+    readonly group: string;
+    readonly uri: string;
+  };
+  /**
+   * Starts or stops donating. With `on` false, `finish` lets the running parts end first; user
+   * input on the machine still stops them immediately.
+   */
+  donate(
+    on: boolean,
+    limits?: Partial<Limits>,
+    options?: { readonly finish?: boolean },
+  ): Promise<void>;
+  /**
+   * Runs `fn` for each input. `fn` is sent as text, so it cannot use variables from its enclosing
+   * scope. It may also be the source of a module, or a stored object that holds one. Returns
+   * immediately, with the job in state 'uploading'.
+   */
+  map<Item, Value = unknown>(
+    fn: ((item: Item, task: Task) => Value) | string | ObjectRef,
+    inputs: readonly Item[] | Inputs,
+    options?: Partial<Omit<JobSpec, 'code' | 'inputs'>>,
+  ): Job<Awaited<Value>>;
+  /**
+   * Runs a command line once for each input, such as `fasttree -nt {}`: `{}` is the item, `{name}`
+   * a column of a row; without either, the program reads the item from its standard input. `a | b`,
+   * `< file`, `> file` and `>> file` work as in a shell. Each value is a `CommandResult`. Returns
+   * immediately, as `map` does.
+   */
+  run(command: string, options: RunOptions): Job<CommandResult>;
+  /**
+   * Makes a function whose calls run elsewhere. Each call is an item of an open job. `fn` gets the
+   * arguments of the call, followed by its `task`.
+   */
+  wrap<Args extends readonly unknown[], Value>(
+    fn: (...args: Args) => Value,
+    options?: WrapOptions,
+  ): Wrapped<Called<Args>, Awaited<Value>>;
+  /** Resolves when this tab may be closed. */
+  submit(
+    spec: Omit<JobSpec, 'name' | 'inputs'> & {
+      readonly name?: string;
+      readonly inputs: readonly unknown[] | Inputs;
+    },
+  ): Promise<Job>;
+  /** Your jobs that this tab knows of so far. */
+  jobs(): Job[];
+  /** Like `jobs`, after searching the whole network for them. */
+  findJobs(): Promise<Job[]>;
+  job(id: string): Job | undefined;
+  /** Finds a job by its id, searching the network if this tab does not know it. */
+  find(id: string): Promise<Job>;
+  /** `copies`: how many other stores had the data when the call returned. */
+  put(
+    data: Uint8Array | Blob | string,
+    options?: PutOptions,
+  ): Promise<ObjectRef & { readonly copies?: number }>;
+  get(ref: ObjectRef | string, options?: GetOptions): Promise<Blob>;
+  /** Deletes a file from `put`. Rejects with code 'conflict' while a job or app uses it. */
+  deleteFile(ref: ObjectRef | string): Promise<void>;
+  storage(): Promise<StorageUse>;
+  peers(): PeerInfo[];
+  /** This page's own group first, then its neighbours. */
+  groups(): GroupInfo[];
+  /**
+   * What jobs and apps have used. A page of another site gets only what its own identity has used.
+   */
+  usage(options?: UsageOptions): Promise<Usage>;
+  metrics(): Metrics;
+}
