@@ -9,14 +9,14 @@ import { runReduce } from '../sdk/remote/reduce-worker.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
 import type { EmbedLimits } from './rate-limits.ts';
 import { stubMachine, noSandbox } from './stub-ports.ts';
-import { EmbedHost, type HostPort } from './host.ts';
+import { EmbedHost } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
 import { lullOf } from '../sdk/testing/lull-of.ts';
 import { analyzeFunctions } from '../sdk/functions/analyze-functions.ts';
 import { StateMirror } from './state-mirror.ts';
 
 /** Two ends of a port that delivers cloned messages in order. */
-function ports(): { page: Port; host: HostPort; messages: { t: string }[] } {
+function ports(): { page: Port; host: Port; messages: { t: string }[] } {
   const listeners: Record<'page' | 'host', ((event: { data?: unknown }) => void)[]> = {
     page: [],
     host: [],
@@ -37,7 +37,7 @@ function ports(): { page: Port; host: HostPort; messages: { t: string }[] } {
       listeners[here].length = 0;
     },
   });
-  return { page: end('page', 'host'), host: end('host', 'page') as HostPort, messages };
+  return { page: end('page', 'host'), host: end('host', 'page'), messages };
 }
 
 const closing: (() => void)[] = [];
@@ -85,6 +85,19 @@ async function served(
   await group.clock.finish(connection.up);
   return { group, embedded, lull, net: connection.net, page, host, messages, givers };
 }
+
+it("derives the activity of an older site's job from its message", () => {
+  const { page, host } = ports();
+  const { net, up } = createPortConnection(page, 'https://lull.example', { onEnd() {}, runReduce });
+  closing.push(() => net.close());
+  const reasons = ['The results are waiting for their audit, which…', 'Waits for more input.'];
+  const jobs = reasons.map((reason, at) => ({ key: null, id: `${at}`, state: 'running', reason }));
+  host.postMessage({ t: 'up', kept: true, state: { jobs, ids: ['0', '1'] } });
+  return expect(up.then(() => net.jobs())).resolves.toMatchObject([
+    { activity: { kind: 'waiting', cause: 'audit' }, notes: [] },
+    { activity: { kind: 'unknown', message: reasons[1] }, notes: [] },
+  ]);
+});
 
 describe('an embedding page', () => {
   it('acknowledges what it has read even if it closes at once, but not what was prefetched', async () => {

@@ -30,21 +30,11 @@ import {
 import { ResultStream } from './result-stream.ts';
 import type { Analyzer } from '../sdk/functions/analysis-types.ts';
 import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
-
-/** Subset of MessagePort. */
-export interface HostPort {
-  postMessage(message: ToPage): void;
-  addEventListener(
-    type: 'message' | 'messageerror' | 'close',
-    listener: (event: { readonly data?: unknown }) => void,
-  ): void;
-  start(): void;
-  close(): void;
-}
+import type { Port } from '../sdk/remote/port-calls.ts';
 
 export interface EmbedHostOptions {
   readonly lull: LocalLull;
-  readonly port: HostPort;
+  readonly port: Port;
   readonly clock: Clock;
   /** Calls `listener` whenever jobs or members may have changed. */
   readonly watch: (listener: () => void) => Cancel;
@@ -81,7 +71,7 @@ type Call = Extract<EmbedFrame, { t: 'call' }>;
 
 export class EmbedHost {
   readonly #lull: LocalLull;
-  readonly #port: HostPort;
+  readonly #port: Port;
   readonly #clock: Clock;
   readonly #limits: EmbedLimits;
   readonly #jobs: OwnJobs;

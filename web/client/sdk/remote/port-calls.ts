@@ -5,7 +5,6 @@ import { cannotSend, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../../api/types.ts';
 import {
   concurrentCallsMax,
-  laterMethods,
   pingEveryMs,
   pingsMissedMax,
   resultsPerPullMax,
@@ -18,6 +17,7 @@ import {
   type ToPage,
 } from './port-protocol.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
+import { laterMethods } from './older-sites.ts';
 
 /** The subset of MessagePort that is used. */
 export interface Port {

@@ -71,25 +71,6 @@ export const netMethods = [
 export type NetMethod = (typeof netMethods)[number];
 
 /**
- * A frame that does not list its methods may lack these, and ends the connection if one is called.
- */
-export const laterMethods: readonly string[] = [
-  'analyze',
-  'encodedInputs',
-  'cells',
-  'findApps',
-  'findJobs',
-  'encoded-completed',
-  'transient',
-  'omit-ids',
-  'delete',
-  'acknowledge',
-  'release',
-  'deleteFile',
-  'storage',
-];
-
-/**
  * The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it
  * among its methods.
  */
@@ -123,11 +104,7 @@ export interface WireFault {
   readonly message: string;
 }
 
-/** Older frames omit these. */
-type LaterFields = 'activity' | 'notes';
-
-export interface SentJob
-  extends Omit<JobSnapshot, LaterFields>, Partial<Pick<JobSnapshot, LaterFields>> {
+export interface SentJob extends JobSnapshot {
   /** The number of a job that this connection started. */
   readonly key: number | null;
   /** Whether `jobs()` has it. Older frames send only `StateUpdate.ids`. */

@@ -51,12 +51,6 @@ export interface RemoteJobHost {
 /** A program may exit without waiting for these, which must still free its job. */
 const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
-/** An older site sends only a message. Its audits would never start unless Node recognised them. */
-const legacyActivityOf = (message: string): JobActivity =>
-  message.startsWith('The results are waiting for their audit')
-    ? { kind: 'waiting', cause: 'audit' }
-    : { kind: 'unknown', message };
-
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
 export interface RemoteJob extends Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
 
@@ -115,7 +109,7 @@ export class RemoteJob extends JobResults implements Job {
     return this.#promises.done.promise;
   }
   get activity(): JobActivity {
-    return this.#snapshot.activity ?? legacyActivityOf(this.reason);
+    return this.#snapshot.activity;
   }
   get reason(): string {
     return this.#snapshot.reason;
@@ -130,7 +124,7 @@ export class RemoteJob extends JobResults implements Job {
     return this.#snapshot.closable;
   }
   get notes(): readonly string[] {
-    return this.#snapshot.notes ?? [];
+    return this.#snapshot.notes;
   }
   get hasReduce(): boolean {
     return this.#snapshot.hasReduce;

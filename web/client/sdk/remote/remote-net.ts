@@ -35,6 +35,7 @@ import { noticeUnknown, optionNames } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { listOf } from '../inputs/input-forms.ts';
+import { withLaterFields } from './older-sites.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -115,7 +116,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     if (state.apps !== undefined) takeApps(state.apps);
   }
 
-  function jobOf(snapshot: SentJob): RemoteJob {
+  function jobOf(sent: SentJob): RemoteJob {
+    const snapshot = withLaterFields(sent);
     const existing =
       (snapshot.key === null ? undefined : byKey.get(snapshot.key)) ?? byId.get(snapshot.id);
     if (snapshot.isListed === true) ids.add(snapshot.id);
@@ -169,6 +171,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       open: spec.open === true,
       progress: noProgress,
       closable: false,
+      notes: [],
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
       submitter: self?.identity ?? ('' as IdentityId),

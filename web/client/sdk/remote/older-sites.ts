@@ -1,0 +1,33 @@
+// Adapts what the frame of an older site sends. An installed package meets one through the browser
+// fallback, and a page through its own copy of sdk.js.
+import type { JobActivity } from '../../api/types.ts';
+import type { SentJob } from './port-protocol.ts';
+
+/**
+ * A frame that does not list its methods may lack these, and ends the connection if one is called.
+ */
+export const laterMethods: readonly string[] = [
+  'analyze',
+  'encodedInputs',
+  'cells',
+  'findApps',
+  'findJobs',
+  'encoded-completed',
+  'transient',
+  'omit-ids',
+  'delete',
+  'acknowledge',
+  'release',
+  'deleteFile',
+  'storage',
+];
+
+/** Such a site sends only a message. Node must recognise an audit, or it would never start one. */
+const activityOf = (message: string): JobActivity =>
+  message.startsWith('The results are waiting for their audit')
+    ? { kind: 'waiting', cause: 'audit' }
+    : { kind: 'unknown', message };
+
+export const withLaterFields = (
+  sent: Omit<SentJob, 'activity' | 'notes'> & Partial<SentJob>,
+): SentJob => ({ notes: [], activity: sent.activity ?? activityOf(sent.reason), ...sent });
