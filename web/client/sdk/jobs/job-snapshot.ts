@@ -1,4 +1,5 @@
 import type { JobSnapshot, Progress } from '../../api/types.ts';
+import { namesOf } from '../option-names.ts';
 
 export const noProgress: Progress = {
   items: 0,
@@ -9,18 +10,21 @@ export const noProgress: Progress = {
   etaSeconds: null,
 };
 
+export const snapshotFields = namesOf<JobSnapshot>({
+  id: true,
+  name: true,
+  state: true,
+  activity: true,
+  reason: true,
+  open: true,
+  progress: true,
+  closable: true,
+  notes: true,
+  hasReduce: true,
+  createdAt: true,
+  submitter: true,
+}) as (keyof JobSnapshot)[];
+
 /** Copies a live job, whose properties are getters. */
-export const snapshotOf = (job: JobSnapshot): JobSnapshot => ({
-  id: job.id,
-  name: job.name,
-  state: job.state,
-  activity: job.activity,
-  reason: job.reason,
-  open: job.open,
-  progress: job.progress,
-  closable: job.closable,
-  notes: job.notes,
-  hasReduce: job.hasReduce,
-  createdAt: job.createdAt,
-  submitter: job.submitter,
-});
+export const snapshotOf = (job: JobSnapshot): JobSnapshot =>
+  Object.fromEntries(snapshotFields.map((field) => [field, job[field]])) as unknown as JobSnapshot;

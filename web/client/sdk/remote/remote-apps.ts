@@ -37,16 +37,9 @@ export function remoteApps(
       return calls.call('app', [target, method, args], { onStatus });
     };
     const forwarded = Object.fromEntries(
-      (Object.keys(appMethods) as AppMethod[]).map((method) => {
-        const { arity: length = 0 } = appMethods[method];
-        return [
-          method,
-          (...args: unknown[]) =>
-            request(
-              method,
-              Array.from({ length }, (_, at) => args[at]),
-            ),
-        ];
+      Object.entries(appMethods).map(([method, { arity: length = 0 }]) => {
+        const fitted = (args: unknown[]) => Array.from({ length }, (_, at) => args[at]);
+        return [method, (...args: unknown[]) => request(method as AppMethod, fitted(args))];
       }),
     ) as unknown as AppMethods;
     return {
@@ -65,12 +58,10 @@ export function remoteApps(
 
   return {
     apps: {
-      host: async (code, raw) =>
-        app(
-          (await calls.call('host', await sendable(preflight, code, raw), {
-            onStatus: raw?.onStatus,
-          })) as string,
-        ),
+      async host(code, raw) {
+        const args = await sendable(preflight, code, raw);
+        return app((await calls.call('host', args, { onStatus: raw?.onStatus })) as string);
+      },
       app,
       apps: alive,
       findApps: async () =>

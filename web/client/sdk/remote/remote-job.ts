@@ -5,14 +5,12 @@ import { descriptorOf } from '../../api/runtimes.ts';
 import { badInput, LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
 import { JobResults } from '../results/job-results.ts';
-import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type {
   Inputs,
   Job,
-  JobActivity,
+  JobSnapshot,
   JobState,
-  Progress,
   ReduceOptions,
   Result,
   StreamOptions,
@@ -24,6 +22,7 @@ import type { PortCalls } from './port-calls.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { JobPromises } from '../jobs/job-promises.ts';
 import { inputsOf, listOf } from '../inputs/input-forms.ts';
+import { snapshotFields } from '../jobs/job-snapshot.ts';
 
 /**
  * Inputs as sent over the port, where a list is replaced by a reference to one that was sent ahead.
@@ -51,19 +50,25 @@ export interface RemoteJobHost {
 /** A program may exit without waiting for these, which must still free its job. */
 const freeingMethods = new Set<JobMethod>(['acknowledge', 'release', 'close']);
 
-// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these methods
-export interface RemoteJob extends Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the static block below defines these members
+export interface RemoteJob
+  extends JobSnapshot, Omit<JobMethods, 'append' | 'acknowledge' | 'release'> {}
 
 export class RemoteJob extends JobResults implements Job {
   static {
+    for (const field of snapshotFields)
+      Object.defineProperty(this.prototype, field, {
+        get(this: RemoteJob) {
+          return this.#snapshot[field];
+        },
+        configurable: true,
+      });
     for (const method of Object.keys(jobMethods) as JobMethod[]) {
       if (method in this.prototype) continue;
       const forward = function (this: RemoteJob, ...args: unknown[]) {
         // Surplus arguments, such as the event that a listener gets, may be impossible to send.
-        return this.#call(
-          method,
-          ...args.slice(0, jobMethods[method].arity ?? 0).filter((arg) => arg !== undefined),
-        );
+        const taken = args.slice(0, jobMethods[method].arity ?? 0);
+        return this.#call(method, ...taken.filter((arg) => arg !== undefined));
       };
       Object.defineProperty(this.prototype, method, {
         value: forward,
@@ -96,44 +101,8 @@ export class RemoteJob extends JobResults implements Job {
     this.update(snapshot);
   }
 
-  get id(): string {
-    return this.#snapshot.id;
-  }
-  get name(): string {
-    return this.#snapshot.name;
-  }
-  get state(): JobState {
-    return this.#snapshot.state;
-  }
   get done(): Promise<JobState> {
     return this.#promises.done.promise;
-  }
-  get activity(): JobActivity {
-    return this.#snapshot.activity;
-  }
-  get reason(): string {
-    return this.#snapshot.reason;
-  }
-  get open(): boolean {
-    return this.#snapshot.open;
-  }
-  get progress(): Progress {
-    return this.#snapshot.progress;
-  }
-  get closable(): boolean {
-    return this.#snapshot.closable;
-  }
-  get notes(): readonly string[] {
-    return this.#snapshot.notes;
-  }
-  get hasReduce(): boolean {
-    return this.#snapshot.hasReduce;
-  }
-  get createdAt(): number {
-    return this.#snapshot.createdAt;
-  }
-  get submitter(): IdentityId {
-    return this.#snapshot.submitter;
   }
 
   get key(): JobKey {

@@ -10,17 +10,7 @@ import { checkOptions } from '../argument-checks.ts';
 import { filesAsItems } from '../inputs/files-input.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { unsendableItem } from '../inputs/unsendable-item.ts';
-import type {
-  GroupInfo,
-  Inputs,
-  Job,
-  JobSpec,
-  Lull,
-  Metrics,
-  ObjectRef,
-  PeerInfo,
-  StorageUse,
-} from '../../api/types.ts';
+import type { Inputs, Job, JobSpec, Lull } from '../../api/types.ts';
 import { wrap } from '../submit/wrap.ts';
 import { legacyOptions } from './legacy-terminal.ts';
 import type { Net } from '../../api/connection-types.ts';
@@ -28,7 +18,6 @@ import { PortCalls, type Port } from './port-calls.ts';
 import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-protocol.ts';
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
-import type { Usage } from '../../api/usage-types.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
@@ -72,10 +61,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const byId = new Map<string, RemoteJob>();
   let ids = new Set<string>();
   const listed = () => [...ids].flatMap((id): Job | [] => byId.get(id) ?? []);
-  let self: Lull['self'] | undefined;
-  let peers: readonly PeerInfo[] = [];
-  let groups: readonly GroupInfo[] = [];
-  let metrics: Metrics | undefined;
+  /** The latest value of each field. */
+  let mirror: StateUpdate = {};
   let persistent = false;
   let nextKey = 1;
   let nextList = 1;
@@ -107,10 +94,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
   const { apps, take: takeApps } = remoteApps(calls, preflight);
 
   function take(state: StateUpdate): void {
-    self = state.self ?? self;
-    peers = state.peers ?? peers;
-    groups = state.groups ?? groups;
-    metrics = state.metrics ?? metrics;
+    mirror = { ...mirror, ...state };
     for (const snapshot of state.jobs ?? []) jobOf(snapshot);
     if (state.ids !== undefined) ids = new Set(state.ids);
     if (state.apps !== undefined) takeApps(state.apps);
@@ -174,7 +158,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       notes: [],
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
-      submitter: self?.identity ?? ('' as IdentityId),
+      submitter: mirror.self?.identity ?? ('' as IdentityId),
       args: spec.args,
     });
     byKey.set(key, job);
@@ -205,7 +189,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       job.markSubmitted();
       // From here on, the signal cancels the job.
       const cancel = () => void job.cancel().catch(() => undefined);
-      if (isAborted(signal)) cancel();
+      if (signal?.aborted) cancel();
       else signal?.addEventListener('abort', cancel, { once: true });
     };
     start().catch((error: unknown) => {
@@ -215,6 +199,11 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       byKey.delete(key);
     });
     return job;
+  }
+
+  async function request<T>(...call: Parameters<PortCalls['call']>): Promise<T> {
+    await up;
+    return (await calls.call(...call)) as T;
   }
 
   const end = (error: LullError) => calls.end(error);
@@ -229,8 +218,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       return persistent;
     },
     get self() {
-      if (self === undefined) throw notUp();
-      return self;
+      return mirror.self ?? throwNotUp();
     },
     donate: () =>
       Promise.reject(
@@ -259,49 +247,27 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     job(id) {
       const job = byId.get(id);
       // An own job that is no longer listed may have been deleted.
-      return job?.submitter !== self?.identity || ids.has(id) ? job : undefined;
+      return job?.submitter !== mirror.self?.identity || ids.has(id) ? job : undefined;
     },
-    async find(id) {
-      await up;
-      return jobOf((await calls.call('find', [id])) as SentJob);
-    },
+    find: async (id) => jobOf(await request('find', [id])),
     async put(data, raw) {
       checkOptions(raw);
       const { signal, onProgress, ...options } = raw ?? {};
-      await up;
       // Copy the bytes, because cloning a view would send its entire underlying buffer.
-      const bytes = bytesIn(data)?.slice() ?? data;
-      return (await calls.call('put', [bytes, options], { signal, onProgress })) as ObjectRef;
+      return request('put', [bytesIn(data)?.slice() ?? data, options], { signal, onProgress });
     },
     async get(ref, raw) {
       noticeUnknown(raw, optionNames.get);
       checkOptions(raw);
-      const { signal, onProgress } = raw ?? {};
-      await up;
-      return (await calls.call('get', [ref], { signal, onProgress })) as Blob;
+      return request('get', [ref], { signal: raw?.signal, onProgress: raw?.onProgress });
     },
-    async deleteFile(ref) {
-      await up;
-      await calls.call('deleteFile', [ref]);
-    },
-    async storage() {
-      await up;
-      return (await calls.call('storage', [])) as StorageUse;
-    },
-    async usage(options = {}) {
-      await up;
-      return (await calls.call('usage', [options])) as Usage;
-    },
-    peers: () => [...peers],
-    groups: () => [...groups],
-    metrics: () => {
-      if (metrics === undefined) throw notUp();
-      return metrics;
-    },
-    async exportIdentity() {
-      await up;
-      return (await calls.call('exportIdentity', [])) as string;
-    },
+    deleteFile: (ref) => request('deleteFile', [ref]),
+    storage: () => request('storage', []),
+    usage: (options = {}) => request('usage', [options]),
+    peers: () => [...(mirror.peers ?? [])],
+    groups: () => [...(mirror.groups ?? [])],
+    metrics: () => mirror.metrics ?? throwNotUp(),
+    exportIdentity: () => request('exportIdentity', []),
     close() {
       hooks.onClose?.();
       calls.close(
@@ -323,5 +289,6 @@ function unsendableOption(options: object): LullError | undefined {
   return undefined;
 }
 
-const notUp = () => new LullError('overloaded', 'Not connected yet: await ready first.');
-const isAborted = (signal: AbortSignal | undefined) => signal?.aborted === true;
+function throwNotUp(): never {
+  throw new LullError('overloaded', 'Not connected yet: await ready first.');
+}
