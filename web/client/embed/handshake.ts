@@ -1,6 +1,7 @@
 // The handshake with the embedding page. Its origin is taken only from MessageEvent.origin, which
 // the browser sets.
 import { portVersion, type WindowMessage } from '../sdk/remote/port-protocol.ts';
+import { isHex64 } from '../../kernel/lib/ids.ts';
 
 export interface Embedder {
   readonly origin: string;
@@ -11,9 +12,8 @@ export interface Embedder {
   readonly network: string | null;
 }
 
-const secretForm = /^[0-9a-f]{64}$/;
 const isSecretOrNull = (value: unknown): value is string | null =>
-  value === null || (typeof value === 'string' && secretForm.test(value));
+  value === null || (typeof value === 'string' && isHex64(value));
 
 /**
  * Resolves on the first valid `open` message from this frame's direct parent. Never resolves in a

@@ -1,12 +1,11 @@
 // `connect()` in Node.
 import { availableParallelism } from 'node:os';
-import { checkOptions } from '../sdk/argument-checks.ts';
-import { badInput, LullError, throwIfAborted } from '../sdk/errors.ts';
+import { throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
-import { createPortConnection } from '../sdk/remote/remote-net.ts';
+import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
-import { defaultIdentityFile, readOrCreateIdentity, secretPattern } from './identity-file.ts';
+import { defaultIdentityFile, readOrCreateIdentity } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
@@ -15,6 +14,8 @@ import { defaultSiteUrl, parseSiteUrl, siteFetch } from './site.ts';
 import { outerNamesOf } from './outer-names.ts';
 import { namesOf, noticeUnknown, optionNames } from '../sdk/option-names.ts';
 import { variableNames } from './variable-names.ts';
+import { checkConnectOptions, establish } from '../sdk/remote/establish.ts';
+import { deferred } from '../sdk/lib/deferred.ts';
 
 export interface NodeConnectOptions extends ConnectOptions {
   /** Also compute on this machine's cores, for this identity's jobs only. Requires Chromium. */
@@ -53,7 +54,6 @@ const connectNames = {
     }),
   ],
 };
-const timeoutMsDefault = 20_000;
 const printNotice = (message: string) => console.error(`lull: ${message}`);
 
 /** Run in reverse order. */
@@ -66,15 +66,10 @@ type Cleanups = (() => Promise<void>)[];
  * @throws LullError 'bad-input' for invalid arguments; 'unreachable' if no site responds in time
  */
 export async function connect(url?: string | URL, options?: NodeConnectOptions): Promise<NodeNet> {
-  checkOptions(options);
   const warn = options?.onNotice ?? printNotice;
   noticeUnknown(options, connectNames, warn);
   noticeUnknown(process.env, variableNames, warn);
-  const { identity, signal, timeoutMs = timeoutMsDefault } = options ?? {};
-  if (!(timeoutMs > 0)) throw badInput('timeoutMs must be a positive number of milliseconds.');
-  if (identity !== undefined && !secretPattern.test(identity))
-    throw badInput('identity must be a secret of 64 hex digits.');
-  throwIfAborted(signal);
+  checkConnectOptions(options);
   const cleanups: Cleanups = [];
   let cleaning: Promise<void> | undefined;
   const cleanUp = () =>
@@ -82,52 +77,38 @@ export async function connect(url?: string | URL, options?: NodeConnectOptions):
       for (const cleanup of cleanups.toReversed()) await cleanup();
     })());
   try {
-    return await open(
-      url ?? (process.env['LULL_URL'] || undefined),
-      { ...options, timeoutMs },
-      cleanups,
-      cleanUp,
-    );
+    const siteUrl = url ?? (process.env['LULL_URL'] || undefined);
+    return await open(siteUrl, options ?? {}, cleanups, cleanUp);
   } catch (error) {
     await cleanUp();
-    throwIfAborted(signal);
+    throwIfAborted(options?.signal);
     throw error;
   }
 }
 
 async function open(
   url: string | URL | undefined,
-  options: NodeConnectOptions & { readonly timeoutMs: number },
+  options: NodeConnectOptions,
   cleanups: Cleanups,
   cleanUp: () => Promise<void>,
 ): Promise<NodeNet> {
   const { env } = process;
-  const { signal, timeoutMs } = options;
   const identity = options.identity ?? (await readOrCreateIdentity(defaultIdentityFile(env)));
   const { embedded, ...opened } = await findSite(url, options, cleanups);
   const channel = await openChannel(opened, identity, env);
   cleanups.push(() => channel.close());
 
   let ensureDonors: (spec: Pick<JobSpec, 'redundancy'>) => Promise<void> = () => Promise.resolve();
-  let onEnd: () => void;
-  const closed = new Promise<void>((resolve) => (onEnd = resolve)).then(cleanUp);
-  const { net, up, end } = createPortConnection(channel.port, opened.address.origin, {
-    onEnd: () => onEnd(),
+  const ended = deferred<void>();
+  const closed = ended.promise.then(cleanUp);
+  const connection: Connection = createPortConnection(channel.port, opened.address.origin, {
+    onEnd: ended.resolve,
     runReduce: reduceRunner(() => net.self.identity),
     outerNamesOf,
     beforeStart: (spec) => ensureDonors(spec),
   });
-  const timer = setTimeout(
-    () => end(new LullError('unreachable', `Timed out joining the network at ${net.site}.`)),
-    timeoutMs,
-  );
-  const abort = () => end(new LullError('aborted', 'The connection was cancelled.'));
-  signal?.addEventListener('abort', abort, { once: true });
-  if (signal?.aborted) abort();
-  await up.finally(() => {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', abort);
-  });
+  const { net } = connection;
+  await establish(connection, options, () => `Timed out joining the network at ${net.site}.`);
 
   let local: Promise<LocalDonors> | undefined;
   const localDonors = () =>
@@ -143,11 +124,10 @@ async function open(
     );
   });
   if (embedded || options.local === true) {
-    const { quorumOf } = await import('./local-donors.ts');
     const donors = await localDonors();
     // On a shared site, checked jobs need independent donors, so no extra local ones are started.
-    if (embedded) ensureDonors = (spec) => donors.ensure(quorumOf(spec));
-    await donors.ensure(1).catch((error: unknown) => {
+    if (embedded) ensureDonors = (spec) => donors.ensureFor(spec);
+    await donors.ensureFor({}).catch((error: unknown) => {
       net.close();
       throw error;
     });

@@ -4,8 +4,7 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { badInput, messageOf } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
-
-export const secretPattern = /^[0-9a-f]{64}$/;
+import { isHex64 } from '../../kernel/lib/ids.ts';
 
 export const defaultIdentityFile = (env: Environment): string =>
   env['LULL_IDENTITY'] || join(configFolder(env), 'identity');
@@ -31,7 +30,7 @@ export async function readOrCreateIdentity(file: string): Promise<string> {
       throw badInput(`Cannot create the identity file ${file}: ${messageOf(error)}`);
   }
   const secret = (await readFile(file, 'utf8')).trim();
-  if (!secretPattern.test(secret))
+  if (!isHex64(secret))
     throw badInput(`${file} is not a valid identity file: it must contain 64 hex digits.`);
   return secret;
 }

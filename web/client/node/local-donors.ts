@@ -9,7 +9,7 @@ import type { SiteAddress } from './site.ts';
 const unlimitedMiB = 2 ** 30;
 
 /** How many different donors a job needs. */
-export const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
+const quorumOf = ({ redundancy = 1 }: Pick<JobSpec, 'redundancy'>): number =>
   typeof redundancy === 'number'
     ? Math.min(redundancy, redundancyMax)
     : redundancy === 'audited'
@@ -30,7 +30,8 @@ export class LocalDonors {
    * The first donor takes all cores. Extra donors for a checked job share them with it.
    * @throws LullError 'unreachable'
    */
-  async ensure(count: number): Promise<void> {
+  async ensureFor(spec: Pick<JobSpec, 'redundancy'>): Promise<void> {
+    const count = quorumOf(spec);
     while (this.#donors.length < count)
       this.#donors.push(
         HeadlessDonor.start(

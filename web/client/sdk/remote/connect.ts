@@ -1,7 +1,6 @@
 // Implements connect(): loads a site's /embed page in a hidden frame and opens a MessagePort to it.
 import { parseInvite } from '../../../kernel/lib/identity/invite-link.ts';
-import { abortedError, badInput, LullError, throwIfAborted } from '../errors.ts';
-import { checkOptions } from '../argument-checks.ts';
+import { badInput, LullError } from '../errors.ts';
 import type { Lull } from '../../api/types.ts';
 import type { ConnectOptions, Net } from '../../api/connection-types.ts';
 import { portVersion, type WindowMessage } from './port-protocol.ts';
@@ -9,9 +8,7 @@ import { runReduce } from './reduce-worker.ts';
 import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
-
-const timeoutMsDefault = 20_000;
-const secretForm = /^[0-9a-f]{64}$/;
+import { checkConnectOptions, establish } from './establish.ts';
 
 /**
  * Cached by site, identity and network, so that rerunning a notebook cell reuses the connection.
@@ -30,13 +27,9 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
   if (typeof document === 'undefined')
     throw new LullError('refused', 'This module needs a page. In Node, import the package "lull".');
   const { site, network } = addressOf(url);
-  checkOptions(options);
   noticeUnknown(options, optionNames.connect);
-  const { identity = null, signal, timeoutMs = timeoutMsDefault } = options ?? {};
-  if (!(timeoutMs > 0)) throw badInput('"timeoutMs" must be a positive number.');
-  if (identity !== null && !secretForm.test(identity))
-    throw badInput('"identity" must be 64 hex digits.');
-  throwIfAborted(signal);
+  checkConnectOptions(options);
+  const identity = options?.identity ?? null;
   if (site === location.origin && identity === null && network === null && 'lull' in globalThis)
     return connectLocally((globalThis as unknown as { lull: Lull }).lull);
   const key = `${site} ${identity ?? ''} ${network ?? ''}`;
@@ -45,7 +38,7 @@ export async function connect(url?: string | URL, options?: ConnectOptions): Pro
     const evict = () => {
       if (open.get(key) === connecting) open.delete(key);
     };
-    connecting = connectThroughFrame({ site, identity, network, signal, timeoutMs }, evict);
+    connecting = connectThroughFrame({ site, network }, options ?? {}, evict);
     open.set(key, connecting);
     connecting.catch(evict);
   }
@@ -98,81 +91,40 @@ async function connectLocally(lull: Lull): Promise<Net> {
   return Object.assign(Object.create(lull) as Lull, more);
 }
 
-interface FrameOptions extends Address {
-  readonly identity: string | null;
-  readonly signal: AbortSignal | undefined;
-  readonly timeoutMs: number;
-}
-
-function connectThroughFrame(
-  { site, identity, network, signal, timeoutMs }: FrameOptions,
+async function connectThroughFrame(
+  { site, network }: Address,
+  options: ConnectOptions,
   onEnd: () => void,
 ): Promise<Net> {
-  return new Promise((resolve, reject) => {
-    const frame = hiddenFrame(`${site}/embed`);
-    const stopListening = new AbortController();
-    const settled = () => {
-      clearTimeout(timer);
-      stopListening.abort();
-    };
-    const fail = (error: LullError) => {
-      settled();
+  const frame = hiddenFrame(`${site}/embed`);
+  const { port1, port2 } = new MessageChannel();
+  const connection = createPortConnection(port1, site, {
+    onClose: onEnd,
+    runReduce,
+    onEnd: () => {
       frame.remove();
       onEnd();
-      reject(error);
-    };
-    let end: ((error: LullError) => void) | undefined;
-    const giveUp = (error: LullError) => (end === undefined ? fail(error) : end(error));
-    const timer = setTimeout(() => {
-      const answered = end !== undefined;
-      const error = answered ? 'did not join a network in time' : 'did not respond';
-      const hint = answered ? '' : ` ${unreachableHint(site, location.hostname)}`;
-      giveUp(new LullError('unreachable', `${site} ${error}.${hint}`));
-    }, timeoutMs);
-    signal?.addEventListener('abort', () => giveUp(abortedError()), {
-      signal: stopListening.signal,
-    });
-    window.addEventListener(
-      'message',
-      ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
-        if (
-          end !== undefined ||
-          source === null ||
-          source !== frame.contentWindow ||
-          origin !== site ||
-          data?.lull !== 'up'
-        )
-          return;
-        if (data.version !== portVersion) {
-          fail(
-            new LullError(
-              'unreachable',
-              `${site} runs a different version of Lull: import ${site}/sdk.js.`,
-            ),
-          );
-          return;
-        }
-        const { port1, port2 } = new MessageChannel();
-        const connection = createPortConnection(port1, site, {
-          onClose: onEnd,
-          runReduce,
-          onEnd: () => {
-            frame.remove();
-            onEnd();
-          },
-        });
-        end = connection.end;
-        frame.contentWindow?.postMessage(
-          { lull: 'open', version: portVersion, identity, network } satisfies WindowMessage,
-          site,
-          [port2],
-        );
-        connection.up.finally(settled).then(() => resolve(connection.net), reject);
-      },
-      { signal: stopListening.signal },
-    );
-    (document.body ?? document.documentElement).append(frame);
+    },
   });
+  let hasAnswered = false;
+  const listen = ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
+    const isFromFrame = source !== null && source === frame.contentWindow && origin === site;
+    if (hasAnswered || !isFromFrame || data?.lull !== 'up') return;
+    hasAnswered = true;
+    const mismatch = `${site} runs a different version of Lull: import ${site}/sdk.js.`;
+    if (data.version !== portVersion) return connection.end(new LullError('unreachable', mismatch));
+    const identity = options.identity ?? null;
+    const message: WindowMessage = { lull: 'open', version: portVersion, identity, network };
+    frame.contentWindow?.postMessage(message, site, [port2]);
+  };
+  window.addEventListener('message', listen);
+  (document.body ?? document.documentElement).append(frame);
+  await establish(connection, options, () =>
+    hasAnswered
+      ? `${site} did not join a network in time.`
+      : `${site} did not respond. ${unreachableHint(site, location.hostname)}`,
+  ).finally(() => window.removeEventListener('message', listen));
+  return connection.net;
 }
 
 function hiddenFrame(url: string): HTMLIFrameElement {

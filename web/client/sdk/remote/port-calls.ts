@@ -52,10 +52,7 @@ interface PendingCall {
   readonly options: CallOptions;
 }
 
-interface Batch {
-  readonly results: readonly Result[];
-  readonly over: boolean;
-}
+type Batch = Extract<ToPage, { t: 'results' }>;
 
 const lingerMsMax = 2_000;
 
@@ -72,7 +69,7 @@ export class PortCalls {
   #endError: LullError | undefined;
   #pinged = 0;
   #ponged = 0;
-  readonly #ping: ReturnType<typeof setInterval>;
+  #ping: ReturnType<typeof setInterval> | undefined;
 
   constructor(
     private readonly port: Port,
@@ -82,7 +79,6 @@ export class PortCalls {
     // Only some browsers fire this event; the others rely on pings.
     port.addEventListener('close', () => this.end(connectionLost()));
     port.start();
-    this.#ping = setInterval(() => this.#checkAlive(), pingEveryMs);
   }
 
   /** An installed package may be newer than the site. */
@@ -202,6 +198,10 @@ export class PortCalls {
     this.#ponged = this.#pinged;
     switch (message.t) {
       case 'up':
+        // A channel in Node may still deliver this after connect() has given up.
+        if (this.#endError !== undefined) return undefined;
+        // Until now, the timeout of connect() applied.
+        this.#ping ??= setInterval(() => this.#checkAlive(), pingEveryMs);
         this.#methods = message.methods;
         if (this.supports('omit-ids')) this.port.postMessage({ t: 'omit-ids' } satisfies ToHost);
         this.listener.state(message.state);
@@ -213,10 +213,7 @@ export class PortCalls {
       case 'answer':
         return this.#take(message.id)?.resolve(message.value);
       case 'results':
-        return this.#take(message.id)?.resolve({
-          results: message.results,
-          over: message.over,
-        } satisfies Batch);
+        return this.#take(message.id)?.resolve(message);
       case 'fault':
         return this.#take(message.id)?.reject(
           new LullError(message.fault.code, message.fault.message),

@@ -7,7 +7,11 @@ import { badInput, LullError } from '../errors.ts';
 import type { Job } from '../../api/types.ts';
 
 /** The same limit as on the site itself. */
-export const reduceMsMax = 10 * 60_000;
+const reduceMsMax = 10 * 60_000;
+const blockedMessage =
+  "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial).";
+
+export type ReduceResponse = { ok: true; value: unknown } | { ok: false; message: string };
 
 export const reduceWorkerScript = `(${pinLocaleAndTimeZone.toString()})(globalThis);
 onmessage = async ({ data: { code, values, args, seed } }) => {
@@ -39,36 +43,34 @@ export async function runReduce(
 ): Promise<unknown> {
   const urls = [urlOf(reduceWorkerScript), urlOf(code)] as const;
   let running: Worker | undefined;
-  let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    return await new Promise((resolve, reject) => {
-      const refused = () =>
-        reject(
-          new LullError(
-            'refused',
-            "This page's policy blocks the blob: Worker of the reduce step. Use reduce(fn, initial).",
-          ),
-        );
+    return await reducedValue((respond, reject) => {
+      const refused = () => reject(new LullError('refused', blockedMessage));
       try {
         running = new Worker(urls[0], { type: 'module', name: 'lull-reduce' });
       } catch {
         return refused();
       }
-      timer = setTimeout(
-        () => reject(new LullError('too-late', 'The reduce step took longer than ten minutes.')),
-        reduceMsMax,
-      );
       running.onerror = refused;
       running.onmessageerror = () => reject(badInput('The reduced value cannot be cloned.'));
-      running.onmessage = ({
-        data,
-      }: MessageEvent<{ ok: true; value: unknown } | { ok: false; message: string }>) =>
-        data.ok ? resolve(data.value) : reject(badInput(`The reduce step failed: ${data.message}`));
+      running.onmessage = ({ data }: MessageEvent<ReduceResponse>) => respond(data);
       running.postMessage({ code: urls[1], values, args, seed });
     });
   } finally {
-    clearTimeout(timer);
     running?.terminate();
     for (const url of urls) URL.revokeObjectURL(url);
   }
+}
+
+/** Waits for the response of the worker that `start` runs the script in, in a page or in Node. */
+export function reducedValue(
+  start: (respond: (response: ReduceResponse) => void, reject: (error: unknown) => void) => void,
+): Promise<unknown> {
+  let timer: ReturnType<typeof setTimeout>;
+  return new Promise((resolve, reject) => {
+    const late = new LullError('too-late', 'The reduce step took longer than ten minutes.');
+    timer = setTimeout(() => reject(late), reduceMsMax);
+    const fail = (message: string) => reject(badInput(`The reduce step failed: ${message}`));
+    start((response) => (response.ok ? resolve(response.value) : fail(response.message)), reject);
+  }).finally(() => clearTimeout(timer));
 }
