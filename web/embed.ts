@@ -22,7 +22,6 @@ import {
   signerOfSeed,
 } from './adapters/profile/web-crypto.ts';
 import { stubMachine, noSandbox } from './client/embed/stub-ports.ts';
-import { watchChanges } from './client/embed/watch-changes.ts';
 import { waitForEmbedder, type Embedder } from './client/embed/handshake.ts';
 import { EmbedHost } from './client/embed/host.ts';
 import { hasEphemeralStorage, storagePartitionOf } from './client/embed/storage-partition.ts';
@@ -92,8 +91,7 @@ async function serve({
     lull,
     analyze: lazyAnalyzer,
     port,
-    clock,
-    watch: (listener) => watchChanges(kernel, listener),
+    kernel,
     exportIdentity: async () => hexOf(unwrap(await unwrap(identity).exportSeed())),
     kept:
       partition.store !== null &&

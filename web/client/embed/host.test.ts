@@ -3,7 +3,6 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { failure, unwrap } from '../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
-import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import { runReduce } from '../sdk/remote/reduce-worker.ts';
 import { createPortConnection } from '../sdk/remote/remote-net.ts';
@@ -11,7 +10,7 @@ import type { EmbedLimits } from './rate-limits.ts';
 import { stubMachine, noSandbox } from './stub-ports.ts';
 import { EmbedHost } from './host.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
-import { lullOf } from '../sdk/testing/lull-of.ts';
+import { hostOf, lullOf } from '../sdk/testing/lull-of.ts';
 import { analyzeFunctions } from '../sdk/functions/analyze-functions.ts';
 import { StateMirror } from './state-mirror.ts';
 
@@ -62,16 +61,10 @@ async function served(
   const lull = lullOf(group, embedded);
   await group.clock.until(() => lull.peers().length > donors, 5_000, 'the view');
   const { page, host, messages } = ports();
-  const { bus } = embedded.kernel;
   new EmbedHost({
     lull,
     port: host,
-    clock: group.clock,
-    watch: (listener) => {
-      bus.watch(ledgerContract, 'jobs', listener);
-      bus.watch(membershipContract, 'view', listener);
-      return () => undefined;
-    },
+    kernel: hostOf(group, embedded),
     exportIdentity: () => Promise.resolve('5'.repeat(64)),
     kept: true,
     analyze: async (request) => analyzeFunctions(request),

@@ -10,6 +10,7 @@ import type { App, AppSource, HostOptions } from '../api/app-types.ts';
 import { LullError } from '../sdk/errors.ts';
 import {
   netMethods,
+  portFeatures,
   type StateUpdate,
   type ToPage,
   type WireFault,
@@ -21,7 +22,7 @@ import { defaultEmbedLimits, type EmbedLimits } from './rate-limits.ts';
 import { StateMirror, toSentJob } from './state-mirror.ts';
 import { OwnJobs } from './own-jobs-guard.ts';
 import {
-  parseArgs,
+  argsOf,
   parseFrame,
   type ArgsOf,
   type EmbedFrame,
@@ -31,13 +32,15 @@ import { ResultStream } from './result-stream.ts';
 import type { Analyzer } from '../sdk/functions/analysis-types.ts';
 import { jobFeed, type LocalLull } from '../sdk/jobs/job-feed.ts';
 import type { Port } from '../sdk/remote/port-calls.ts';
+import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
+import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
+import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
+import type { KernelHost } from '../sdk/host/kernel-host.ts';
 
 export interface EmbedHostOptions {
   readonly lull: LocalLull;
   readonly port: Port;
-  readonly clock: Clock;
-  /** Calls `listener` whenever jobs or members may have changed. */
-  readonly watch: (listener: () => void) => Cancel;
+  readonly kernel: Pick<KernelHost, 'bus' | 'clock'>;
   readonly exportIdentity: () => Promise<string>;
   /** The identity outlives the page. */
   readonly kept: boolean;
@@ -66,6 +69,7 @@ const costly = new Set<string>([
   'findJobs',
 ]);
 const appHandlesMax = 256;
+const methods = [...Object.keys(jobMethods), ...netMethods, ...portFeatures];
 
 type Call = Extract<EmbedFrame, { t: 'call' }>;
 
@@ -93,18 +97,18 @@ export class EmbedHost {
   #admitted: Promise<unknown> = Promise.resolve();
   readonly #puts: Semaphore;
   #cancelPush: Cancel | undefined;
-  #unwatch: Cancel = () => undefined;
+  #watches: readonly Cancel[] = [];
   #up = false;
   #stopped = false;
 
   constructor(private readonly options: EmbedHostOptions) {
     this.#lull = options.lull;
     this.#port = options.port;
-    this.#clock = options.clock;
+    this.#clock = options.kernel.clock;
     this.#limits = { ...defaultEmbedLimits, ...options.allowances };
     this.#jobs = new OwnJobs(options.lull, options.readsAnyJob === true);
     this.#mirror = new StateMirror(options.lull);
-    const nowMs = () => options.clock.now();
+    const nowMs = () => this.#clock.now();
     this.#messages = new TokenBucket(this.#limits.messages, nowMs);
     this.#callRate = new TokenBucket(this.#limits.calls, nowMs);
     this.#costlyRate = new TokenBucket(this.#limits.costly, nowMs);
@@ -129,9 +133,8 @@ export class EmbedHost {
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#unwatch();
     this.#cancelPush?.();
-    for (const unwatch of this.#watched.values()) unwatch();
+    for (const unwatch of [...this.#watches, ...this.#watched.values()]) unwatch();
     for (const stream of this.#streams.values()) void stream.close();
     this.#streams.clear();
     this.#lists.clear();
@@ -147,31 +150,21 @@ export class EmbedHost {
     if (this.#stopped) return;
     this.#up = true;
     this.#touched = new Set(this.#lull.jobs());
-    const watches = [
+    const bus = this.options.kernel.bus();
+    this.#watches = [
       this.#lull[jobFeed].subscribe((job) => {
         this.#touched.add(job);
         this.#changed();
       }),
-      this.options.watch(() => this.#changed()),
+      bus.watch(ledgerContract, 'jobs', () => this.#changed()),
+      bus.watch(membershipContract, 'view', () => this.#changed()),
+      bus.watch(groupsContract, 'view', () => this.#changed()),
       this.#lull.onApps((apps) => {
         this.#mirror.setApps(apps);
         this.#changed();
       }),
     ];
-    this.#unwatch = () => watches.forEach((cancel) => cancel());
-    const methods = [
-      ...Object.keys(jobMethods),
-      ...netMethods,
-      'encoded-completed',
-      'transient',
-      'omit-ids',
-    ];
-    this.#send({
-      t: 'up',
-      kept: this.options.kept,
-      methods,
-      state: this.#takeChanges() ?? {},
-    });
+    this.#send({ t: 'up', kept: this.options.kept, methods, state: this.#takeChanges() ?? {} });
   }
 
   #onMessage(data: unknown): void {
@@ -189,7 +182,7 @@ export class EmbedHost {
       });
     switch (frame.t) {
       case 'call':
-        return void this.#call(frame);
+        return this.#reportingFaults(frame.id, () => this.#call(frame));
       case 'abort':
         return this.#calls.get(frame.id)?.abort();
       case 'open':
@@ -208,38 +201,36 @@ export class EmbedHost {
     }
   }
 
-  async #call(call: Call): Promise<void> {
-    const { id, method } = call;
-    try {
-      if (!this.#up)
-        throw new LullError('overloaded', 'The connection is not ready yet. Await "ready" first.');
-      if (this.#calls.has(id))
-        throw new LullError('conflict', 'A call with this id is already in progress.');
-      if (this.#calls.size >= this.#limits.callsAtOnceMax)
-        throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
-    } catch (error) {
-      return this.#send({ t: 'fault', id, fault: faultOf(error) });
-    }
+  #call(call: Call): void {
+    const { id } = call;
+    if (this.#calls.has(id))
+      throw new LullError('conflict', 'A call with this id is already in progress.');
+    if (this.#calls.size >= this.#limits.callsAtOnceMax)
+      throw tooMany(`concurrent calls (the limit is ${this.#limits.callsAtOnceMax})`);
     this.#calls.set(id, new AbortController());
-    let leave: (() => void) | undefined;
+    const value = this.#admit(call).finally(() => this.#calls.delete(id));
+    void this.#respond(id, async () => ({ t: 'answer', id, value: await value }));
+  }
+
+  async #admit(call: Call): Promise<unknown> {
+    const { method } = call;
+    // An app must receive its calls in order, even if one was delayed and the next was not.
+    const turn = this.#throttle(this.#callRate);
+    await (this.#admitted = this.#admitted.then(() => turn));
+    if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method))
+      await this.#throttle(this.#costlyRate);
+    return method === 'put' ? this.#puts.run(() => this.#dispatch(call)) : this.#dispatch(call);
+  }
+
+  /** The state goes first, so that what the page reads afterwards is not older than the response. */
+  async #respond(id: number, work: () => Promise<ToPage>): Promise<void> {
     try {
-      // An app must receive its calls in order, even if one was delayed and the next was not.
-      const turn = this.#throttle(this.#callRate);
-      await (this.#admitted = this.#admitted.then(() => turn));
-      if (isJobMethod(method) ? jobMethods[method].costly : costly.has(method))
-        await this.#throttle(this.#costlyRate);
-      if (method === 'put') leave = await this.#puts.acquire();
-      const value = await this.#dispatch(call);
-      // Send the state first, so that what the page reads after its call is not older than the
-      // response.
+      const response = await work();
       this.#pushState();
-      this.#send({ t: 'answer', id, value });
+      this.#send(response);
     } catch (error) {
       this.#pushState();
       this.#send({ t: 'fault', id, fault: faultOf(error) });
-    } finally {
-      this.#calls.delete(id);
-      leave?.();
     }
   }
 
@@ -330,11 +321,7 @@ export class EmbedHost {
   }
 
   /** Resolves when the tab may be closed. */
-  async #start(
-    key: number,
-    spec: ReturnType<typeof argsOf<'start'>>[1],
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #start(key: number, spec: ArgsOf<'start'>[1], signal: AbortSignal): Promise<void> {
     if (this.#jobs.has(key))
       throw new LullError('conflict', 'A job with this key has already been started.');
     const { code, inputs, ...options } = spec;
@@ -402,21 +389,12 @@ export class EmbedHost {
     const stream = this.#streams.get(id);
     // Opening the stream failed, and that was already reported.
     if (stream === undefined) return;
-    if (stream.pulling || !this.#callRate.take()) {
+    if (stream.state === 'pulling' || !this.#callRate.take()) {
       this.#closeStream(id);
       return this.#send({ t: 'fault', id, fault: faultOf(tooMany('requests for results')) });
     }
-    try {
-      const { results, over } = await stream.pull(max);
-      this.#pushState();
-      this.#send({ t: 'results', id, results, over });
-      if (over) this.#streams.delete(id);
-    } catch (error) {
-      this.#streams.delete(id);
-      // The page reads the job's state when it receives the fault.
-      this.#pushState();
-      this.#send({ t: 'fault', id, fault: faultOf(error) });
-    }
+    await this.#respond(id, async () => ({ t: 'results', id, ...(await stream.pull(max)) }));
+    if (stream.state === 'over') this.#streams.delete(id);
   }
 
   #closeStream(id: number): void {
@@ -482,23 +460,9 @@ const isJobMethod = (method: string): method is JobMethod => Object.hasOwn(jobMe
 const tooMany = (what: string) =>
   new LullError('overloaded', `Too many ${what}. Try again in a moment.`);
 
-function argsOf<Method extends Parameters<typeof parseArgs>[0]>(
-  method: Method,
-  args: readonly unknown[],
-) {
-  const parsed = parseArgs(method, args);
-  if (!parsed.ok) throw new LullError('bad-input', parsed.message);
-  return parsed.args;
-}
-
 function faultOf(error: unknown): WireFault {
   if (error instanceof LullError) return { code: error.code, message: error.message };
   // An internal error: send its message, but no stack or other details.
-  return {
-    code: 'internal',
-    message: `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`.slice(
-      0,
-      300,
-    ),
-  };
+  const message = `Internal error in Lull: ${error instanceof Error ? error.message : 'unknown'}`;
+  return { code: 'internal', message: message.slice(0, 300) };
 }

@@ -10,6 +10,7 @@ import { isObject, strictOptions, type Options } from '../api/option.ts';
 import { listOf, natural, objectIdSchema, positive, text } from '../../kernel/protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
+import { badInput } from '../sdk/errors.ts';
 
 const codeCharsMax = 4 * 1024 * 1024;
 
@@ -112,7 +113,7 @@ const appImage = v.strictTuple([codeSchema, namesOf(hostOptions)]);
  * The arguments that the public API does not check itself. Donation, limits and the user's settings
  * cannot be called at all.
  */
-export const argsSchemas = {
+const argsSchemas = {
   append: v.strictTuple([inputsSchema]),
   page: v.strictTuple([
     natural,
@@ -158,23 +159,15 @@ export type ArgsOf<Method extends keyof typeof argsSchemas> = v.InferOutput<
   (typeof argsSchemas)[Method]
 >;
 
-/** The parsed arguments, or an error message. */
-export function parseArgs<Method extends keyof typeof argsSchemas>(
+/** @throws LullError 'bad-input' */
+export function argsOf<Method extends keyof typeof argsSchemas>(
   method: Method,
   args: readonly unknown[],
-):
-  | { readonly ok: true; readonly args: ArgsOf<Method> }
-  | { readonly ok: false; readonly message: string } {
+): ArgsOf<Method> {
   const parsed = v.safeParse(argsSchemas[method] as v.GenericSchema, args);
-  if (parsed.success) return { ok: true, args: parsed.output as ArgsOf<Method> };
-  const { message, path } = parsed.issues[0];
-  const where =
-    path
-      ?.slice(1)
-      .map(({ key }) => String(key))
-      .join('.') ?? '';
-  return {
-    ok: false,
-    message: `${method}${where === '' ? '' : ` (${where})`}: ${message}`.slice(0, 300),
-  };
+  if (parsed.success) return parsed.output as ArgsOf<Method>;
+  const { message, path = [] } = parsed.issues[0];
+  const where = path.slice(1).map(({ key }) => String(key));
+  const subject = where.length === 0 ? method : `${method} (${where.join('.')})`;
+  throw badInput(`${subject}: ${message}`.slice(0, 300));
 }

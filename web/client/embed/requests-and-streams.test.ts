@@ -3,7 +3,7 @@ import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import type { Result } from '../api/types.ts';
 import { waitForEmbedder } from './handshake.ts';
-import { parseArgs, parseFrame } from './request-schemas.ts';
+import { argsOf, parseFrame } from './request-schemas.ts';
 import { ResultStream } from './result-stream.ts';
 import { storagePartitionOf } from './storage-partition.ts';
 
@@ -43,18 +43,12 @@ it.each([
 });
 
 it('validates each argument, and reports which is wrong', () => {
-  expect(parseArgs('page', [0, 10])).toEqual({ ok: true, args: [0, 10] });
-  expect(parseArgs('page', [0, 1e9])).toEqual({
-    ok: false,
-    message: expect.stringContaining('At most 2000 items'),
-  });
-  expect(
-    parseArgs('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }]),
-  ).toMatchObject({ ok: false });
-  expect(parseArgs('put', [5, {}])).toEqual({
-    ok: false,
-    message: expect.stringContaining('must be bytes, a Blob or a string'),
-  });
+  expect(argsOf('page', [0, 10])).toEqual([0, 10]);
+  expect(() => argsOf('page', [0, 1e9])).toThrow('At most 2000 items');
+  expect(() => argsOf('start', [1, { name: 'x', code: 'y', inputs: { list: 'first' } }])).toThrow(
+    'start (inputs',
+  );
+  expect(() => argsOf('put', [5, {}])).toThrow('must be bytes, a Blob or a string');
 });
 
 async function* resultsOf(count: number, value: unknown): AsyncGenerator<Result, void> {

@@ -3,45 +3,40 @@
 import { estimateBytes } from '../../kernel/lib/encoding/estimate-bytes.ts';
 import type { Clock } from '../../kernel/platform.ts';
 import type { Result } from '../api/types.ts';
+import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
 
 /** The target size of a batch. A single value may be larger. */
 const bytesPerMessage = 1024 * 1024;
 
 export class ResultStream {
+  /** Only one pull is allowed at a time. A stream that has failed is over. */
+  state: 'idle' | 'pulling' | 'over' = 'idle';
   #next: Promise<IteratorResult<Result, unknown>> | undefined;
-  #pulling = false;
 
   constructor(
     private readonly iterator: AsyncIterator<Result, unknown>,
     private readonly clock: Clock,
   ) {}
 
-  /** True while a pull is pending. Only one is allowed at a time. */
-  get pulling(): boolean {
-    return this.#pulling;
-  }
-
   /** Returns at least one result, unless the stream has ended. Rejects if the job does. */
   async pull(max: number): Promise<{ results: Result[]; over: boolean }> {
-    this.#pulling = true;
+    this.state = 'pulling';
+    const results: Result[] = [];
+    let bytes = 0;
     try {
-      const first = await this.#peek();
-      this.#next = undefined;
-      if (first.done === true) return { results: [], over: true };
-      const results = [first.value];
-      let bytes = estimateBytes(first.value, bytesPerMessage);
       while (results.length < max && bytes < bytesPerMessage) {
         // Batch only results that are available immediately, so that the first is not delayed.
-        const next = await this.#peekWithin(0);
+        const next = await (results.length === 0 ? this.#peek() : this.#peekIfReady());
         if (next === undefined) break;
         this.#next = undefined;
         if (next.done === true) return { results, over: true };
         results.push(next.value);
         bytes += estimateBytes(next.value, bytesPerMessage);
       }
+      this.state = 'idle';
       return { results, over: false };
     } finally {
-      this.#pulling = false;
+      if (this.state === 'pulling') this.state = 'over';
     }
   }
 
@@ -55,18 +50,11 @@ export class ResultStream {
     return (this.#next ??= this.iterator.next());
   }
 
-  async #peekWithin(ms: number): Promise<IteratorResult<Result, unknown> | undefined> {
-    let cancel = () => {};
-    const late = new Promise<undefined>((resolve) => {
-      cancel = this.clock.after(ms, () => resolve(undefined));
-    });
-    const ahead = this.#peek();
-    // After a timeout, the next pull awaits this promise and handles its rejection.
-    ahead.catch(() => undefined);
-    try {
-      return await Promise.race([ahead, late]);
-    } finally {
-      cancel();
-    }
+  /** After a timeout, the next pull gets this result or its error. */
+  async #peekIfReady(): Promise<IteratorResult<Result, unknown> | undefined> {
+    let next: IteratorResult<Result, unknown> | undefined;
+    const arrived = this.#peek().then((result) => void (next = result));
+    await waitAtMost(this.clock, 0, arrived);
+    return next;
   }
 }

@@ -1,6 +1,5 @@
 // Serves the API from a peer in this process. Messages pass by reference, because Node cannot clone
 // a file that is on disk.
-import { watchChanges } from '../../embed/watch-changes.ts';
 import { EmbedHost } from '../../embed/host.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { PortEvents, type Channel } from '../channel.ts';
@@ -34,8 +33,7 @@ export function openPeerChannel(
     analyze: lazyAnalyzer,
     lull: peer.lull,
     port: hostPort,
-    clock: peer.kernel.clock,
-    watch: (listener) => watchChanges(peer.kernel, listener),
+    kernel: peer.kernel,
     exportIdentity: () => Promise.resolve(identity),
     kept: true,
     readsAnyJob: true,

@@ -5,13 +5,14 @@ import { cannotSend, LullError, throwIfAborted } from '../errors.ts';
 import type { Result } from '../../api/types.ts';
 import {
   concurrentCallsMax,
+  concurrentStreamsMax,
   pingEveryMs,
   pingsMissedMax,
   resultsPerPullMax,
-  concurrentStreamsMax,
   type JobKey,
-  type ResultOrder,
   type NetMethod,
+  type portFeatures,
+  type ResultOrder,
   type StateUpdate,
   type ToHost,
   type ToPage,
@@ -82,9 +83,7 @@ export class PortCalls {
   }
 
   /** An installed package may be newer than the site. */
-  supports(
-    method: JobMethod | NetMethod | 'encoded-completed' | 'transient' | 'omit-ids',
-  ): boolean {
+  supports(method: JobMethod | NetMethod | (typeof portFeatures)[number]): boolean {
     return this.#methods?.includes(method) ?? !laterMethods.includes(method);
   }
 

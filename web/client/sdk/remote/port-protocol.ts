@@ -69,11 +69,10 @@ export const netMethods = [
   'exportIdentity',
 ] as const;
 export type NetMethod = (typeof netMethods)[number];
+/** A frame lists these among its methods. */
+export const portFeatures = ['encoded-completed', 'transient', 'omit-ids'] as const;
 
-/**
- * The last two are those of `Job.encodedResults`. A frame that has 'encoded-completed' lists it
- * among its methods.
- */
+/** The last two are those of `Job.encodedResults`. */
 export type ResultOrder = 'input' | 'completed' | 'encoded' | 'encoded-completed';
 
 export type ToHost =
