@@ -40,6 +40,7 @@ import type { Preflight } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { upgradeOptions } from '../../api/app-spec.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
+import type { Outcome } from '../../../kernel/lib/outcome.ts';
 
 /** Longer than the service's own timeout, whose error names the cause. */
 const longTimeout = { timeoutMs: callTimeoutMsMax };
@@ -74,7 +75,9 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
   const appOf = (id: string, credential?: string): App => {
     const passFor = credential === undefined ? undefined : passSigner(host, id, credential);
     const call: App['call'] = async (value) => {
-      const encoding = encodedCall(value);
+      const encoding = encodeWithFiles(value, callBytesMax).catch((error: unknown) => {
+        throw cannotSend('The call', error);
+      });
       encoding.catch(() => undefined);
       const [data, pass] = await inCallOrder(() =>
         Promise.all([encoding, passFor?.(host.bus().self.identity)]),
@@ -115,12 +118,13 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
   return {
     async host(code, options = {}) {
       const manifest = await createAppManifest(host, preflight, code, options);
-      return appOf(
-        valueOf(
-          await appsClient.createApp(host.bus(), { manifest }, longTimeout),
-          'The app could not start',
-        ).body.app,
+      const created = await ask(
+        host,
+        appsClient.createApp,
+        { manifest },
+        'The app could not start',
       );
+      return appOf(created.app);
     },
     app(id, options) {
       noticeUnknown(options, optionNames.app);
@@ -129,11 +133,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
     },
     apps,
     async findApps() {
-      await host.started;
-      valueOf(
-        await appsClient.findOwnApps(host.bus(), {}, longTimeout),
-        'The apps could not be listed',
-      );
+      await ask(host, appsClient.findOwnApps, {}, 'The apps could not be listed');
       return apps();
     },
     onApps(listener) {
@@ -144,15 +144,24 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
   };
 }
 
+/** Calls the apps service once the kernel runs. `failed` prefixes the message of a fault. */
+async function ask<Request, Body>(
+  host: KernelHost,
+  method: (bus: Bus, request: Request, options: object) => Promise<Outcome<{ body: Body }>>,
+  request: NoInfer<Request>,
+  failed: string,
+): Promise<Body> {
+  await host.started;
+  return valueOf(await method(host.bus(), request, longTimeout), failed).body;
+}
+
 function ownerMethods(
   host: KernelHost,
   preflight: Preflight,
   app: string,
 ): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
-  const bus = () => host.started.then(() => host.bus());
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
-    valueOf(await appsClient.reviseApp(await bus(), { app, change }, longTimeout), failed).body
-      .manifest;
+    (await ask(host, appsClient.reviseApp, { app, change }, failed)).manifest;
   const allow: App['allow'] = async (name, identity) => {
     if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
     await revise({ allow: { name: callerName(name), key: identityId(identity) } });
@@ -161,10 +170,7 @@ function ownerMethods(
     async upgrade(code, options = {}) {
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
-      const { manifest } = valueOf(
-        await appsClient.findManifest(await bus(), { app }, longTimeout),
-        failed,
-      ).body;
+      const { manifest } = await ask(host, appsClient.findManifest, { app }, failed);
       const { version = 1 } = await revise(
         { ...settings, ...(await storeAppVersion(host, preflight, manifest, code, options)) },
         failed,
@@ -183,31 +189,22 @@ function ownerMethods(
       if (to !== undefined && !isPeerId(to))
         throw badInput('The target of a move must be a peer id: lull.self.peer in that tab.');
       const request = { app, to: (to ?? null) as PeerId | null };
-      return valueOf(
-        await appsClient.moveApp(await bus(), request, longTimeout),
-        'The app could not be moved',
-      ).body;
+      return ask(host, appsClient.moveApp, request, 'The app could not be moved');
     },
     async copies() {
-      return valueOf(
-        await appsClient.listReplicas(await bus(), { app }, longTimeout),
-        'The replicas could not be compared',
-      ).body.copies;
+      return (
+        await ask(host, appsClient.listReplicas, { app }, 'The replicas could not be compared')
+      ).copies;
     },
     async end() {
+      await host.started;
       // The app's counters end with it. Reading them records the final statement.
-      await usageClient.listStatements(await bus(), { of: app });
-      valueOf(
-        await appsClient.deleteApp(await bus(), { app }, longTimeout),
-        'The app could not be ended',
-      );
+      await usageClient.listStatements(host.bus(), { of: app });
+      await ask(host, appsClient.deleteApp, { app }, 'The app could not be ended');
     },
     async restart(options) {
       const request = { app, ...checkedRestartOptions(options) };
-      valueOf(
-        await appsClient.restartApp(await bus(), request, longTimeout),
-        'The app could not be restarted',
-      );
+      await ask(host, appsClient.restartApp, request, 'The app could not be restarted');
     },
   };
 }
@@ -279,11 +276,3 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   problem,
   warning,
 });
-
-async function encodedCall(value: unknown): Promise<Uint8Array> {
-  try {
-    return await encodeWithFiles(value, callBytesMax);
-  } catch (error) {
-    throw cannotSend('The call', error);
-  }
-}
