@@ -49,8 +49,7 @@ export class AppendQueue {
   /** Serialises operations in call order. */
   #lastOperation: Promise<unknown> = Promise.resolve();
   #wantsClosed = false;
-  #checking = false;
-  #needsCheck = false;
+  #isCheckQueued = false;
 
   /** The batch that has not started yet, and still accepts lists. */
   #openBatch: AppendBatch | undefined;
@@ -142,19 +141,10 @@ export class AppendQueue {
   /** Call when the job's batches have changed. Appends this tab's displaced input again. */
   async check(open: boolean): Promise<void> {
     if (this.#own.length === 0 && !(this.#wantsClosed && open)) return;
-    this.#needsCheck = true;
-    if (this.#checking) return;
-    this.#checking = true;
-    try {
-      while (this.#needsCheck) {
-        this.#needsCheck = false;
-        await this.#serialise(() => this.#repair());
-      }
-    } catch {
-      // The next change triggers a retry.
-    } finally {
-      this.#checking = false;
-    }
+    if (this.#isCheckQueued) return;
+    this.#isCheckQueued = true;
+    // After a failure, the next change triggers a retry.
+    await this.#serialise(() => this.#repair()).catch(() => undefined);
   }
 
   #serialise<T>(work: () => Promise<T>): Promise<T> {
@@ -164,6 +154,7 @@ export class AppendQueue {
   }
 
   async #repair(): Promise<void> {
+    this.#isCheckQueued = false;
     if (await this.#writePending()) await this.#queueParts();
     if (this.#wantsClosed) await this.#close();
   }

@@ -98,13 +98,9 @@ export class JobPoller {
       ? durabilityClient.ensureCopies(bus, { kind: 'job', id }, options)
       : durabilityClient.getJobStatus(bus, { job: id }, options));
     this.#isCheckingClosable = false;
-    this.#setClosable(status.ok && status.value.body.level !== 'local');
+    const wasClosable = this.#closable;
+    this.#closable = status.ok && status.value.body.level !== 'local';
+    if (this.#closable !== wasClosable) this.job.notify();
     return !status.ok || status.value.body.isPending === true;
-  }
-
-  #setClosable(closable: boolean): void {
-    if (this.#closable === closable) return;
-    this.#closable = closable;
-    this.job.notify();
   }
 }
