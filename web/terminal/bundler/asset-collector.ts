@@ -5,11 +5,12 @@
 //
 // The user's own files are looked up by path, and those of packages by name alone. If two files
 // have the same path or name, the strings that refer to them are rewritten.
-import { readFile, stat } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Plugin, PluginContext } from 'rolldown';
 import { isInNodeModules } from './import-tracker.ts';
+import { statOf } from '../input/input-files.ts';
 
 /** The value of `import.meta.url` in a job. */
 export const moduleUrl = 'https://job.invalid/job.mjs';
@@ -241,11 +242,7 @@ ${script}
 ;return onmessage;
 }).call(scope, scope, scope, scope.postMessage, scope.addEventListener, scope.close));`;
 
-const isFile = (path: string) =>
-  stat(path).then(
-    (found) => found.isFile(),
-    () => false,
-  );
+const isFile = async (path: string) => (await statOf(path))?.isFile() === true;
 
 /** Undefined unless the file's text is a valid function body in strict mode. */
 async function classicScriptIn(file: string): Promise<string | undefined> {

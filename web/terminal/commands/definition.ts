@@ -89,23 +89,16 @@ const negationOf = ({ flag, schema }: Option) =>
 
 /** The flag help for an option table of web/client/api. */
 export function flagHelpOf(options: Options): FlagHelp {
-  const entries = Object.values(options).flatMap((option): [string, string][] => {
-    if ('fields' in option) return Object.entries(flagHelpOf(option.fields));
-    if (option.flag === undefined) return [];
-    const negation = negationOf(option);
-    return [
-      [option.flag.usage, option.flag.help ?? option.description],
-      ...(negation
-        ? [
-            [`--${negation}`, `The opposite of --${flagName(option.flag.usage)}.`] as [
-              string,
-              string,
-            ],
-          ]
-        : []),
-    ];
-  });
-  return Object.fromEntries(entries);
+  const help: Record<string, string> = {};
+  for (const option of Object.values(options)) {
+    if ('fields' in option) Object.assign(help, flagHelpOf(option.fields));
+    else if (option.flag !== undefined) {
+      help[option.flag.usage] = option.flag.help ?? option.description;
+      const negation = negationOf(option);
+      if (negation) help[`--${negation}`] = `The opposite of --${flagName(option.flag.usage)}.`;
+    }
+  }
+  return help;
 }
 
 /** The values that `flags` set in an option table of web/client/api. @throws UsageError */

@@ -1,6 +1,5 @@
 // Implements `lull check-packages`. Each package gets its own job, so that it fails alone, with the
 // default limits and only the site's wheels.
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
 import matplotlib from '../../python/package_checks/check_matplotlib.py?raw';
 import numpy from '../../python/package_checks/check_numpy.py?raw';
@@ -19,10 +18,10 @@ import {
 import type { CheckPackagesCommand } from '../commands/check-packages.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { StallDetector } from '../output/stall-detector.ts';
+import { succeedsInTime } from './job-waits.ts';
 
 const programs = { numpy, pandas, scipy, 'scikit-learn': sklearn, matplotlib };
 const stallCheckEveryMs = 1_000;
-const cancelMsMax = 5_000;
 
 const scalar = v.union([v.number(), v.nan(), v.string(), v.boolean()]);
 const answer = v.union([scalar, v.array(scalar)]);
@@ -50,10 +49,7 @@ export async function checkPackages(
         clearInterval(timer),
       );
       if (typeof outcome === 'number') {
-        await Promise.race([
-          job.cancel().catch(() => undefined),
-          sleep(cancelMsMax, undefined, { ref: false }),
-        ]);
+        await succeedsInTime(job.cancel());
         return outcome;
       }
       if (outcome.problems.length > 0) exitCode = exitCodes.failed;

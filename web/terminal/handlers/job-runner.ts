@@ -11,7 +11,7 @@ import type { SubmitCommand } from '../commands/submit.ts';
 import { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { printCommands } from './dry-run.ts';
-import { untilStarted } from './until-started.ts';
+import { succeedsInTime, untilClosable, untilStarted } from './job-waits.ts';
 import { numericNamesOf } from '../output/numeric-item-names.ts';
 import { ItemReport, logLinesOf } from '../output/item-report.ts';
 import { sanitizeForTerminal } from '../output/sanitize.ts';
@@ -55,8 +55,6 @@ import { countItems } from '../../kernel/lib/collections/range-list.ts';
 import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const drawEveryMs = 500;
-/** How long cancelling or pausing a job may take before the process exits anyway. */
-const finalCallMsMax = 5_000;
 /**
  * After a signal: how long donors get to commit their finished items, and how long writing the
  * results may take.
@@ -72,6 +70,7 @@ export async function runJobCommand(
 ): Promise<number> {
   const files = new InputFiles();
   let outputs: PythonOutputs | undefined;
+  let net: NodeNet | undefined;
   try {
     if (command.outputs.length > 0) {
       const reads = 'input' in command && {
@@ -80,8 +79,10 @@ export async function runJobCommand(
       };
       outputs = await PythonOutputs.open({ outputs: command.outputs, ...reads }, files, context);
     }
-    if (!('input' in command))
-      return await withRunner(command, context, {}, outputs, (runner) => runner.control(command));
+    if (!('input' in command)) {
+      net = await connectFor(command, context);
+      return await new JobRunner(net, command, context, outputs).control(command);
+    }
     const submission = await Promise.race([
       prepareSubmission(command, context, files, await outputs?.workspace()),
       untilInterrupted(context.signal),
@@ -94,28 +95,12 @@ export async function runJobCommand(
         untilInterrupted(context.signal),
       ]);
     // A detached job must outlive this process, which an embedded site does not.
-    const options = { embed: !command.detach, local: command.local };
-    return await withRunner(command, context, options, outputs, (runner) =>
-      runner.submit(command, submission),
-    );
+    net = await connectFor(command, context, { embed: !command.detach, local: command.local });
+    return await new JobRunner(net, command, context, outputs).submit(command, submission);
   } finally {
+    await net?.close();
     await outputs?.close();
     await files.close();
-  }
-}
-
-async function withRunner(
-  command: SubmitCommand | JobCommand,
-  context: CommandContext,
-  options: Parameters<typeof connectFor>[2],
-  outputs: PythonOutputs | undefined,
-  use: (runner: JobRunner) => Promise<number>,
-): Promise<number> {
-  const net = await connectFor(command, context, options);
-  try {
-    return await use(new JobRunner(net, command, context, outputs));
-  } finally {
-    await net.close();
   }
 }
 
@@ -132,28 +117,6 @@ const withSourceLocations = (
         : text,
     chunk,
   );
-
-/** Whether `work` succeeded within the time. */
-const succeedsWithin = (ms: number, work: Promise<unknown>): Promise<boolean> =>
-  Promise.race([
-    work.then(
-      () => true,
-      () => false,
-    ),
-    sleep(ms, false, { ref: false }),
-  ]);
-
-/** Resolves when other peers store the job, or it has ended. */
-const untilClosable = (job: Job) =>
-  new Promise<void>((resolve) => {
-    const check = () => {
-      if (!job.closable && !hasEnded(job)) return;
-      unsubscribe();
-      resolve();
-    };
-    const unsubscribe = job.subscribe(check);
-    queueMicrotask(check);
-  });
 
 class JobRunner {
   readonly #bar: ProgressBar;
@@ -297,7 +260,7 @@ class JobRunner {
   async #waitUntilDetached(job: Job, feeding: Promise<void>): Promise<void> {
     await this.#withProgress(job, async () => {
       await feeding;
-      await Promise.race([untilClosable(job), this.net.closed.then(() => job.overview())]);
+      await untilClosable(job, this.net.closed);
     });
   }
 
@@ -309,7 +272,7 @@ class JobRunner {
   ): Promise<number> {
     if (isBrokenPipe && this.#hasWritten) {
       // `| head` has all it needs, so donors should not compute the rest.
-      if (this.#isFeeding) await succeedsWithin(finalCallMsMax, job.close());
+      if (this.#isFeeding) await succeedsInTime(job.close());
       await this.#pause(job);
       return exitCodes.brokenPipe;
     }
@@ -325,7 +288,7 @@ class JobRunner {
       const settled = sleep(batchIntervalMs(performance.now() - began), undefined, { ref: false });
       const { inputs, isEmpty, last } = await source.take(settled).catch(async (error: unknown) => {
         // A job must not complete with only part of its input.
-        if (!this.context.signal.aborted) await succeedsWithin(finalCallMsMax, job.cancel());
+        if (!this.context.signal.aborted) await succeedsInTime(job.cancel());
         throw error;
       });
       if (this.context.signal.aborted) return;
@@ -433,19 +396,19 @@ class JobRunner {
   /** Stops the work and writes the finished results. Cancels only if that loses none of them. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
     const isFarFromStart = job.id === '' && job.activity.kind === 'uploading';
-    if (!isFarFromStart) await succeedsWithin(finalCallMsMax, untilStarted(job));
+    if (!isFarFromStart) await succeedsInTime(untilStarted(job));
     // A job is announced, and may run, before it is ready.
     if (job.id === '') return this.#report('The job was not submitted.');
     const isPaused = await this.#pause(job);
     // Before the results, in case SIGKILL follows.
     if (!cancels && !this.net.embedded) await this.#keep(job, isPaused);
-    await succeedsWithin(commitMsMax, this.#untilCommitted(job));
+    await succeedsInTime(this.#untilCommitted(job), commitMsMax);
     const { committed, failed } = job.progress;
     const isDrained = await this.#drain();
     if (!cancels || this.net.embedded) return;
     if (committed > 0 && (!isDrained || this.#savedItems < committed + failed))
       return this.#keep(job, isPaused);
-    const isCancelled = await succeedsWithin(finalCallMsMax, job.cancel());
+    const isCancelled = await succeedsInTime(job.cancel());
     const isAlone =
       countOtherPeers(this.net) === 0 &&
       !this.net.groups().some(({ self, reachable }) => !self && reachable);
@@ -457,14 +420,14 @@ class JobRunner {
 
   /** Leaves the job for a later command to resume or collect. */
   async #keep(job: Job, isPaused: boolean): Promise<void> {
-    if (this.#isFeeding && (await succeedsWithin(finalCallMsMax, job.close())))
+    if (this.#isFeeding && (await succeedsInTime(job.close())))
       this.#report('The input was cut short: the job has only the items read so far.');
     this.#report(this.#howToContinue(job, isPaused));
   }
 
   /** A job that has ended stays as it is. */
   async #pause(job: Job): Promise<boolean> {
-    return hasEnded(job) || succeedsWithin(finalCallMsMax, job.pause());
+    return hasEnded(job) || succeedsInTime(job.pause());
   }
 
   /** The command that writes what this one would have. */
@@ -498,7 +461,7 @@ class JobRunner {
     // The results of an embedded site end with this process. A second Ctrl-C still exits at once.
     if (this.net.embedded && this.context.signal.reason === exitCodes.interrupted)
       await this.#collecting.catch(() => undefined);
-    const isDrained = await succeedsWithin(drainMsMax, this.#collecting);
+    const isDrained = await succeedsInTime(this.#collecting, drainMsMax);
     if (!isDrained) this.#report('Not all finished results could be written.');
     return isDrained;
   }

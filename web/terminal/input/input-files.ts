@@ -49,11 +49,10 @@ export class InputFiles {
   }
 }
 
-export const pathExists = (path: string): Promise<boolean> =>
-  stat(path).then(
-    () => true,
-    () => false,
-  );
+/** Undefined if the path cannot be reached. */
+export const statOf = (path: string) => stat(path).catch(() => undefined);
+
+export const pathExists = async (path: string): Promise<boolean> => !!(await statOf(path));
 
 /** @throws UsageError */
 export const readTextFile = (file: string): Promise<string> =>

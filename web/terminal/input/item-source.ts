@@ -1,11 +1,10 @@
 // Reads a job's items: all together, or in batches from a pipe.
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { LineReader } from '../../data/text/split-lines.ts';
 import type { TableOptions } from '../../data/text/table/options.ts';
 import type { ArgumentList, InputSpec } from '../commands/input-flags.ts';
-import { throwReadError, type InputFiles } from './input-files.ts';
+import { statOf, throwReadError, type InputFiles } from './input-files.ts';
 import { LineBatcher } from './line-batcher.ts';
 import { formatTableSummary, parseTableInput } from './table-input.ts';
 
@@ -85,8 +84,7 @@ export async function openItemSource(
   const { lines, are } = input;
   const batcher = new LineBatcher(lines === '-' ? stdin : createReadStream(lines), are !== 'json');
   const names: string[] = [];
-  const file =
-    lines === '-' || are === 'arguments' ? undefined : await stat(lines).catch(() => undefined);
+  const file = lines === '-' || are === 'arguments' ? undefined : await statOf(lines);
   return {
     bytesLeft: () => (file?.isFile() ? Math.max(0, file.size - batcher.takenBytes) : 0),
     async take(settled) {
@@ -163,11 +161,12 @@ const splitColumns = (text: string, colsep: RegExp): string[] =>
  */
 async function argumentsIn(rows: Rows, files: InputFiles, colsep: RegExp | undefined) {
   const cache = new Map<string, Argument>();
+  const argumentOf = async (word: string) =>
+    (await statOf(word))?.isDirectory() === false ? files.add(word) : word;
   const items: (Argument | Record<string, Argument>)[] = [];
   for (const row of rows) {
     const words = colsep ? row.flatMap((text) => splitColumns(text, colsep)) : row;
-    for (const word of words)
-      if (!cache.has(word)) cache.set(word, (await isFile(word)) ? await files.add(word) : word);
+    for (const word of words) if (!cache.has(word)) cache.set(word, await argumentOf(word));
     items.push(
       words.length === 1 && !colsep
         ? cache.get(words[0]!)!
@@ -176,9 +175,3 @@ async function argumentsIn(rows: Rows, files: InputFiles, colsep: RegExp | undef
   }
   return items;
 }
-
-const isFile = (word: string): Promise<boolean> =>
-  stat(word).then(
-    (found) => !found.isDirectory(),
-    () => false,
-  );

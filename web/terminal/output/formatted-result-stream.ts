@@ -80,13 +80,18 @@ export interface FormattedResultStreamOptions extends CsvOptions {
  */
 export type ResultFormat = OutputFormat | 'typed' | 'encoded' | 'logs';
 
+/** What has been formatted since the previous batch. */
+const emptyBuffer = () => ({
+  chunks: [] as ResultChunk[],
+  failures: [] as FailedItem[],
+  files: [] as ItemOutputFile[],
+  logs: [] as ItemLogs[],
+  ranges: new RangeSet(),
+  chars: 0,
+});
+
 export class FormattedResultStream {
-  #chunks: ResultChunk[] = [];
-  #chars = 0;
-  #failures: FailedItem[] = [];
-  #files: ItemOutputFile[] = [];
-  #logs: ItemLogs[] = [];
-  #ranges = new RangeSet();
+  #unread = emptyBuffer();
   readonly #omissions = new Set<string>();
   #isDone = false;
   #isStopped = false;
@@ -126,31 +131,15 @@ export class FormattedResultStream {
   }
 
   async #take(): Promise<ResultBatch> {
-    while (
-      this.#chunks.length === 0 &&
-      this.#ranges.size === 0 &&
-      !this.#isDone &&
-      this.#error === undefined
-    )
+    const isEmpty = () => this.#unread.chunks.length === 0 && this.#unread.ranges.size === 0;
+    while (isEmpty() && !this.#isDone && this.#error === undefined)
       await new Promise<void>((resolve) => (this.#onData = resolve));
     if (this.#error !== undefined) throw this.#error;
-    const output = {
-      chunks: this.#chunks,
-      failures: this.#failures,
-      files: this.#files,
-      logs: this.#logs,
-      ranges: [...this.#ranges.spans()],
-      omissions: [...this.#omissions],
-      over: this.#isDone,
-    };
-    this.#chunks = [];
-    this.#chars = 0;
-    this.#failures = [];
-    this.#files = [];
-    this.#logs = [];
-    this.#ranges = new RangeSet();
+    const { ranges, chars: _, ...lists } = this.#unread;
+    this.#unread = emptyBuffer();
     this.#onDrain();
-    return output;
+    const omissions = [...this.#omissions];
+    return { ...lists, ranges: [...ranges.spans()], omissions, over: this.#isDone };
   }
 
   /** Discards the results that are still to come. */
@@ -184,7 +173,7 @@ export class FormattedResultStream {
       // A table's columns are known only after the last result.
       if (this.form === 'csv') results.push(result);
       else await this.#add(result);
-      this.#ranges.add(result.index, next);
+      this.#unread.ranges.add(result.index, next);
       await this.#publish();
       if (this.#isStopped) return;
     }
@@ -199,7 +188,7 @@ export class FormattedResultStream {
       for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
         // Unix tools would treat the CR as part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));
-        if (this.#chars >= charsMax) await this.#publish();
+        if (this.#unread.chars >= charsMax) await this.#publish();
       }
     }
     this.#isDone = true;
@@ -208,12 +197,12 @@ export class FormattedResultStream {
 
   async #publish(): Promise<void> {
     this.#onData();
-    while (this.#chars >= charsMax && !this.#isStopped)
+    while (this.#unread.chars >= charsMax && !this.#isStopped)
       await new Promise<void>((resolve) => (this.#onDrain = resolve));
   }
 
   #fail({ index, error: { name, message, stack } }: Extract<Result, { error: unknown }>): void {
-    this.#failures.push({ index, message: `${name}: ${message}`, stack });
+    this.#unread.failures.push({ index, message: `${name}: ${message}`, stack });
   }
 
   async #add(result: Result): Promise<void> {
@@ -253,26 +242,27 @@ export class FormattedResultStream {
 
   #addLogs({ index, logs }: Result): void {
     if (logs === undefined) return;
-    this.#logs.push({ index, logs });
-    for (const line of logs) this.#chars += line.length;
+    this.#unread.logs.push({ index, logs });
+    for (const line of logs) this.#unread.chars += line.length;
   }
 
   async #addFiles(index: number, value: unknown): Promise<void> {
     const files = printedOf(value)?.files ?? [];
     for (const [path, file] of files) {
       const bytes = fileBytes(file) ?? new Uint8Array(await file.arrayBuffer());
-      this.#files.push({ index, path, bytes });
-      this.#chars += bytes.length;
+      this.#unread.files.push({ index, path, bytes });
+      this.#unread.chars += bytes.length;
     }
   }
 
   #push(chunk: ResultChunk): void {
     if (chunk === '') return;
-    const last = this.#chunks.at(-1);
+    const { chunks } = this.#unread;
+    const last = chunks.at(-1);
     if (typeof chunk === 'string' && typeof last === 'string')
-      this.#chunks[this.#chunks.length - 1] = last + chunk;
-    else this.#chunks.push(chunk);
-    this.#chars += chunk.length;
+      chunks[chunks.length - 1] = last + chunk;
+    else chunks.push(chunk);
+    this.#unread.chars += chunk.length;
   }
 }
 

@@ -45,26 +45,23 @@ export class OutputFileWriter {
     if (!isSharedPath(path))
       throw new OutputError(
         `Item ${index} wrote a file whose path is not valid inside ${this.folder}: ${JSON.stringify(path)}.`,
-        false,
       );
     const file = join(await this.#folderOf(index), path);
     if (!(await this.#claim(file)))
       throw new OutputError(
         `${file} would overwrite another file of item ${index}: this file system does not distinguish their names.`,
-        false,
       );
     const replaces = await hasOtherContent(file, bytes);
     if (replaces && (await this.items.isNameOfAnother?.(index)))
       throw new OutputError(
         `${file} may belong to the item named "${index}", not to item number ${index}. Use a new folder for --out.`,
-        false,
       );
     try {
       await mkdir(dirname(file), { recursive: true });
       if (replaces) this.items.backedUp(index, await backUp(file));
       await writeWhole(file, bytes);
     } catch (error) {
-      throw new OutputError(`${file} cannot be written: ${causeOf(error)}.`, false);
+      throw new OutputError(`${file} cannot be written: ${causeOf(error)}.`);
     }
   }
 

@@ -9,7 +9,7 @@ export class OutputError extends Error {
   constructor(
     message: string,
     /** The reader has closed the pipe, as `head` does. */
-    readonly isBrokenPipe: boolean,
+    readonly isBrokenPipe = false,
   ) {
     super(message);
   }

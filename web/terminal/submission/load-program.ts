@@ -197,16 +197,10 @@ async function resolvePrograms(
   const line = withProgramNames(raw, (called) =>
     Object.hasOwn(places, called) ? called : basename(called),
   );
-  const bytes = await Promise.all(
-    Object.entries(places).map(
-      async ([name, file]) =>
-        [
-          name,
-          await readFile(file).catch((error: unknown) => throwReadError(error, file)),
-        ] as const,
-    ),
-  );
-  const error = commandError(line, Object.fromEntries(bytes));
+  const bytes: Record<string, Uint8Array> = {};
+  for (const [name, file] of Object.entries(places))
+    bytes[name] = await readFile(file).catch((error: unknown) => throwReadError(error, file));
+  const error = commandError(line, bytes);
   if (error !== undefined) throw new UsageError(error);
   const programs: Record<string, File> = {};
   for (const [name, file] of Object.entries(places)) programs[name] = await files.add(file);

@@ -75,7 +75,7 @@ export class PythonOutputs {
       return { ...result, value };
     } catch (error) {
       const message = withFlags((error as Error).message);
-      if (!(error instanceof PythonRefusal)) throw new OutputError(message, false);
+      if (!(error instanceof PythonRefusal)) throw new OutputError(message);
       this.#hasRefused = true;
       return { ...details, error: { name: 'FileError', message, stack: '', input: undefined } };
     }

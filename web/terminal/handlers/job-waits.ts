@@ -1,0 +1,34 @@
+// Waits for the stages of a job, and bounds the calls that precede an exit.
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Job } from '../../client/api/types.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+
+/** How long cancelling or pausing a job may take before the process exits anyway. */
+const finalCallMsMax = 5_000;
+
+/** Whether `work` succeeded within the time. */
+export const succeedsInTime = (work: Promise<unknown>, ms = finalCallMsMax): Promise<boolean> =>
+  Promise.race([work.then(() => true), sleep(ms, false, { ref: false })]).catch(() => false);
+
+/** Resolves when `holds` does, or settles with `other`. */
+async function until(job: Job, holds: () => boolean, other: Promise<unknown>): Promise<void> {
+  let unsubscribe = () => {};
+  const held = new Promise<void>((resolve) => {
+    const check = () => holds() && resolve();
+    unsubscribe = job.subscribe(check);
+    check();
+  });
+  await Promise.race([other, held]).finally(unsubscribe);
+}
+
+/** Resolves when the job is ready, or has results although its input is still being uploaded. */
+export const untilStarted = (job: Job): Promise<void> =>
+  until(job, () => job.progress.committed > 0, job.ready);
+
+/** Resolves when other peers store the job, or it has ended. Rejects if the connection is closed. */
+export const untilClosable = (job: Job, closed: Promise<void>): Promise<void> =>
+  until(
+    job,
+    () => job.closable || hasEnded(job),
+    closed.then(() => job.overview()),
+  );
