@@ -23,7 +23,14 @@ export type SharedRoot = readonly [path: string, name?: string | undefined];
  */
 export async function sharedFiles(
   paths: string | readonly string[] | Readonly<Record<string, string>>,
+  options?: Record<string, never>,
 ): Promise<Record<string, Blob>> {
+  // An ignored option that was meant to hold files back would let them be sent.
+  const [option] = Object.keys(options ?? {});
+  if (option !== undefined)
+    throw badInput(
+      `Unknown option "${option}": sharedFiles() has none. To leave out hidden files, set LULL_HIDDEN_FILES=skip.`,
+    );
   if (typeof paths === 'string') return sharedFiles([paths]);
   const sources = await findSharedFiles(
     Object.entries(paths).map(([name, path]) => (Array.isArray(paths) ? [path] : [path, name])),

@@ -65,6 +65,11 @@ describe.each([
   });
 });
 
+test('sharedFiles refuses an option, and names the setting for hidden files', async () => {
+  const sharing = sharedFiles([join(folder, 'plain')], { hiden: 'skip' } as never);
+  await expect(sharing).rejects.toThrow(/^Unknown option "hiden".*LULL_HIDDEN_FILES/);
+});
+
 test('a renamed folder joins the files that --outputs mirrors', async () => {
   const shared = [join(folder, 'plain'), `${folder}/data=other`];
   const files = await commandLine({ shared }, vi.fn(), { mirrored: join(folder, 'plain/a') });
