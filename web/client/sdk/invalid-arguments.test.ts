@@ -1,9 +1,10 @@
 // An invalid argument of any type gives a LullError with a message; nothing is stored and nothing
 // breaks.
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestGroup } from '../../kernel/testing/test-group.ts';
 import { bytesIn } from '../../kernel/lib/bytes/buffer-views.ts';
 import { Listeners } from './lib/listeners.ts';
+import { connect } from './remote/connect.ts';
 import { lullOf } from './testing/lull-of.ts';
 import type { Lull } from '../api/types.ts';
 
@@ -160,5 +161,27 @@ describe('an unknown option', () => {
       expect.stringContaining('Unknown option "step". Known: items, range'),
     ]);
     warn.mockRestore();
+  });
+
+  const signal = AbortSignal.abort();
+  it.each<[string, string, string, (lull: Lull, options: object) => unknown]>([
+    ['connect', 'timeout', 'timeoutMs', (_, o) => connect('http://localhost', { ...o, signal })],
+    ['app', 'credentials', 'credential', (lull, o) => lull.app('a'.repeat(64), o)],
+    ['donate', 'finsh', 'finish', (lull, o) => lull.donate(false, undefined, o)],
+    [
+      'stream',
+      'ordre',
+      'order',
+      (lull, o) => lull.map(fn, []).stream(o)[Symbol.asyncIterator]().next(),
+    ],
+    ['reduced', 'acknowlege', 'acknowledge', (lull, o) => lull.map(fn, []).reduced(o)],
+  ])('is noticed by %s', async (_, slip, meant, call) => {
+    const { group, lull } = await alone();
+    using warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
+    vi.stubGlobal('document', {});
+    onTestFinished(() => void vi.unstubAllGlobals());
+    // The warning comes first, so the call need not succeed.
+    await group.clock.finish(Promise.allSettled([call(lull, { [slip]: true })]));
+    expect(warn).toHaveBeenCalledWith(`Lull: Unknown option "${slip}". Did you mean "${meant}"?`);
   });
 });
