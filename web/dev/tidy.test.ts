@@ -515,7 +515,7 @@ const recorded = {
     apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',
     blocks: '43c01e41ad68c902',
-    directory: 'd9f24b4c6192a3e7',
+    directory: '9eb43e45df169266',
     executor: '2481257760d17ba8',
     frame: '8c93e7250dfad2cb',
     gossip: 'f323161034d9294f',
