@@ -1,7 +1,7 @@
 // nj [--bootstrap SEED] [FILE]: a tree from aligned sequences (FASTA), by neighbour joining (Saitou
 // and Nei 1987) on distances of Jukes and Cantor (1969). With a seed, from as many columns drawn at
 // random with replacement (Felsenstein 1985). Written in AssemblyScript.
-import { commandArguments, fail, print, readText } from './command.ts';
+import { commandArguments, fail, print, readText } from './command';
 
 const unknown: u8 = 4;
 
