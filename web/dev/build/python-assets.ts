@@ -53,11 +53,11 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
 }
 
 /**
- * Lists the packages available for this Python. Their wheels are not part of the site
- * (docs/operating.md).
+ * Lists the packages that sites serve. They are those of an earlier Pyodide with the same ABI, whose
+ * wheels the tests can get (e2e/harness/python-wheels.ts). The wheels are not part of the site.
  */
 export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => ({
-  'packages/pyodide-lock.json': await readFile(resolve('pyodide/pyodide-lock.json')),
+  'packages/pyodide-lock.json': await readFile(resolve('pyodide-packages/pyodide-lock.json')),
 });
 
 /** The path of a file with the output of `make`, which depends only on Pyodide and `inputs`. */

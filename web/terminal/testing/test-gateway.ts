@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import lockFile from 'pyodide/pyodide-lock.json' with { type: 'json' };
+import lockFile from 'pyodide-packages/pyodide-lock.json' with { type: 'json' };
 import { noSandbox } from '../../client/embed/stub-ports.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';

@@ -10,10 +10,10 @@ import type { ObjectRef } from '../../api/types.ts';
 
 const { resolve } = createRequire(import.meta.url);
 const json = (name: string) =>
-  JSON.parse(readFileSync(resolve(`pyodide/${name}`), 'utf8')) as unknown;
+  JSON.parse(readFileSync(resolve(`pyodide-packages/${name}`), 'utf8')) as unknown;
 const lock = json('pyodide-lock.json') as LockFile;
 const { version } = json('package.json') as { version: string };
-const numpy = 'numpy-2.4.6-cp314-cp314-pyemscripten_2026_0_wasm32.whl';
+const numpy = 'numpy-2.4.3-cp314-cp314-pyemscripten_2026_0_wasm32.whl';
 
 const siteThat = (answer: (name: string) => Response): PackageSources => ({
   request: async (path) =>
@@ -183,12 +183,12 @@ describe('packages of a script', () => {
 
   test.each([
     [
-      'numpy-2.4.6-cp314-cp314-manylinux_2_28_x86_64.whl',
+      'numpy-2.4.3-cp314-cp314-manylinux_2_28_x86_64.whl',
       'was built for another system (manylinux_2_28_x86_64)',
     ],
     ['numpy-2.0-cp312-cp312-pyodide_2024_0_wasm32.whl', 'was built for another version of Pyodide'],
     ['old-1.0-py2-none-any.whl', 'was built for another version of Python (py2)'],
-    ['numpy-2.4.6.tar.gz', 'is not a wheel'],
+    ['numpy-2.4.3.tar.gz', 'is not a wheel'],
   ])('%s is refused', async (name, words) => {
     const { errors, packages } = await pythonPackages('', [new File([], name)], {}, folderWith());
     expect(errors).toEqual([expect.stringContaining(words)]);

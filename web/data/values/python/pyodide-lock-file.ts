@@ -1,7 +1,7 @@
 // Pyodide's lock file: the packages that fit this Python, and where they are published.
 
-/** The version in it is that of the `pyodide` package (python-packages.test.ts). */
-export const officialPackagesUrl = 'https://cdn.jsdelivr.net/pyodide/v314.0.8/full/';
+/** The version in it is that of `pyodide-packages` (python-packages.test.ts). */
+export const officialPackagesUrl = 'https://cdn.jsdelivr.net/pyodide/v314.0.3/full/';
 
 /** Where a site serves the lock file and the packages. */
 export const packagesPath = '/engines/packages/';
