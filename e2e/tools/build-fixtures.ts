@@ -2,6 +2,7 @@
 // the test beside them.
 import { preparedProgram } from '../harness/compiled-programs.ts';
 import { builtRelease, releases } from '../harness/past-releases.ts';
+import { wheelsFolder } from '../harness/python-wheels.ts';
 
 async function preparePrograms(): Promise<void> {
   await preparedProgram('fasttree');
@@ -13,4 +14,4 @@ async function buildReleases(): Promise<void> {
 }
 
 // Each takes about one core.
-await Promise.all([preparePrograms(), buildReleases()]);
+await Promise.all([preparePrograms(), buildReleases(), wheelsFolder()]);

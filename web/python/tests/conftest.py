@@ -1,6 +1,7 @@
 """Runs scripts as a user would, with `lull.map` connected straight to a donor's engine."""
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
@@ -48,6 +49,12 @@ def pyodide():
 def gateway_process():
     with node("web/terminal/testing/stdio-gateway.ts") as request:
         yield request
+
+
+@pytest.fixture(scope="session")
+def with_wheels(pyodide):
+    """The same, with the real NumPy, pandas, SciPy, scikit-learn and Matplotlib."""
+    return functools.partial(pyodide, withWheels=True)
 
 
 def desktop(**job):

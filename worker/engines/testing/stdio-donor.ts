@@ -2,6 +2,7 @@
 // The Python engine for the tests in web/python: one request and one response per line, in typed
 // JSON.
 import { createInterface } from 'node:readline';
+import { wheelsImportedBy } from '../../../e2e/harness/python-wheels.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../web/data/values/decode-value.ts';
 import { plainJsonReplacer } from '../../../web/data/text/json/plain-json.ts';
@@ -13,6 +14,8 @@ interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly args: unknown;
   /** Consecutive requests that name the same interpreter share it. Default: a fresh one. */
   readonly interpreter?: string;
+  /** Adds the real wheels of the packages that the code imports. */
+  readonly withWheels?: boolean;
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
 
@@ -25,11 +28,14 @@ let jobs = 0;
 let openInterpreter: string | undefined;
 const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
 
-async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
+async function compute({ items, interpreter, withWheels, ...job }: Job): Promise<object[]> {
   if (interpreter === undefined || interpreter !== openInterpreter) {
     openInterpreter = undefined;
     if (++jobs % jobsPerWorker === 0) engine = await engine.end().then(startEngine);
-    await engine.open({ ...job, assets });
+    const wheels = withWheels ? await wheelsImportedBy(job.code) : [];
+    // The test gateway's site serves empty files in their place.
+    const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
+    await engine.open({ ...job, shared: [...wheels, ...others], assets });
     openInterpreter = interpreter;
   }
   const results: object[] = [];
