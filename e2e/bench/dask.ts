@@ -27,8 +27,8 @@ const baselines = new Map([
 type Times = Readonly<Record<string, { readonly wall: number; readonly cpu: number }>>;
 
 export async function dask(site: string): Promise<void> {
-  if (spawnSync('python3', ['-c', 'import distributed']).status !== 0) {
-    console.error('The figure "dask" needs a python3 with Dask: pip install "dask[distributed]".');
+  if (spawnSync('python3', ['-c', 'import distributed, numpy']).status !== 0) {
+    console.error('The figure "dask" needs a python3 with: pip install "dask[distributed]" numpy');
     process.exitCode = 1;
     return;
   }

@@ -10,11 +10,18 @@ import statistics
 import sys
 import time
 
+with contextlib.suppress(ImportError):  # Plain Pyodide imports this module too.
+    import numpy as np
+
 MIB = 2**20
 
 
 def increment(n):
     return n + 1
+
+
+def norm(n):
+    return float(np.linalg.norm(np.array([3.0, 4.0]) * n))
 
 
 def arithmetic(seed):
@@ -70,17 +77,28 @@ def measure(system, run, function, items, repeats=1, pause=0):
     return {"wall": statistics.median(walls), "cpu": (cpu_seconds(system) - cpu_before) / repeats}
 
 
-def pool_times(timed, new_pool):
-    def in_new_pool(function, items):
-        with new_pool() as pool:
-            return list(pool.map(function, items))
+def map_in(new_pool, function, items):
+    with new_pool() as pool:
+        return list(pool.map(function, items))
 
+
+def numpy_times(timed, run, new_pool):
+    times = {"the first map with NumPy": timed(run, norm, [1])}
+    times["another map with NumPy"] = timed(run, norm, range(10), repeats=5)
+    if new_pool:
+        in_new_pool = functools.partial(map_in, new_pool)
+        times["a new pool with NumPy"] = timed(in_new_pool, norm, range(10), repeats=5)
+    return times
+
+
+def pool_times(timed, new_pool):
     def call_in_turn(*pools):
         for pool in pools:
             pool.submit(increment, 0).result()
         turns = itertools.cycle(pools)
         return timed(lambda *call: next(turns).map(*call), increment, range(1), repeats=10)
 
+    in_new_pool = functools.partial(map_in, new_pool)
     times = {"a new pool for 10 items": timed(in_new_pool, increment, range(10), repeats=5)}
     with new_pool() as first, new_pool() as second:
         times["a call, on one executor"] = call_in_turn(first)
@@ -98,6 +116,7 @@ def main(system):
         times["the same after a pause"] = timed(run, increment, range(10), repeats=3, pause=1.5)
         if new_pool:
             times.update(pool_times(timed, new_pool))
+        times.update(numpy_times(timed, run, new_pool))
         if not os.environ.get("ONLY_SMALL"):
             times["5 000 trivial items"] = timed(run, increment, range(5000))
             times["pure Python arithmetic"] = timed(run, arithmetic, range(32))
