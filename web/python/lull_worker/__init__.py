@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import functools
 import importlib
 import json
 import os
@@ -42,7 +43,8 @@ from lull_worker.streams import Streams
 from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
-__all__ += ["import_filters", "pickle_results", "refuse_programs", "watch_time_zone"]
+__all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
+__all__ += ["watch_time_zone"]
 
 _NUMPY_NOTICE = (
     "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
@@ -87,6 +89,17 @@ def call_runner(
     start = None if initializer is None else _loader.objects[initializer]
     runner = CallRunner(_loader, start, recorder or EffectRecorder(None), watches_arguments)
     return lambda call, _task: runner.run(call)
+
+
+@functools.cache
+def import_numpy() -> None:
+    """Several jobs may start from the state that this leaves, so it must depend on none of them."""
+    sys.modules["random"] = random
+    importlib.import_module("numpy.random")
+    if sys.platform == "emscripten":
+        # A wheel of the user's may have other internals.
+        with contextlib.suppress(ImportError, AttributeError):
+            raise_linalg_errors()
 
 
 def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
@@ -136,12 +149,10 @@ class Worker:
         # Imported in the middle of an item, these would seed themselves differently in each worker.
         sys.modules["random"] = random
         random.seed()
+        if "numpy.random" in sys.modules:
+            sys.modules["numpy.random"].seed()
         if is_installed("numpy"):
-            importlib.import_module("numpy.random")
-            if sys.platform == "emscripten":
-                # A wheel of the user's may have other internals.
-                with contextlib.suppress(ImportError, AttributeError):
-                    raise_linalg_errors()
+            import_numpy()
         self._seedings = Seedings()
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
