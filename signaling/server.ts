@@ -11,7 +11,7 @@ import { hostname } from 'node:os';
 import { Socket, type AddressInfo } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import manifest from '../package.json' with { type: 'json' };
-import { addressKey, requestAddress, KeyedCounter } from './client-address.ts';
+import { addressKey, forwardedFor, requestAddress, KeyedCounter } from './client-address.ts';
 import { followRenewals, type Certificate, type TlsOptions } from './http/certificate-renewal.ts';
 import { ClockSamples } from './http/clock-samples.ts';
 import { GroupDirectory } from './directory/directory.ts';
@@ -195,12 +195,18 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     npmPackage,
     clock: (request, clientTime) =>
       clocks.exchange(requestAddress(request, options.proxyHops), clientTime),
-    health: () => ({
+    health: (request) => ({
       status: 'ok',
       version: manifest.version,
       siteVersion: site.version,
       uptimeSeconds: Math.floor(uptimeSeconds()),
       ...directory.counts(),
+      relayQuotaBytes: directory.relay.quotaLeftBytes,
+      client: {
+        address: requestAddress(request, options.proxyHops),
+        forwardedHops: forwardedFor(request).length,
+        trustedHops: options.proxyHops,
+      },
     }),
     metricsText: () => {
       const { networks, groups, peers } = directory.counts();

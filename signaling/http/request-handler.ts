@@ -33,7 +33,7 @@ export interface RequestHandlerContext {
   readonly allowedFeatures?: readonly string[] | undefined;
   /** The content of /lull.crt. */
   readonly authority?: string | undefined;
-  readonly health: () => unknown;
+  readonly health: (request: IncomingMessage) => unknown;
   readonly metricsText: () => string;
   readonly onResponse: (status: number) => void;
 }
@@ -123,7 +123,7 @@ export class RequestHandler {
           'application/x-x509-ca-cert',
         );
       case '/health':
-        return this.#sendJson(request, response, this.context.health());
+        return this.#sendJson(request, response, this.context.health(request));
       case '/metrics':
         return this.#sendText(
           request,
