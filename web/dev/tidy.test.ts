@@ -185,6 +185,7 @@ const layers: readonly {
     files: /^web\/client\/node\//,
     uses: [
       'lib',
+      'text',
       'protocol',
       'platform',
       'kernel',

@@ -111,6 +111,8 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
       return context.stdout.write(command.text);
     case 'start':
       return (await import('./handlers/start.ts')).runSite(command, context);
+    case 'doctor':
+      return (await import('./handlers/doctor.ts')).runDoctor(command, context);
     case 'store':
       return (await import('./handlers/store.ts')).runStore(command, context);
     case 'donors':

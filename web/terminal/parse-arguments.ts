@@ -4,6 +4,7 @@ import type { Environment } from '../client/node/folders.ts';
 import { appCommands } from './commands/apps.ts';
 import { checkPackages } from './commands/check-packages.ts';
 import { flagName, Flags, UsageError, type CommandDefinition } from './commands/definition.ts';
+import { doctor } from './commands/doctor.ts';
 import { donors } from './commands/donors.ts';
 import { gateway } from './commands/gateway.ts';
 import { isListSeparator } from './commands/input-flags.ts';
@@ -23,7 +24,7 @@ import { noticeUnknown } from '../client/sdk/option-names.ts';
 const sections = {
   Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],
   Apps: appCommands,
-  Services: [start, store, donors, gateway, operator, checkPackages],
+  Services: [start, doctor, store, donors, gateway, operator, checkPackages],
 };
 const definitions = Object.values(sections).flat();
 
@@ -40,7 +41,7 @@ Run "lull <command> --help" for a command's options and examples.
 
 Exit codes:
   0    success
-  1    the job, an item or a call failed
+  1    the job, an item, a call or a check failed
   2    invalid arguments or input
   3    the site or the browser cannot be reached
   4    standard output cannot be written; the job is kept

@@ -197,6 +197,12 @@ test('usage errors exit with 2 before submitting; an unreachable site exits with
   expect(nowhere.complaints()).toContain('No site is running at');
 });
 
+test('doctor finds and reaches the donor', async () => {
+  const doctor = lull('doctor');
+  expect(await doctor.exitCode).toBe(0);
+  expect(doctor.out()).toMatch(/^donors +ok +1 donor .* Reached 1 of 1/m);
+});
+
 test('a broken pipe silently pauses the job, which resumes on request', async () => {
   const running = lull('map', await module('patient.mjs', busyCode(20)), '--range', '0..500');
   await running.lines(1);

@@ -35,6 +35,7 @@ export async function trustedCertificate(
     pinned === undefined
       ? `${origin} has a self-signed certificate. To trust it, set LULL_CERTIFICATE to the fingerprint that "lull start --lan" printed, or NODE_EXTRA_CA_CERTS to your organisation's CA file.`
       : `The certificate of ${origin} does not match the fingerprint in LULL_CERTIFICATE.`,
+    { cause: { code: 'DEPTH_ZERO_SELF_SIGNED_CERT' } },
   );
 }
 

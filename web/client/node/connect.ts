@@ -108,7 +108,12 @@ async function open(
     beforeStart: (spec) => ensureDonors(spec),
   });
   const { net } = connection;
-  await establish(connection, options, () => `Timed out joining the network at ${net.site}.`);
+  await establish(
+    connection,
+    options,
+    () =>
+      `Timed out joining the network at ${net.site}. "npx lull doctor ${net.site}" checks the connection.`,
+  );
 
   let local: Promise<LocalDonors> | undefined;
   const localDonors = () =>

@@ -2,13 +2,11 @@
 // browser.
 //
 // Both serve the messages of the /embed frame, so one client works with either.
-import type { Site } from '../../adapters/server/site-config.ts';
 import { protocolVersion } from '../../kernel/limits.ts';
 import type { Channel } from './channel.ts';
 import type { Environment } from './folders.ts';
-import type { OpenedSite } from './open-site.ts';
+import { iceUrlsOf, type OpenedSite } from './open-site.ts';
 import { isReachableOverUdp } from './udp-probe.ts';
-import { siteFetch } from './site.ts';
 
 /** @throws LullError 'unreachable' */
 export async function openChannel(
@@ -45,11 +43,4 @@ async function browserFallbackReason(
   if (hasTurn && !relay && !(await isReachableOverUdp(await iceUrlsOf(opened))))
     return 'UDP is blocked';
   return undefined;
-}
-
-async function iceUrlsOf({ address, site }: OpenedSite): Promise<string[]> {
-  const fetchTurn = async () =>
-    (await (await siteFetch(address)('/turn.json')).json()) as Site['iceServers'][number] | null;
-  const turn = site.turn ? await fetchTurn().catch(() => null) : null;
-  return [...site.iceServers, ...(turn ? [turn] : [])].flatMap(({ urls }) => urls);
 }

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, isIP } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import * as v from 'valibot';
 import { hostOf, proxyFor } from '../../../signaling/http/outbound-proxy.ts';
 import { loadSite, type Site } from '../../adapters/server/site-config.ts';
 import { LullError } from '../sdk/errors.ts';
@@ -15,6 +16,7 @@ export interface OpenedSite {
 
 const directMsMax = 3_000;
 const responseMsMax = 20_000;
+const turnMsMax = 10_000;
 /** A proxy responds with a 5xx status while the site behind it restarts. */
 const retryPausesMs = [100, 500, 1_000, 2_000, 4_000];
 const selfSigned = new Set(['DEPTH_ZERO_SELF_SIGNED_CERT', 'SELF_SIGNED_CERT_IN_CHAIN']);
@@ -65,7 +67,7 @@ function explain({ status, headers }: Response, origin: string): string {
 /** Nothing listens at the address. */
 export class NoSiteError extends LullError {}
 
-/** @throws LullError 'unreachable' */
+/** @throws LullError 'unreachable', whose cause is the request's error or the refusing response */
 export async function openSite(
   given: SiteAddress,
   env: Environment,
@@ -103,23 +105,39 @@ export async function openSite(
       signal,
     );
   }
+  const options = { cause: failure ?? refusal };
   if (proxy !== undefined)
     throw new LullError(
       'unreachable',
       `${origin} cannot be reached directly or through the proxy ${proxy.host}: ${failure?.message ?? (refusal ? `it ${explain(refusal, origin)}` : 'the response is not from a Lull site')}.`,
+      options,
     );
   if (failure?.code === 'ECONNREFUSED')
     throw new NoSiteError(
       'unreachable',
       `No site is running at ${origin}. Specify another URL, or start a site with "npx lull start".`,
+      options,
     );
   if (failure === undefined)
     throw new LullError(
       'unreachable',
       `${origin} ${refusal ? explain(refusal, origin) : 'responded, but is not a Lull site'}.`,
+      options,
     );
   throw new LullError(
     'unreachable',
     `${origin} cannot be reached: ${failure.name === 'AbortError' ? 'the request timed out' : failure.message}.`,
+    options,
   );
+}
+
+/** The site's STUN and TURN servers. Never rejects. */
+export async function iceUrlsOf({ address, site }: OpenedSite): Promise<string[]> {
+  const fetchTurnUrls = async () => {
+    const signal = AbortSignal.timeout(turnMsMax);
+    const response = await siteFetch(address)('/turn.json', { signal });
+    return v.parse(v.object({ urls: v.array(v.string()) }), await response.json()).urls;
+  };
+  const turnUrls = site.turn ? await fetchTurnUrls().catch(() => []) : [];
+  return [...site.iceServers.flatMap(({ urls }) => urls), ...turnUrls];
 }

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { isReachableOverUdp } from './udp-probe.ts';
+import { isReachableOverUdp, probeOverUdp } from './udp-probe.ts';
 
 async function server(
   answer: (request: Buffer, count: number) => Buffer | undefined,
@@ -31,4 +31,13 @@ test('servers for TCP and TLS are not probed', async () => {
   expect(await isReachableOverUdp([`turn:${address}?transport=tcp`, `turns:${address}`])).toBe(
     false,
   );
+});
+
+test('reads the mapped address after other attributes, and omits an impossible port', async () => {
+  // SOFTWARE and XOR-MAPPED-ADDRESS of RFC 5769, 2.2.
+  const attributes = Buffer.from('8022000b7465737420766563746f7220002000080001a147e112a643', 'hex');
+  const url = `stun:${await server((request) => Buffer.concat([request, attributes]))}`;
+  expect(await probeOverUdp([url, 'stun:127.0.0.1:70000'])).toEqual([
+    { url, responds: true, mappedAddress: '192.0.2.1' },
+  ]);
 });

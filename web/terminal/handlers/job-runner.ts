@@ -469,6 +469,8 @@ class JobRunner {
   #remedyFor(job: Job): string {
     if (isWaitingFor(job, 'offline-results'))
       return ` If the results are permanently lost, run "lull retry ${job.id} --unreadable".`;
+    if (isWaitingFor(job, 'unreachable') || isWaitingFor(job, 'no-server'))
+      return ` "lull doctor ${this.net.site}" checks the connection.`;
     const isUndelivered = 'detach' in this.command && this.command.detach && !job.closable;
     return isUndelivered && !isTransferring(job)
       ? ' No other peer has the job yet: --detach needs a donor or a store ("lull store") with enough free space.'

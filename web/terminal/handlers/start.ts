@@ -16,6 +16,7 @@ export async function runSite(
   );
   if (server === undefined) return exitCodes.failed;
   if (site?.isBehindProxy) console.log(`Forward ${publicUrl} to that address, with WebSockets.`);
+  if (site !== undefined) console.log(`Check the site with: npx lull doctor ${publicUrl}`);
   try {
     if (store === undefined) await untilInterrupted(context.signal);
     else {

@@ -6,9 +6,12 @@ import { trustOptions, type SiteAddress } from '../site.ts';
 
 const optionsByHost = new Map<string, ClientOptions>();
 
+export async function socketOptionsOf(address: SiteAddress): Promise<ClientOptions> {
+  return { ...trustOptions(address), agent: address.proxy && (await tunnelAgent(address.proxy)) };
+}
+
 export async function configureWebSockets(address: SiteAddress): Promise<void> {
-  const agent = address.proxy && (await tunnelAgent(address.proxy));
-  optionsByHost.set(new URL(address.origin).host, { ...trustOptions(address), agent });
+  optionsByHost.set(new URL(address.origin).host, await socketOptionsOf(address));
 }
 
 export class WebSocket extends NodeWebSocket {

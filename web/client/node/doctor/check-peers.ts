@@ -1,0 +1,144 @@
+// Checks, as a member of the network, that it has store nodes and donors, and links to some of them.
+import { randomBytes } from 'node:crypto';
+import type { OpenedSite } from '../open-site.ts';
+import { messageOf, unlessAborted } from '../../sdk/errors.ts';
+import { dormancyClient } from '../../../kernel/clients/dormancy.ts';
+import { membershipClient } from '../../../kernel/clients/membership.ts';
+import { networkClient } from '../../../kernel/clients/network.ts';
+import { trackerClient } from '../../../kernel/clients/tracker.ts';
+import { findStoreNodes } from '../../../kernel/find-store-nodes.ts';
+import { GroupCaller } from '../../../kernel/group-caller.ts';
+import type { PeerId } from '../../../kernel/lib/ids.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
+import { connectTimeoutMs } from '../../../kernel/limits.ts';
+import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
+import { workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
+import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { plural } from '../../../data/text/format.ts';
+import { failed, passed, skipped, warning, type Finding } from './finding.ts';
+
+const otherGroupsMax = 3;
+const dialledMax = 8;
+const untilDialled = { timeoutMs: connectTimeoutMs + 2_000 };
+/** A dial that finds no route takes 8 s, and a check may need three in a row. */
+const peersMsMax = 40_000;
+
+/** Joins under a temporary identity. */
+export async function checkPeers(opened: OpenedSite): Promise<[store: Finding, donors: Finding]> {
+  const native = await import('../peer/peer.ts').catch(() => undefined);
+  if (native === undefined) {
+    const finding = skipped('This check needs node-datachannel, which does not load here.');
+    return [finding, finding];
+  }
+  const deadline = AbortSignal.timeout(peersMsMax);
+  const peer = await native.startPeer({ ...opened, identity: randomBytes(32).toString('hex') });
+  const run = (check: (bus: Bus) => Promise<Finding>) =>
+    unlessAborted(
+      peer.lull.ready.then(() => check(peer.kernel.bus())),
+      deadline,
+    ).catch((error: unknown) =>
+      failed(
+        deadline.aborted ? 'The network did not respond in time.' : messageOf(error),
+        'Fix any problem above, or try from another network.',
+      ),
+    );
+  try {
+    return await Promise.all([run(checkStoreNodes), run(checkDonors)]);
+  } finally {
+    await peer.stop();
+  }
+}
+
+export async function checkStoreNodes(bus: Bus): Promise<Finding> {
+  await membershipClient.awaitContacts(bus, {}, untilDialled);
+  const peers = (await findStoreNodes(bus)).map(({ peer }) => peer);
+  if (peers.length > 0) return checkLinks(bus, `${plural(peers.length, 'store node')}.`, peers);
+  return (
+    (await checkUnreached(bus)) ??
+    warning(
+      'No store node is online, so jobs and results are available only while their tabs are open.',
+      'Run "lull store" with this address, or start the site with --public or --store.',
+    )
+  );
+}
+
+export async function checkDonors(bus: Bus): Promise<Finding> {
+  await membershipClient.awaitContacts(bus, {}, untilDialled);
+  let found = await findDonors(bus);
+  if (found.donors === 0) {
+    // Donors that wait for work may be dormant. A job would wake them too.
+    await dormancyClient.wakeTabs(bus, { keys: [workKey] });
+    found = await findDonors(bus);
+  }
+  const { donors, cores, peers } = found;
+  if (donors === 0)
+    return (
+      (await checkUnreached(bus)) ??
+      warning(
+        'No donor is online, so jobs wait.',
+        'Open this address in a browser and allow it to compute, or run "lull donors". A private network needs its invite link.',
+      )
+    );
+  return checkLinks(bus, `${plural(donors, 'donor')} with ${plural(cores, 'core')}.`, peers);
+}
+
+/** The totals of the network, and the donors of a few groups. */
+async function findDonors(bus: Bus): Promise<{ donors: number; cores: number; peers: PeerId[] }> {
+  const own = bus.self.group();
+  const groups = unwrap(await trackerClient.getCensus(bus)).body.census?.groups ?? [];
+  const reported = new Map(groups.map(({ group, stats }) => [group, stats]));
+  const others = groups
+    .filter(({ group, stats }) => group !== own && stats?.donors !== 0)
+    .slice(0, otherGroupsMax)
+    .map(({ group }) => group);
+  const caller = new GroupCaller(bus);
+  const peers = await Promise.all(
+    [own, ...others].map(async (group) => {
+      const reply = await caller.call(group, (peer) =>
+        trackerClient.getGroupStatus(bus, {}, { peer }),
+      );
+      const members = reply.ok ? reply.value.body.members : [];
+      const donors = members.filter((member) => groupStatsOf([member], 0).donors > 0);
+      // The census is a few seconds old, but also counts members that this peer cannot reach.
+      if (donors.length > 0) reported.set(group, groupStatsOf(members, 0));
+      return donors.map(({ peer }) => peer);
+    }),
+  );
+  const total = (field: 'donors' | 'cores') =>
+    [...reported.values()].reduce((sum, stats) => sum + (stats?.[field] ?? 0), 0);
+  return { donors: total('donors'), cores: total('cores'), peers: peers.flat() };
+}
+
+async function checkLinks(bus: Bus, summary: string, peers: readonly PeerId[]): Promise<Finding> {
+  const dialled = peers.slice(0, dialledMax);
+  const links = await Promise.all(
+    dialled.map((peer) => networkClient.connect(bus, { peer }, untilDialled)),
+  );
+  const reached = links.filter(({ ok }) => ok).length;
+  if (reached === 0) return failed(`${summary} None can be reached.`, await adviceOf(bus));
+  const relayed = unwrap(await networkClient.listRoutes(bus)).body.routes.filter(
+    ({ peer, route }) => dialled.includes(peer) && (route === 'server' || route === 'relay'),
+  ).length;
+  const detail = `${summary} Reached ${reached} of ${dialled.length} tried, ${relayed === 0 ? 'directly' : `${relayed} through a relay`}.`;
+  return reached < dialled.length ? warning(detail, await adviceOf(bus)) : passed(detail);
+}
+
+/** A peer that cannot be reached does not tell what it is. */
+async function checkUnreached(bus: Bus): Promise<Finding | undefined> {
+  const { peers } = unwrap(await membershipClient.countUnreached(bus)).body;
+  if (peers === 0) return undefined;
+  const { members } = unwrap(await membershipClient.getView(bus)).body;
+  const problem = members.length > 1 ? warning : failed;
+  return problem(
+    `None was found, but ${plural(peers, 'peer')} cannot be reached.`,
+    await adviceOf(bus),
+  );
+}
+
+async function adviceOf(bus: Bus): Promise<string> {
+  const { obstacle } = unwrap(await networkClient.listRoutes(bus)).body;
+  return obstacle === null
+    ? 'Fix any problem above, or try from another network. A tab may also be asleep.'
+    : obstacleAdvice[obstacle];
+}

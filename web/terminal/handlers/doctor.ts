@@ -1,0 +1,93 @@
+// Implements `lull doctor`: runs the checks of web/client/node/doctor, and prints each finding when it is known.
+import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
+import { parseSiteUrl } from '../../client/node/site.ts';
+import { LullError } from '../../client/sdk/errors.ts';
+import { protocolVersion } from '../../kernel/limits.ts';
+import { exitCodes, untilInterrupted, type CommandContext } from '../command-context.ts';
+import type { DoctorCommand } from '../commands/doctor.ts';
+import { checkAddress } from '../../client/node/doctor/check-address.ts';
+import { checkHttps, explainUnreachable } from '../../client/node/doctor/check-https.ts';
+import { checkStun, checkTurn } from '../../client/node/doctor/check-ice.ts';
+import { checkPeers } from '../../client/node/doctor/check-peers.ts';
+import { checkRelay, checkWithoutRelay } from '../../client/node/doctor/check-relay.ts';
+import { checkVersion } from '../../client/node/doctor/check-version.ts';
+import { checkWebSockets } from '../../client/node/doctor/check-websockets.ts';
+import { skipped, type Finding } from '../../client/node/doctor/finding.ts';
+import { inspectSite } from '../../client/node/doctor/inspect-site.ts';
+
+const textCharsMax = 500;
+const columnChars = 11;
+
+export function runDoctor(
+  command: DoctorCommand,
+  context: CommandContext,
+  checkNetwork = checkPeers,
+): Promise<number> {
+  return Promise.race([untilInterrupted(context.signal), diagnose(command, context, checkNetwork)]);
+}
+
+async function diagnose(
+  { url, json }: DoctorCommand,
+  context: CommandContext,
+  checkNetwork: typeof checkPeers,
+): Promise<number> {
+  let exitCode: number = exitCodes.success;
+  const report = async (check: string, finding: Finding) => {
+    if (finding.status === 'failed') exitCode = exitCodes.failed;
+    if (!context.signal.aborted) await context.stdout.write(format(check, finding, json));
+  };
+  const address = parseSiteUrl(url);
+  let opened: OpenedSite;
+  try {
+    opened = await openSite(address, context.env, context.signal);
+  } catch (error) {
+    if (!(error instanceof LullError)) throw error;
+    await report('https', explainUnreachable(error));
+    return exitCodes.unreachable;
+  }
+  const [facts, sockets] = await Promise.all([
+    inspectSite(opened),
+    checkWebSockets(opened.address),
+  ]);
+  await report('https', await checkHttps(facts));
+  await report('version', checkVersion(facts));
+  await report('websockets', sockets);
+  await report('address', checkAddress(facts));
+  await report('stun', checkStun(facts));
+  if (facts.site.hasTurn) await report('turn', checkTurn(facts));
+  const cannotJoin =
+    facts.site.protocol !== protocolVersion
+      ? skipped("This check needs the site's version of the command line.")
+      : sockets.status === 'failed'
+        ? skipped('This check needs WebSockets.')
+        : undefined;
+  await report(
+    'relay',
+    facts.site.relay ? (cannotJoin ?? (await checkRelay(facts))) : checkWithoutRelay(facts),
+  );
+  const [store, donors] = cannotJoin ? [cannotJoin, cannotJoin] : await checkNetwork(opened);
+  await report('store', store);
+  await report('donors', donors);
+  return exitCode;
+}
+
+/** Findings quote the server, which must neither control the terminal nor forge a line. */
+const asOneLine = (text: string) =>
+  text
+    .trim()
+    .replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '\uFFFD')
+    .slice(0, textCharsMax);
+
+function format(check: string, finding: Finding, json: boolean): string {
+  const { status } = finding;
+  const detail = asOneLine(finding.detail);
+  const remedy = finding.remedy === undefined ? null : asOneLine(finding.remedy);
+  if (json) return `${JSON.stringify({ check, status, detail, remedy })}\n`;
+  const line = (...cells: string[]) =>
+    `${cells
+      .map((cell) => cell.padEnd(columnChars))
+      .join(' ')
+      .trimEnd()}\n`;
+  const heading = line(check, status === 'failed' ? 'FAILED' : status, detail);
+  return remedy === null ? heading : heading + line('', 'remedy', remedy);
+}
