@@ -4,6 +4,7 @@ import { IceServers, type IceServersOptions } from './webrtc/ice-servers.ts';
 import { createOperatorApi } from './server/operator-api-client.ts';
 import { directoryUrlOf, peerDirectory, type PeerDirectory } from './server/directory-client.ts';
 import { peerjsTransport, peerServerAt } from './webrtc/peerjs-transport.ts';
+import { openLoopbackConnection } from './webrtc/loopback-connection.ts';
 import { fallbackTransport } from './relay/fallback-transport.ts';
 import { RelayTransport } from './relay/relay-transport.ts';
 import type { RelayOnly } from './profile/relay-only-setting.ts';
@@ -96,7 +97,12 @@ export function kernelStarter(options: StarterOptions): KernelStarter {
       onServerLost: directory.onLost,
     });
     if (!site.relay) return direct;
-    const relayed = new RelayTransport({ clock, random, socket: directory.binary });
+    const relayed = new RelayTransport({
+      clock,
+      random,
+      socket: directory.binary,
+      ...(ports.mayGoDormant === true && { whileLinked: openLoopbackConnection }),
+    });
     return relayOnly && !site.hasTurn ? relayed : fallbackTransport(direct, relayed, clock);
   };
   const carried = new WeakSet<Storage>();

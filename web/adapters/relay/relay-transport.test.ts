@@ -57,9 +57,11 @@ async function tab(at = server) {
   });
   const inbound: Link[] = [];
   const hostile = { filter: (frame: Required<RelayFrame>): RelayFrame[] => [frame] };
+  const holds: string[] = [];
   const transport = new RelayTransport({
     clock,
     random,
+    whileLinked: () => (holds.push('taken'), () => void holds.push('released')),
     socket: {
       ...directory.binary,
       listen: ({ message, down }) =>
@@ -86,6 +88,7 @@ async function tab(at = server) {
     transport,
     inbound,
     hostile,
+    holds,
     start: () => transport.start(peer, (link) => inbound.push(link)),
     shake: (link: Link) =>
       handshake(link, platform, self, { bindings: ['msgpack'], store: null, admits: ignore }),
@@ -142,6 +145,18 @@ test('the server sees no plaintext, and both identities are proved', async () =>
   expect(Buffer.from(await received).toString()).toBe('a secret');
   for (const text of ['a secret', 'msgpack'])
     expect(Buffer.concat(seen).includes(text)).toBe(false);
+});
+
+test('a tab stays awake from its first link until its last one closes', async () => {
+  const [ann, ben, eve] = await Promise.all([tab(), tab(), tab()]);
+  const [dialled] = await connect(ann, ben);
+  const [, accepted] = await connect(eve, ann);
+  dialled.close();
+  await closed(dialled);
+  expect(ann.holds).toEqual(['taken']);
+  ann.transport.stop();
+  await closed(accepted);
+  expect(ann.holds).toEqual(['taken', 'released']);
 });
 
 const flipped = ({ payload, ...rest }: Required<RelayFrame>) => ({

@@ -4,7 +4,7 @@ import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import { failure, success, type Fault, type Outcome } from '../../kernel/lib/outcome.ts';
 import { connectTimeoutMs } from '../../kernel/limits.ts';
-import type { Clock, Link, Random, Transport } from '../../kernel/platform.ts';
+import type { Cancel, Clock, Link, Random, Transport } from '../../kernel/platform.ts';
 import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
 import {
   decodeRelayFrame,
@@ -23,6 +23,8 @@ export interface RelayTransportOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly socket: BinaryPort;
+  /** Starts something that is to last for as long as any link is open. */
+  readonly whileLinked?: () => Cancel;
 }
 
 const openMsMax = connectTimeoutMs - relayAfterMs;
@@ -43,6 +45,8 @@ export class RelayTransport implements Transport {
   readonly #connections = new Map<string, RelayConnection>();
   readonly #opening = { dialled: 0, inbound: 0 };
   #obstacle: Obstacle | null = null;
+  #links = 0;
+  #onLastLinkClosed: Cancel | undefined;
 
   constructor(private readonly options: RelayTransportOptions) {
     options.socket.listen({
@@ -141,7 +145,12 @@ export class RelayTransport implements Transport {
     this.#opening[side]--;
     if (connection.fault !== undefined) return { ok: false, fault: connection.fault };
     this.#obstacle = null;
-    return success(new RelayLink(connection, cipher!, remote, side === 'dialled'));
+    const link = new RelayLink(connection, cipher!, remote, side === 'dialled');
+    if (this.#links++ === 0) this.#onLastLinkClosed = this.options.whileLinked?.();
+    link.onClose(() => {
+      if (--this.#links === 0) this.#onLastLinkClosed?.();
+    });
+    return success(link);
   }
 
   /** Ends the connections to one peer, or with '' to all. */
