@@ -1,4 +1,4 @@
-// Two home networks, each behind its own router, joined by a public segment with the Lull server
+// Home networks, each behind its own router, joined by a public segment with the Lull server
 // and a TURN server. All are network namespaces on this machine (Linux, as root), so no packet
 // leaves it.
 //
@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url';
 import { installOnDebian } from '../../web/client/node/chromium/browser.mjs';
 
 const entry = fileURLToPath(new URL('../../dist/server/main.js', import.meta.url));
+const wire = fileURLToPath(new URL('wire.py', import.meta.url));
 const publicAddress = '198.51.100.1';
 const port = 8787;
 const turnSecret = 'north';
@@ -25,28 +26,18 @@ const turnSecret = 'north';
 export type NatKind = 'open' | 'strict' | 'no-udp';
 
 /**
- * 'stun': the server answers STUN, and its relay is off. 'turn': the same, with a TURN server.
- * 'http-only': default settings, behind a proxy that passes only HTTP.
+ * 'default': STUN and the relay. 'stun': the relay is off. 'turn': the same, with a TURN server.
+ * 'http-only': behind a proxy that passes only HTTP.
  */
-export type Hosting = 'stun' | 'turn' | 'http-only';
+export type Hosting = 'default' | 'stun' | 'turn' | 'http-only';
 
-export type Home = 'a' | 'b';
-
-export interface HomeNetworks {
-  readonly url: string;
-  /** The command prefix that runs a program in that home. */
-  readonly into: (home: Home) => string;
-  /**
-   * The kernel reports a new link's carrier with a delay, which a browser would see as a network
-   * change.
-   */
-  readonly linksAreUp: () => boolean;
-  /** By default, both homes get the same kind. */
-  readonly routers: (a: NatKind, b?: NatKind) => void;
-  /** Replaces the running servers. */
-  readonly serve: (hosting: Hosting) => Promise<void>;
-  readonly close: () => Promise<void>;
+/** Between a home and its router, in each direction. */
+export interface HomeLine {
+  readonly delayMs: number;
+  readonly mbitPerSecond: number;
 }
+
+type Settings = Readonly<Record<string, string>>;
 
 const rules = (kind: NatKind) => `
 table ip lull
@@ -75,6 +66,10 @@ http {
   }
 }`;
 
+const coturn = `turnserver -n --no-cli --no-tls --no-dtls --log-file=stdout --pidfile=/dev/null
+  --listening-ip=${publicAddress} --relay-ip=${publicAddress}
+  --use-auth-secret --static-auth-secret=${turnSecret} --realm=lull.test`.split(/\s+/);
+
 /** Programs by the Debian package that has them. */
 const tools = {
   iproute2: ['ip', '-V'],
@@ -95,147 +90,175 @@ function ensureTools(): void {
     );
 }
 
-const namespaces = ['public', 'router-a', 'router-b', 'home-a', 'home-b'] as const;
-type Namespace = (typeof namespaces)[number];
-const name = (place: Namespace) => `lull-${process.pid}-${place}`;
-const ip = (...args: string[]) =>
-  execFileSync('ip', args, { stdio: ['ignore', 'ignore', 'inherit'] });
-const at = (place: Namespace, ...args: string[]) => ip('-n', name(place), ...args);
-/** Assigns an address to one end of a veth pair in `place`, and brings it up. */
-const plug = (place: Namespace, end: string, address: string) => {
-  at(place, 'address', 'add', address, 'dev', end);
-  at(place, 'link', 'set', end, 'up');
-};
-const cable = (from: Namespace, end: string, to: Namespace, otherEnd: string) =>
-  at(from, 'link', 'add', end, 'type', 'veth', 'peer', 'name', otherEnd, 'netns', name(to));
+const namespaceOf = (place: string) => `lull-${process.pid}-${place}`;
+const into = (place: string) => ['ip', 'netns', 'exec', namespaceOf(place)];
+/** Runs commands in `place`. */
+const configure = (place: string, script: string) =>
+  execFileSync('ip', [...into(place).slice(1), 'sh', '-ec', script], { encoding: 'utf8' });
 
-function createNamespaces(): void {
-  for (const place of namespaces) {
-    ip('netns', 'add', name(place));
-    // A link-local address appears a second or two late, and Chromium then aborts its requests with
-    // ERR_NETWORK_CHANGED.
-    ip('netns', 'exec', name(place), 'sysctl', '-qew', 'net.ipv6.conf.default.disable_ipv6=1');
-    at(place, 'link', 'set', 'lo', 'up');
-  }
-  at('public', 'link', 'add', 'street', 'type', 'bridge');
-  plug('public', 'street', `${publicAddress}/24`);
-  for (const [home, router, number] of [
-    ['home-a', 'router-a', 10],
-    ['home-b', 'router-b', 11],
-  ] as const) {
-    cable('public', router, router, 'out');
-    at('public', 'link', 'set', router, 'master', 'street', 'up');
-    cable(home, 'line', router, 'home');
-    plug(router, 'out', `198.51.100.${number}/24`);
-    plug(router, 'home', `192.168.${number}.1/24`);
-    plug(home, 'line', `192.168.${number}.2/24`);
-    at(home, 'route', 'add', 'default', 'via', `192.168.${number}.1`);
-    execFileSync('ip', ['netns', 'exec', name(router), 'sysctl', '-qw', 'net.ipv4.ip_forward=1']);
-  }
-}
+/** Programs that run until they are killed together. */
+class Daemons {
+  readonly #running: ChildProcess[] = [];
 
-/** Deletes the namespaces, ignoring those that an aborted test never created. */
-const deleteNamespaces = () => {
-  for (const place of namespaces)
-    spawnSync('ip', ['netns', 'delete', name(place)], { stdio: 'ignore' });
-};
-
-export function createHomeNetworks(): HomeNetworks {
-  ensureTools();
-  try {
-    createNamespaces();
-  } catch (error) {
-    deleteNamespaces();
-    throw error;
-  }
-  const running: ChildProcess[] = [];
-  const folder = mkdtempSync(join(tmpdir(), 'lull-homes-'));
-  /** Starts a program in the public segment, and resolves once it has printed `up`. */
-  const start = async (
-    up: string,
-    program: string,
-    args: readonly string[],
-    env: Readonly<Record<string, string>> = {},
-  ) => {
-    const child = spawn('ip', ['netns', 'exec', name('public'), program, ...args], {
+  /** Resolves once the program has printed `up`. */
+  start(place: string, up: string, command: readonly string[], env: Settings = {}): Promise<void> {
+    const child = spawn('ip', [...into(place).slice(1), ...command], {
       env: { ...process.env, ...env },
-      stdio: 'pipe',
     });
-    running.push(child);
+    this.#running.push(child);
     let output = '';
-    await new Promise<void>((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       for (const stream of [child.stdout, child.stderr])
         stream.on('data', (chunk) => {
           output += String(chunk);
           if (output.includes(up)) resolve();
         });
-      child.once('exit', () => reject(new Error(`${program} ended: ${output}`)));
+      child.once('exit', () => reject(new Error(`${command[0]} ended: ${output}`)));
     });
-  };
-  const end = async () => {
+  }
+
+  async kill(): Promise<void> {
     await Promise.all(
-      running.splice(0).map(async (child) => {
+      this.#running.splice(0).map(async (child) => {
         if (child.exitCode !== null || child.signalCode !== null) return;
         const exited = once(child, 'exit');
         child.kill('SIGKILL');
         await exited;
       }),
     );
-  };
-  return {
-    url: `http://${publicAddress}:${port}`,
-    into: (home) => `ip netns exec ${name(`home-${home}`)}`,
-    linksAreUp: () =>
-      (['home-a', 'home-b'] as const).every((home) =>
-        execFileSync('ip', ['-n', name(home), 'link', 'show', 'line']).includes('state UP'),
-      ),
-    routers: (a, b = a) => {
-      for (const [router, kind] of [
-        ['router-a', a],
-        ['router-b', b],
-      ] as const)
-        execFileSync('ip', ['netns', 'exec', name(router), 'nft', '-f', '-'], {
-          input: rules(kind),
-        });
-    },
-    serve: async (hosting) => {
-      await end();
-      if (hosting === 'http-only') {
-        const env = { PORT: String(port), TRUST_PROXY: '1', STUN_PORT: 'off' };
-        await start('Lull is at', process.execPath, [entry], env);
-        writeFileSync(join(folder, 'nginx.conf'), proxyConfig(folder));
-        return start('RLIMIT_NOFILE', 'nginx', ['-e', 'stderr', '-c', join(folder, 'nginx.conf')]);
-      }
-      const turn = hosting === 'turn';
-      if (turn) {
-        const addresses = [`--listening-ip=${publicAddress}`, `--relay-ip=${publicAddress}`];
-        const secret = [
-          '--use-auth-secret',
-          `--static-auth-secret=${turnSecret}`,
-          '--realm=lull.test',
-        ];
-        const plain = [
-          '-n',
-          '--no-cli',
-          '--no-tls',
-          '--no-dtls',
-          '--log-file=stdout',
-          '--pidfile=/dev/null',
-        ];
-        await start('Total General servers', 'turnserver', [...plain, ...addresses, ...secret]);
-      }
-      const env = turn ? { TURN_SERVERS: `turn:${publicAddress}`, TURN_SECRET: turnSecret } : {};
-      await start('Lull is at', process.execPath, [entry], {
-        HOST: publicAddress,
+  }
+}
+
+export class HomeNetworks {
+  readonly url = `http://${publicAddress}:${port}`;
+  /** Lull needs APIs of secure contexts, so Chromium must treat the site as https. */
+  readonly chromiumArgs = [`--unsafely-treat-insecure-origin-as-secure=${this.url}`];
+  readonly #folder = mkdtempSync(join(tmpdir(), 'lull-homes-'));
+  readonly #places: string[] = [];
+  readonly #servers = new Daemons();
+  readonly #wires = new Daemons();
+
+  private constructor() {}
+
+  /** Without `line`, a home's connection is as fast as this machine. */
+  static async create(homes: readonly string[], line?: HomeLine): Promise<HomeNetworks> {
+    ensureTools();
+    const networks = new HomeNetworks();
+    try {
+      networks.#addPlace('public');
+      configure(
+        'public',
+        `ip link add street up type bridge; ip address add ${publicAddress}/24 dev street`,
+      );
+      for (const [index, home] of homes.entries()) await networks.#addHome(home, 10 + index, line);
+    } catch (error) {
+      await networks.close();
+      throw error;
+    }
+    return networks;
+  }
+
+  /** The command prefix that runs a program in that home. */
+  into(home: string): string[] {
+    return into(`home-${home}`);
+  }
+
+  /**
+   * The kernel reports a new link's carrier with a delay, which a browser would see as a network
+   * change.
+   */
+  isUp(home: string): boolean {
+    return configure(`home-${home}`, 'ip link show line').includes('state UP');
+  }
+
+  setRouter(home: string, kind: NatKind): void {
+    configure(`router-${home}`, `echo '${rules(kind)}' | nft -f -`);
+  }
+
+  /** Replaces the running servers. */
+  async serve(hosting: Hosting, settings: Settings = {}): Promise<void> {
+    await this.killServers();
+    const startSite = (env: Settings) =>
+      this.#servers.start('public', 'Lull is at', [process.execPath, entry], {
         PORT: String(port),
-        RELAY_GIB_PER_DAY: '0',
         ...env,
+        ...settings,
       });
-    },
-    close: async () => {
-      await end();
-      deleteNamespaces();
-      rmSync(folder, { recursive: true, force: true });
-    },
-  };
+    if (hosting === 'default') return startSite({ HOST: publicAddress });
+    if (hosting === 'http-only') {
+      await startSite({ TRUST_PROXY: '1', STUN_PORT: 'off' });
+      const config = join(this.#folder, 'nginx.conf');
+      writeFileSync(config, proxyConfig(this.#folder));
+      return this.#servers.start('public', 'RLIMIT_NOFILE', [
+        'nginx',
+        '-e',
+        'stderr',
+        '-c',
+        config,
+      ]);
+    }
+    if (hosting === 'turn') await this.#servers.start('public', 'Total General servers', coturn);
+    return startSite({
+      HOST: publicAddress,
+      RELAY_GIB_PER_DAY: '0',
+      ...(hosting === 'turn' && { TURN_SERVERS: `turn:${publicAddress}`, TURN_SECRET: turnSecret }),
+    });
+  }
+
+  killServers(): Promise<void> {
+    return this.#servers.kill();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#servers.kill(), this.#wires.kill()]);
+    for (const place of this.#places) execFileSync('ip', ['netns', 'delete', namespaceOf(place)]);
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  #addPlace(place: string): void {
+    execFileSync('ip', ['netns', 'add', namespaceOf(place)]);
+    this.#places.push(place);
+    // A link-local address appears a second or two late, and Chromium then aborts its requests with
+    // ERR_NETWORK_CHANGED.
+    configure(place, 'sysctl -qew net.ipv6.conf.default.disable_ipv6=1; ip link set lo up');
+  }
+
+  async #addHome(name: string, number: number, line: HomeLine | undefined): Promise<void> {
+    const [home, router] = [`home-${name}`, `router-${name}`];
+    for (const place of [home, router]) this.#addPlace(place);
+    configure(
+      'public',
+      `ip link add ${router} up master street type veth peer name out netns ${namespaceOf(router)}`,
+    );
+    if (line === undefined) configure(router, 'ip link add home type veth peer name line');
+    else
+      await this.#wires.start(router, 'ready', [
+        'python3',
+        wire,
+        'home',
+        'line',
+        `${line.delayMs}`,
+        '0',
+      ]);
+    const plug = (end: string, address: string) =>
+      `ip address add ${address}/24 dev ${end}; ip link set ${end} up`;
+    const limit = (end: string) =>
+      line === undefined
+        ? ''
+        : `tc qdisc add dev ${end} root tbf rate ${line.mbitPerSecond}mbit burst 32k latency 100ms`;
+    configure(
+      router,
+      `ip link set line netns ${namespaceOf(home)}
+      sysctl -qw net.ipv4.ip_forward=1
+      ${plug('out', `198.51.100.${number}`)}
+      ${plug('home', `192.168.${number}.1`)}
+      ${limit('home')}`,
+    );
+    configure(
+      home,
+      `${plug('line', `192.168.${number}.2`)}
+      ip route add default via 192.168.${number}.1
+      ${limit('line')}`,
+    );
+  }
 }

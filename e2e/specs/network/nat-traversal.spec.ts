@@ -4,32 +4,37 @@ import { expect } from '@playwright/test';
 import type { Page } from 'playwright';
 import { ensureBrowser } from '../../../web/client/node/chromium/browser.mjs';
 import { expectDoubles, openProfile, submitRange, waitingCode } from '../../harness/cluster.ts';
-import { createHomeNetworks, type Home, type HomeNetworks } from '../../harness/nat-networks.ts';
+import { startFirefox, type Firefox } from '../../harness/firefox.ts';
+import { HomeNetworks, type NatKind } from '../../harness/nat-networks.ts';
 import { donate, waitForMembers, type Profile } from '../../harness/profile.ts';
 import { lull, test, withoutBrowser, type Shell } from '../../harness/shell.ts';
 
 let homes: HomeNetworks;
 test.beforeAll(async () => {
-  homes = createHomeNetworks();
-  await expect.poll(homes.linksAreUp).toBe(true);
+  homes = await HomeNetworks.create(['a', 'b']);
+  await expect.poll(() => homes.isUp('a') && homes.isUp('b')).toBe(true);
 });
 test.afterAll(() => (homes as HomeNetworks | undefined)?.close());
 
-const profiles: Profile[] = [];
+const browsers: (Profile | Firefox)[] = [];
 test.afterEach(async () => {
-  await Promise.all(profiles.splice(0).map((profile) => profile.close()));
+  await Promise.all(browsers.splice(0).map((browser) => browser.close()));
 });
+
+function setRouters(a: NatKind, b = a): void {
+  homes.setRouter('a', a);
+  homes.setRouter('b', b);
+}
 
 /** The Network page in a browser of each home. */
 const tabs = () => Promise.all([tab('a'), tab('b')]);
 
-async function tab(home: Home): Promise<Page> {
-  // Lull needs APIs of secure contexts, so this origin is treated as https.
+async function tab(home: string): Promise<Page> {
   const profile = await openProfile({
-    into: homes.into(home),
-    extraArgs: [`--unsafely-treat-insecure-origin-as-secure=${homes.url}`],
+    into: homes.into(home).join(' '),
+    extraArgs: homes.chromiumArgs,
   });
-  profiles.push(profile);
+  browsers.push(profile);
   return profile.tab(`${homes.url}/network`);
 }
 
@@ -49,7 +54,7 @@ async function computesFor(submitter: Page, donor: Page, way: string): Promise<v
 async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Promise<void> {
   await shell.write({ 'square.mjs': 'export default (n) => n * n;' });
   const map = lull('map', 'square.mjs', '--range', '1..4', '--url', homes.url);
-  expect(await shell.run([...homes.into('a').split(' '), ...map], env)).toMatchObject({
+  expect(await shell.run([...homes.into('a'), ...map], env)).toMatchObject({
     code: 0,
     stdout: '1\n4\n9\n',
   });
@@ -58,7 +63,7 @@ async function computesForCommandLine(shell: Shell, env: NodeJS.ProcessEnv): Pro
 test('tabs and the command line behind port-preserving NATs connect through STUN', async ({
   shell,
 }) => {
-  homes.routers('open');
+  setRouters('open');
   await homes.serve('stun');
   await computesFor(...(await tabs()), 'directly, over the internet');
   await computesForCommandLine(shell, withoutBrowser);
@@ -67,7 +72,7 @@ test('tabs and the command line behind port-preserving NATs connect through STUN
 test('tabs and the command line behind symmetric NATs connect only through TURN, and the page reports a missing TURN server', async ({
   shell,
 }) => {
-  homes.routers('strict');
+  setRouters('strict');
   await homes.serve('stun');
   const pages = await tabs();
   for (const page of pages) {
@@ -87,11 +92,11 @@ test('tabs and the command line behind symmetric NATs connect only through TURN,
 test('with UDP blocked, tabs and the command line connect through TURN over TCP', async ({
   shell,
 }) => {
-  homes.routers('no-udp');
+  setRouters('no-udp');
   await homes.serve('turn');
   await computesFor(...(await tabs()), 'through a TURN server');
   // Only TURN over TCP needs a browser.
-  const browser = `#!/bin/sh\nexec '${ensureBrowser()}' --unsafely-treat-insecure-origin-as-secure=${homes.url} "$@"\n`;
+  const browser = `#!/bin/sh\nexec '${ensureBrowser()}' ${homes.chromiumArgs.join(' ')} "$@"\n`;
   await writeFile(`${shell.folder}/browser`, browser, { mode: 0o700 });
   await computesForCommandLine(shell, { CHROMIUM: `${shell.folder}/browser` });
 });
@@ -104,7 +109,7 @@ for (const [index, a] of kinds.entries())
       `behind a proxy that passes only HTTP, homes connect through the relay (${a}, ${b})`,
       { tag },
       async ({ shell }) => {
-        homes.routers(a, b);
+        setRouters(a, b);
         await homes.serve('http-only');
         await computesFor(...(await tabs()), 'through this site’s relay');
         // The donor's links end with the server, and come back by themselves.
@@ -114,8 +119,44 @@ for (const [index, a] of kinds.entries())
     );
   }
 
+async function firefoxTab(home: string) {
+  const firefox = await startFirefox({
+    into: homes.into(home),
+    preferences: { 'dom.securecontext.allowlist': new URL(homes.url).hostname },
+  });
+  browsers.push(firefox);
+  const page = await firefox.browser.newPage();
+  await page.goto(homes.url);
+  await page.evaluate(() => globalThis.lull.ready.then(() => undefined));
+  return page;
+}
+
+const doubles = () => globalThis.lull.map((n: number) => 2 * n, [1, 2, 3]).values();
+const setDonating = (on: boolean) =>
+  globalThis.lull.donate(on, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
+
+for (const a of kinds)
+  for (const b of kinds)
+    test(
+      `behind that proxy, Firefox computes for Node, Chromium and Firefox, and submits (${a}, ${b})`,
+      { tag: '@soak-only' },
+      async ({ shell }) => {
+        setRouters(a, b);
+        await homes.serve('http-only');
+        const donor = await firefoxTab('b');
+        await donor.evaluate(setDonating, true);
+        await computesForCommandLine(shell, withoutBrowser);
+        const [chromium, firefox] = [await tab('a'), await firefoxTab('a')];
+        expect(await chromium.evaluate(doubles)).toEqual([2, 4, 6]);
+        expect(await firefox.evaluate(doubles)).toEqual([2, 4, 6]);
+        await donor.evaluate(setDonating, false);
+        await donate(chromium);
+        expect(await donor.evaluate(doubles)).toEqual([2, 4, 6]);
+      },
+    );
+
 test('with "relay only" no address of a donor reaches the other home, even when the site loses its relay', async () => {
-  homes.routers('open');
+  setRouters('open');
   await homes.serve('turn');
   const [submitter, donor] = await tabs();
   await submitter.addInitScript(recordAddresses);
@@ -159,11 +200,18 @@ test('with "relay only" no address of a donor reaches the other home, even when 
 
 /**
  * Runs in a page. Collects in `heard` every address that other tabs send to it, in session
- * descriptions and individual candidates.
+ * descriptions and individual candidates. A tab's connection to itself has no configuration.
  */
 function recordAddresses(): void {
   const heard: string[] = [];
   Object.assign(globalThis, { heard });
+  const toOthers = new WeakSet<RTCPeerConnection>();
+  globalThis.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(configuration?: RTCConfiguration) {
+      super(configuration);
+      if (configuration !== undefined) toOthers.add(this);
+    }
+  };
   for (const method of ['setRemoteDescription', 'addIceCandidate']) {
     const original = Reflect.get(RTCPeerConnection.prototype, method) as (told: unknown) => unknown;
     Reflect.set(
@@ -171,9 +219,10 @@ function recordAddresses(): void {
       method,
       function (this: RTCPeerConnection, told: unknown) {
         const addresses = JSON.stringify(told).match(/\d+(?:\.\d+){3}|[\w-]+\.local/g) ?? [];
-        heard.push(
-          ...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'),
-        );
+        if (toOthers.has(this))
+          heard.push(
+            ...addresses.filter((address) => address !== '0.0.0.0' && address !== '127.0.0.1'),
+          );
         return original.call(this, told);
       },
     );
