@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../web/kernel/platform.ts';
-import { openCluster } from '../harness/cluster.ts';
+import { HomeNetworks } from '../harness/nat-networks.ts';
 import type { RunningProgram } from '../harness/shell.ts';
 import { describeTabs } from '../harness/tab-states.ts';
 import type { Scenario } from './scenario.ts';
@@ -38,25 +38,37 @@ export class FieldRun {
     const schedule = drawSchedule(scenario, seconds, random);
     const workSeconds = workShare * scenario.volunteers.length * seconds;
     const workload = new Workload(this.folder, scenario.item, workSeconds, random);
-    const { cluster, profiles, close } = await openCluster(scenario.serverEnv);
-    this.#volunteers = scenario.volunteers.map(
-      (options, at) => new Volunteer(cluster, options, (text) => this.#log(`donor ${at}: ${text}`)),
-    );
+    const routers = [scenario.submitter, ...scenario.volunteers].map(({ router }) => router);
+    const homes = await HomeNetworks.create(Object.keys(routers), scenario.line);
+    this.#volunteers = scenario.volunteers.map((options, at) => {
+      const browser = {
+        into: homes.into(`${at + 1}`).join(' '),
+        extraArgs: homes.chromiumArgs,
+        ...options.browser,
+      };
+      return new Volunteer(homes.url, { ...options, browser }, (text) =>
+        this.#log(`donor ${at}: ${text}`),
+      );
+    });
+    const profiles = () => this.#volunteers.flatMap(({ profile }) => profile ?? []);
     const jobs = () => [...new Set(this.#volunteers.flatMap((volunteer) => [...volunteer.jobs]))];
     const snapshot = async () =>
-      this.#log(`load ${loadavg()[0]}\n${await describeTabs(profiles, jobs())}`, 'tabs.log');
+      this.#log(`load ${loadavg()[0]}\n${await describeTabs(profiles(), jobs())}`, 'tabs.log');
     const snapshots = setInterval(() => void snapshot(), snapshotIntervalMs);
     try {
+      for (const [home, router] of Object.entries(routers)) homes.setRouter(home, router);
+      await homes.serve('default', scenario.serverEnv);
       for (const volunteer of this.#volunteers) await volunteer.join();
       this.#print(
         `${workload.samples.size} items, ${schedule.length} disturbances in ${seconds} s`,
       );
-      const script = await workload.start(cluster.server.url);
+      const script = await workload.start(homes.url, homes.into('0'));
       this.#startedAt = performance.now();
       const report = (period: string) =>
         this.#report(period, workload.usefulSeconds(script.output));
       const disturbed = Promise.all([
         ...this.#volunteers.map((_, at) => this.#disturb(at, schedule)),
+        this.#restartServer(homes),
         this.#until(seconds).then(() => report('While disturbed')),
       ]);
       const finished = this.#follow(script);
@@ -71,9 +83,9 @@ export class FieldRun {
     } finally {
       this.#ended.abort();
       clearInterval(snapshots);
-      for (const volunteer of this.#volunteers) volunteer.stop();
+      await Promise.allSettled(this.#volunteers.map((volunteer) => volunteer.stop()));
       await workload.close();
-      await close();
+      await homes.close();
     }
   }
 
@@ -86,6 +98,16 @@ export class FieldRun {
       await this.#until(until);
       await disturbance.end?.(this.#volunteers[at]!);
     }
+  }
+
+  async #restartServer(homes: HomeNetworks): Promise<void> {
+    const { outage, serverEnv } = this.scenario;
+    const from = outage.afterShare * this.seconds;
+    await this.#until(from);
+    this.#print(`server: crash, ${outage.seconds} s`);
+    await homes.killServers();
+    await this.#until(from + outage.seconds);
+    await homes.serve('default', serverEnv);
   }
 
   /** Prints the script's output until it ends. Rejects if it stalls. */

@@ -1,5 +1,6 @@
 // The conditions of a field run: the site, its volunteers, and what happens to them.
 import type { Random } from '../../web/kernel/platform.ts';
+import type { HomeLine, NatKind } from '../harness/nat-networks.ts';
 import type { Volunteer, VolunteerOptions } from './volunteer.ts';
 
 /** The bounds of a uniform distribution. */
@@ -19,7 +20,12 @@ export interface Disturbance {
 
 export interface Scenario {
   readonly serverEnv: Readonly<Record<string, string>>;
-  readonly volunteers: readonly VolunteerOptions[];
+  /** Each volunteer has a home of its own, and so has the submitter. */
+  readonly volunteers: readonly (VolunteerOptions & { readonly router: NatKind })[];
+  readonly submitter: { readonly router: NatKind };
+  readonly line: HomeLine;
+  /** The server crashes once, after this share of the disturbed time. */
+  readonly outage: { readonly afterShare: number; readonly seconds: number };
   readonly item: Seconds;
   /** The time between two disturbances, anywhere on the site. */
   readonly interval: Seconds;
@@ -29,7 +35,14 @@ export interface Scenario {
 export const defaultScenario: Scenario = {
   serverEnv: {},
   // The results of half an hour fill such a store six times.
-  volunteers: Array.from({ length: 4 }, () => ({ limits: { storageMiB: 16 } })),
+  volunteers: (['open', 'open', 'strict', 'no-udp'] as const).map((router) => ({
+    router,
+    limits: { storageMiB: 16 },
+  })),
+  submitter: { router: 'open' },
+  // A round trip between two homes takes 80 ms.
+  line: { delayMs: 20, mbitPerSecond: 10 },
+  outage: { afterShare: 0.5, seconds: 20 },
   item: [60, 120],
   interval: [10, 50],
   disturbances: [

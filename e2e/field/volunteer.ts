@@ -1,7 +1,7 @@
 // One donor's machine: a browser with its own process and disk, and what its owner can do to it.
-import type { Page } from '@playwright/test';
+import { expect, type Page } from '@playwright/test';
 import type { Limits, Metrics } from '../../web/client/api/types.ts';
-import type { Cluster, PeerOptions } from '../harness/cluster.ts';
+import { openProfile, type PeerOptions } from '../harness/cluster.ts';
 import type { Profile } from '../harness/profile.ts';
 import { donatedStates, Timesheet } from './timesheet.ts';
 
@@ -27,14 +27,19 @@ export class Volunteer {
   #sampling: NodeJS.Timeout | undefined;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly site: string,
     private readonly options: VolunteerOptions,
     private readonly log: (message: string) => void,
   ) {}
 
+  /** Undefined until it has joined. */
+  get profile(): Profile | undefined {
+    return this.#profile;
+  }
+
   /** With a new identity and an empty store. */
   async join(): Promise<void> {
-    this.#profile = await this.cluster.profile({
+    this.#profile = await openProfile({
       browser: 'own',
       cachesSite: true,
       ...this.options.browser,
@@ -54,8 +59,7 @@ export class Volunteer {
     page.on('pageerror', (error) => this.log(`page error: ${error.stack}`));
     page.on('crash', () => this.log('the tab crashed'));
     await page.addInitScript(emulateOwnMachine);
-    await page.goto(this.cluster.server.url);
-    await this.#donate();
+    await this.#load(() => page.goto(this.site));
   }
 
   async closeTab(): Promise<void> {
@@ -65,8 +69,7 @@ export class Volunteer {
 
   async reload(): Promise<void> {
     this.#goOffline();
-    await this.#page.reload();
-    await this.#donate();
+    await this.#load(() => this.#page.reload());
   }
 
   async kill(): Promise<void> {
@@ -107,14 +110,16 @@ export class Volunteer {
     clearInterval(this.#typing);
   }
 
-  /** Leaves the browser in a state in which the cluster can close it. */
-  stop(): void {
+  async stop(): Promise<void> {
     this.stopTyping();
     this.thaw();
     this.#goOffline();
+    await this.profile?.close();
   }
 
-  async #donate(): Promise<void> {
+  async #load(navigate: () => Promise<unknown>): Promise<void> {
+    // A first visit fails while the server is down.
+    await expect(navigate).toPass({ timeout: pageLoadMsMax });
     await this.#page.waitForFunction(() => globalThis.lull?.ready.then(() => true));
     const { name, peer } = await this.#page.evaluate(async (limits) => {
       const { lull } = globalThis;

@@ -1,6 +1,6 @@
 // The submitter's side of a field run: analysis.py and its files, in a pool and in a plain loop.
 import assert from 'node:assert/strict';
-import { chmod, readdir, readFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import type { Random } from '../../web/kernel/platform.ts';
 import { cli, Shell, type ProgramOutput, type RunningProgram } from '../harness/shell.ts';
@@ -25,11 +25,14 @@ export class Workload {
     }
   }
 
-  /** The script prints one line for each result. */
-  async start(site: string): Promise<RunningProgram> {
+  /** The script prints one line for each result. `into` is the command prefix of its home. */
+  async start(site: string, into: readonly string[]): Promise<RunningProgram> {
+    await mkdir(this.#pool.folder, { recursive: true });
+    const download = await this.#pool.run([...into, 'curl', '-fsS', `${site}/lull.py`]);
+    assert.equal(download.code, 0, download.stderr);
     const files: Record<string, string> = {
       'analysis.py': await readFile(new URL('analysis.py', import.meta.url), 'utf8'),
-      'lull.py': await (await fetch(`${site}/lull.py`)).text(),
+      'lull.py': download.stdout,
       'bin/lull': `#!/bin/sh\nexec "${process.execPath}" "${cli}" "$@" 2>>../gateway.log\n`,
     };
     for (const [name, sample] of this.samples) files[`samples/${name}`] = JSON.stringify(sample);
@@ -37,7 +40,7 @@ export class Workload {
     const bin = join(this.#pool.folder, 'bin');
     await chmod(join(bin, 'lull'), 0o755);
     const PATH = `${bin}${delimiter}${process.env['PATH']}`;
-    return this.#pool.start(script, { PATH, LULL_URL: site, LULL_DEBUG: '1' });
+    return this.#pool.start([...into, ...script], { PATH, LULL_URL: site, LULL_DEBUG: '1' });
   }
 
   /** The nominal time of the items that the script has received. Any overhead is not useful. */
