@@ -12,6 +12,7 @@ import { gzip } from 'node:zlib';
 import { loadPyodide, version } from 'pyodide';
 import type { PyBuffer } from 'pyodide/ffi';
 import { amalgamate } from './amalgamate.ts';
+import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
 import { toSparse } from '../../../worker/engines/python/sparse-snapshot.ts';
 import { pythonOptions } from '../../../worker/engines/python/pyodide-options.ts';
 
@@ -24,7 +25,9 @@ const sourceOf = (path: string) =>
   readFile(new URL(`../../../worker/engines/${path}`, import.meta.url), 'utf8');
 
 export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
+  const numpyLibrary = await cachedFile(await numpyLibrarySources(), compileNumpyLibrary);
   const modules = JSON.stringify({
+    lull_numpy_library: `CODE = bytes.fromhex("${await readFile(numpyLibrary, 'hex')}")`,
     lull_worker: amalgamate('lull_worker'),
     lull_cached_imports: await sourceOf('python/cached_imports.py'),
     lull_program: await sourceOf('python/program.py'),

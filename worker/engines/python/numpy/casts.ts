@@ -1,0 +1,61 @@
+// Checks a conversion to the default integer before NumPy's own loop performs it.
+import { fits } from './arithmetic';
+import { PyErr_Occurred, PyGILState_Ensure, PyGILState_Release, PyObject_CallNoArgs } from './env';
+import { getSlot, Slot, TypeNumber, typeNumberOf, word } from './memory';
+
+/** Where overflow.py keeps the original loop, in a `PyArrayMethodObject`. */
+const staticData = 7;
+
+/** NumPy's `PyArrayMethod_StridedLoop`. */
+export function checkedCast(
+  context: usize,
+  args: usize,
+  sizes: usize,
+  steps: usize,
+  data: usize,
+): i32 {
+  const source = typeNumberOf(word(word(context, 2), 0));
+  if (!anyOverflows(source, word(args, 0), word(steps, 0), word(sizes, 0)))
+    return call_indirect<i32>(
+      word(word(context, 1), staticData) as u32,
+      context,
+      args,
+      sizes,
+      steps,
+      data,
+    );
+  const state = PyGILState_Ensure();
+  PyObject_CallNoArgs(getSlot(Slot.RefuseCast));
+  PyGILState_Release(state);
+  return -1;
+}
+
+/** CPython's `objobjargproc`. NumPy overlooks a failed cast in `array[indexes] = values`. */
+export function assignItems(array: usize, key: usize, values: usize): i32 {
+  const status = call_indirect<i32>(getSlot(Slot.AssignItems) as u32, array, key, values);
+  return PyErr_Occurred() === 0 ? status : -1;
+}
+
+function anyOverflows(type: TypeNumber, at: usize, step: usize, count: usize): bool {
+  if (type === TypeNumber.Double) return anyFloatOverflows<f64>(at, step, count);
+  if (type === TypeNumber.Float) return anyFloatOverflows<f32>(at, step, count);
+  if (type === TypeNumber.UnsignedInt || type === TypeNumber.UnsignedLong)
+    return anyIntegerOverflows<u32>(at, step, count);
+  // Also dates, and uint64, which wraps to the same int64 on other machines.
+  return anyIntegerOverflows<i64>(at, step, count);
+}
+
+function anyIntegerOverflows<T extends number>(at: usize, step: usize, count: usize): bool {
+  for (; count > 0; count--, at += step) if (!fits(load<T>(at) as i64)) return true;
+  return false;
+}
+
+/** NaN and what exceeds 64 bits have no defined result on any machine, and libraries mask them. */
+function anyFloatOverflows<T extends number>(at: usize, step: usize, count: usize): bool {
+  for (; count > 0; count--, at += step) {
+    const value = load<T>(at) as f64;
+    if ((value >= 2147483648 || value <= -2147483649) && abs(value) < 9223372036854775808.0)
+      return true;
+  }
+  return false;
+}

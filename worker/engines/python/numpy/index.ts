@@ -1,0 +1,10 @@
+// The compiled half of web/python/lull_worker/numerics, which installs these functions in NumPy.
+// Written in AssemblyScript, and loaded as a shared library (web/dev/build/numpy-library.ts). It
+// runs in the interpreter's memory, so it must have no strings, arrays or objects of its own.
+export * from './casts';
+export * from './dtype-arguments';
+export * from './integer-loops';
+export * from './products';
+export * from './scalars';
+export * from './ufuncs';
+export { slotAddress } from './memory';

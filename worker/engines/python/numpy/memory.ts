@@ -1,0 +1,63 @@
+// This library's own memory: slots that it shares with Python, then room for matrix products.
+import { __memory_base } from './env';
+
+/** `_SLOTS` in native.py lists these in the same order. */
+export enum Slot {
+  /** Set by a loop in which a default integer has wrapped. */
+  Overflowed,
+  OverflowError,
+  RecoverUfunc,
+  RecoverScalars,
+  RefuseCast,
+  AssignItems,
+  UfuncVectorcall,
+  UniformResolver,
+  PythonInt,
+  NumpyInteger,
+  DefaultType,
+  DefaultMethods,
+  Int32Methods,
+  PythonStr,
+  Count,
+}
+
+export function slotAddress(slot: Slot): usize {
+  return __memory_base + 4 * slot;
+}
+
+export function getSlot(slot: Slot): usize {
+  return load<usize>(slotAddress(slot));
+}
+
+/** Room for the arguments and results of a call. */
+export function scratch(): usize {
+  return slotAddress(Slot.Count);
+}
+
+/** Aligned for SIMD. Its size is `memoryBytes` in numpy-library.ts, less this offset. */
+export function workspace(): usize {
+  return __memory_base + 256;
+}
+
+/** An element of a C array of pointers or sizes. */
+export function word(array: usize, index: i32): usize {
+  return load<usize>(array + 4 * index);
+}
+
+export function typeOf(object: usize): usize {
+  return word(object, 1);
+}
+
+/** NumPy's numbers for the C types. On donors, `Long` is the default integer. */
+export enum TypeNumber {
+  UnsignedInt = 6,
+  Long,
+  UnsignedLong,
+
+  Float = 11,
+  Double,
+}
+
+export function typeNumberOf(dtype: usize): TypeNumber {
+  return word(dtype, 4) as TypeNumber;
+}
