@@ -13,11 +13,13 @@ from lull._values.registry import NoneType, Reduced, UnsupportedValue, register,
 _BIT_GENERATORS = ("MT19937", "PCG64", "PCG64DXSM", "Philox", "SFC64")
 # A string dtype can claim far more memory than its encoding takes.
 _ARRAY_BYTES_MAX = 2**30
+# A donor's default integer, which becomes the receiver's. Pages and older clients read an int32.
+_DEFAULT_INTEGER = "=i4"
 
 
 def has_builtin_equivalent(dtype: str) -> bool:
     """Whether a Python scalar can stand in for this one where NumPy is not installed."""
-    return dtype in ("<f8", "<i8", "<i4", "|b1") or dtype.startswith("<U")
+    return dtype in ("<f8", "<i8", "<i4", _DEFAULT_INTEGER, "|b1") or dtype.startswith("<U")
 
 
 def reduce_numpy(value: Any) -> Reduced | None:
@@ -47,13 +49,27 @@ def reduce_numpy(value: Any) -> Reduced | None:
 def _dtype_name(dtype: Any) -> str:
     if dtype.char in "gG":
         raise UnsupportedValue("is a longdouble, whose format is not portable (use float64)")
+    if _is_narrow_default(dtype):
+        return _DEFAULT_INTEGER
     return "T" if dtype.kind == "T" else str(dtype.str)
+
+
+def _is_narrow_default(dtype: Any) -> bool:
+    """On donors, `long` is the default and `intc` an explicit int32 (lull_worker/numerics)."""
+    is_donor = sys.platform == "emscripten" and _numpy().int32 is _numpy().intc
+    return bool(is_donor and dtype.char == "l" and dtype.isnative)
+
+
+def _field(records: Any, name: str) -> Any:
+    """It must keep its size, and NumPy takes an "i4" among fields for the default integer."""
+    field = records[name]
+    return field.view("i") if _is_narrow_default(field.dtype) else field
 
 
 def _elements(value: Any) -> Any:
     dtype = value.dtype
     if dtype.names is not None:
-        return {name: value[name] for name in dtype.names}
+        return {name: _field(value, name) for name in dtype.names}
     if dtype.kind in "OSTU":
         return value.ravel().tolist()
     data = value.astype(dtype.newbyteorder("<"), copy=False).tobytes()
@@ -81,7 +97,7 @@ def _numpy() -> Any:
 
 
 def _checked_dtype(name: str, count: int = 1) -> Any:
-    dtype = _numpy().dtype(name)
+    dtype = _numpy().dtype({_DEFAULT_INTEGER: int, "<i4": "i"}.get(name, name))
     if dtype.names or dtype.shape or dtype.itemsize * count > _ARRAY_BYTES_MAX:
         raise ValueError("unexpected dtype")
     return dtype
@@ -98,7 +114,8 @@ def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -
     else:
         # frombuffer refuses dtypes that hold pointers.
         dtype = _checked_dtype(name)
-        result = numpy.frombuffer(elements, dtype.newbyteorder("<")).astype(dtype)
+        stored = "<i4" if name == _DEFAULT_INTEGER else dtype.newbyteorder("<")
+        result = numpy.frombuffer(elements, stored).astype(dtype)
     return numpy.asarray(result.reshape(shape), order=order)
 
 
