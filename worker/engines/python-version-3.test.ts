@@ -138,7 +138,7 @@ test('checks with a tolerance round the floats inside Python values', async () =
   expect(await near('3.001')).not.toEqual(await near('3.0'));
 });
 
-test('a job with NumPy is warned of its 32-bit integers', async () => {
+test('a job with an unknown NumPy is warned of its 32-bit integers', async () => {
   const shared = ['numpy/__init__.py', 'numpy/random.py'].map((path) => ({
     path,
     role: 'data' as const,

@@ -1,6 +1,6 @@
 """Computes a few items with this Python, and compares them with the results of donors.
 
-All donors run the same 32-bit Python, so they agree even where NumPy's integers overflow.
+All donors run the same 32-bit Python, so they agree even where it differs from the user's.
 """
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ class Results(list[Any]):
     def cross_check(self, count: int = 3) -> Results:
         """Computes `count` items again in this process, and raises LullError if a result differs.
 
-        Donors run a 32-bit Python, in which NumPy's integers overflow silently. Returns this list.
+        Donors run a 32-bit Python, with their own versions of libraries. Returns this list.
         """
         if count < 1:
             raise LullError("cross_check() needs at least one item.")

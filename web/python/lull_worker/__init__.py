@@ -37,6 +37,8 @@ from lull_worker.linalg_errors import raise_linalg_errors
 from lull_worker.loader import Loader
 from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.notices import log_once
+from lull_worker.numerics.adaptation import adapt_numpy
+from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.recursive_caches import allow_recursive_caches
 from lull_worker.seedings import Seedings
 from lull_worker.streams import Streams
@@ -46,10 +48,10 @@ __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_b
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
 __all__ += ["watch_time_zone"]
 
-_NUMPY_NOTICE = (
-    "Lull: NumPy's default integer has 32 bits here and overflows silently. Use dtype=np.int64. "
-    "To compare a few items with your own Python, use lull.map(...).cross_check(), or "
-    "`lull map --cross-check 3`."
+_UNKNOWN_NUMPY_NOTICE = (
+    "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
+    "or dtype=np.int64. To compare a few items with your own Python, use "
+    "lull.map(...).cross_check(), or `lull map --cross-check 3`."
 )
 _STREAMS_NOTICE = (
     "Lull: a random generator created outside the function has a separate stream for each item, "
@@ -92,14 +94,16 @@ def call_runner(
 
 
 @functools.cache
-def import_numpy() -> None:
+def import_numpy() -> OverflowReports | None:
     """Several jobs may start from the state that this leaves, so it must depend on none of them."""
     sys.modules["random"] = random
     importlib.import_module("numpy.random")
-    if sys.platform == "emscripten":
-        # A wheel of the user's may have other internals.
-        with contextlib.suppress(ImportError, AttributeError):
-            raise_linalg_errors()
+    if sys.platform != "emscripten":
+        return None
+    # A wheel of the user's may have other internals.
+    with contextlib.suppress(ImportError, AttributeError):
+        raise_linalg_errors()
+    return adapt_numpy()
 
 
 def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
@@ -151,8 +155,7 @@ class Worker:
         random.seed()
         if "numpy.random" in sys.modules:
             sys.modules["numpy.random"].seed()
-        if is_installed("numpy"):
-            import_numpy()
+        self._overflows = import_numpy() if is_installed("numpy") else None
         self._seedings = Seedings()
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
@@ -190,8 +193,8 @@ class Worker:
         self.streams.begin_item(index)
         self._one_time_seeds.begin_item()
         self._local_generators = LocalGenerators(self.streams.generator_ids)
-        if index == 0 and "numpy" in sys.modules and sys.maxsize < 2**32:
-            print(_NUMPY_NOTICE, file=sys.stderr)
+        if index == 0 and "numpy" in sys.modules and self._overflows is None:
+            print(_UNKNOWN_NUMPY_NOTICE, file=sys.stderr)
         if index == 0 and self.streams.replaces_captured:
             print(_STREAMS_NOTICE, file=sys.stderr)
         parts = [self.decode_untrusted(part) for part in checkpoint or ()]
@@ -204,6 +207,8 @@ class Worker:
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""
+        if self._overflows is not None:
+            self._overflows.log_caught_refusal()
         self._local_generators.report_draws()
         self.streams.end_item(index)
         self._one_time_seeds.end_item()

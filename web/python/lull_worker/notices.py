@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from types import FrameType
 
 _logged_notices: set[str] = set()
 
@@ -18,4 +19,8 @@ def is_called_by_user(through: str = "") -> bool:
     frame = sys._getframe(2)
     while frame.f_back and frame.f_globals.get("__name__") == through:
         frame = frame.f_back
+    return is_user_frame(frame)
+
+
+def is_user_frame(frame: FrameType) -> bool:
     return not frame.f_code.co_filename.startswith(("/lib/", "<frozen", "lull_"))

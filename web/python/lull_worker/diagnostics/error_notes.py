@@ -10,9 +10,14 @@ import traceback
 import types
 from collections.abc import Iterator
 
+_NARROW_INTEGERS = (
+    "donors run a 32-bit Python, so sizes must be below 2**31. "
+    "For larger values in an array, create it with dtype=np.int64."
+)
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
-    (OverflowError, "convert to C "): "donors run a 32-bit Python, so sizes must be below 2**31.",
+    (OverflowError, "convert to C "): _NARROW_INTEGERS,
+    (OverflowError, "out of bounds for int32"): _NARROW_INTEGERS,
     (RuntimeError, "start new thread"): "donors cannot start threads. Use a loop in the function.",
     (ImportError, "_multiprocessing"): "donors have no processes, managers or shared memory.",
     (ImportError, "_posixshmem"): "donors have no shared memory. Pass and return plain values.",

@@ -1,0 +1,32 @@
+"""Changes NumPy once, after its import. All state is in the interpreter's memory."""
+
+from __future__ import annotations
+
+import sys
+
+from lull_worker.numerics.explicit_int32 import separate_int32
+from lull_worker.numerics.native import Native
+from lull_worker.numerics.overflow import watch_overflows
+from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.numerics.products import speed_up_products
+from lull_worker.numerics.raw_integers import watch_raw_integers
+from lull_worker.numerics.wide_indexes import accept_wide_indexes
+from lull_worker.numerics.widening import Widening
+
+# Private structures change between releases, so check native.py and overflow.py before raising it.
+_KNOWN_RELEASE = "2.4."
+
+
+def adapt_numpy() -> OverflowReports | None:
+    """None for another release, which may be a wheel of the user's."""
+    if not getattr(sys.modules["numpy"], "__version__", "").startswith(_KNOWN_RELEASE):
+        return None
+    native = Native()
+    widening = Widening(native)
+    speed_up_products(native)
+    separate_int32(native)
+    watch_overflows(native, widening)
+    widening.wrap_operations()
+    accept_wide_indexes(native)
+    watch_raw_integers(native)
+    return widening.reports

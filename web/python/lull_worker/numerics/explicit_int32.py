@@ -1,0 +1,101 @@
+"""Tells an explicit int32, which wraps on every machine, from the default integer.
+
+In a 32-bit NumPy both are C's `long`. This makes int32 C's `int`, as on 64-bit Linux. The two
+dtypes still compare equal, so libraries accept either, and `long` now means "64 bits elsewhere".
+"""
+
+from __future__ import annotations
+
+import types
+from typing import Any, Callable
+
+from lull_worker.numerics.arguments import Parameter
+from lull_worker.numerics.native import Native
+
+# NumPy's parser turns these into `long`, without looking them up.
+_INT32_CODES = ("i4", "<i4", "=i4")
+# With the position of their dtype.
+_CONSTRUCTORS = {
+    "array": 1,
+    "asarray": 1,
+    "ascontiguousarray": 1,
+    "arange": 3,
+    "empty": 1,
+    "zeros": 1,
+    "frombuffer": 1,
+    "fromfile": 1,
+    "fromiter": 1,
+}
+# In CPython's `PyTypeObject` and `PyCFunctionObject`.
+_OBJECT_TYPE, _TYPE_NAME = 1, 3
+_FUNCTION_DEFINITION, _FUNCTION_SELF, _FUNCTION_VECTORCALL = 2, 3, 6
+_FASTCALL_WITH_KEYWORDS = 0x82
+
+
+class _Diversion(types.ModuleType):
+    """The `self` of a constructor, which dtype-arguments.ts reads. Pickle expects a module."""
+
+    __slots__ = ("original", "with_strings")
+    original: Any
+    with_strings: Any
+
+
+def separate_int32(native: Native) -> None:
+    numpy = native.numpy
+    default = numpy.long
+
+    class Int32Type(type):
+        """Code that tests for `(np.int32, np.int64)` must still recognise default integers."""
+
+        # Otherwise this class's module would also be that of `intc`.
+        __module__ = vars(type)["__module__"]
+
+        def __instancecheck__(cls, value: Any) -> bool:
+            return cls.__subclasscheck__(type(value))
+
+        def __subclasscheck__(cls, other: type) -> bool:
+            is_default = cls is numpy.intc and issubclass(other, default)
+            return is_default or super().__subclasscheck__(other)
+
+    native.words(id(numpy.intc))[_OBJECT_TYPE] = native.keep(Int32Type)
+    # Pickle finds a class by its name.
+    for cls, name in ((numpy.intc, "int32"), (default, "long")):
+        text = native.ctypes.create_string_buffer(f"numpy.{name}".encode())
+        native.words(id(cls))[_TYPE_NAME] = native.address_of(text)
+    # `uint` has 64 bits elsewhere too. Unlike `int_`, it is not the type of indexes.
+    for name, cls in (("int32", numpy.intc), ("uint", numpy.uint64)):
+        vars(numpy)[name] = numpy.sctypeDict[name] = cls
+    native.slot("PythonStr").value = id(str)
+    for name, position in _CONSTRUCTORS.items():
+        _divert(native, getattr(numpy, name), Parameter(position, "dtype"))
+
+
+def explicit_dtype(dtype: Any) -> Any:
+    return "i" if type(dtype) is str and dtype in _INT32_CODES else dtype
+
+
+def _divert(native: Native, function: Any, dtype: Parameter) -> None:
+    """Changes a built-in function in place, because NumPy's modules have already imported it."""
+    ctypes, fields = native.ctypes, native.words(id(function))
+    pointer = ctypes.c_void_p
+    new_function = ctypes.PYFUNCTYPE(ctypes.py_object, pointer, pointer, pointer)(
+        ("PyCFunction_NewEx", ctypes.pythonapi)
+    )
+    diversion = _Diversion("numpy")
+    diversion.original = new_function(fields[_FUNCTION_DEFINITION], fields[_FUNCTION_SELF], None)
+    diversion.with_strings = _with_explicit_dtype(diversion.original, dtype)
+    name, _, _, doc = native.words(fields[_FUNCTION_DEFINITION])[:4]
+    entry = native.function("divertStrings")
+    definition = native.c_array([name, entry, _FASTCALL_WITH_KEYWORDS, doc])
+    model = native.words(native.keep(new_function(definition, native.keep(diversion), None)))
+    for field in (_FUNCTION_DEFINITION, _FUNCTION_SELF, _FUNCTION_VECTORCALL):
+        fields[field] = model[field]
+
+
+def _with_explicit_dtype(original: Any, parameter: Parameter) -> Callable[..., Any]:
+    def construct(*args: Any, **kwargs: Any) -> Any:
+        if type(dtype := parameter.value_in(args, kwargs)) is str:
+            args, kwargs = parameter.replaced_in(args, kwargs, explicit_dtype(dtype))
+        return original(*args, **kwargs)
+
+    return construct

@@ -1,0 +1,117 @@
+"""Access to NumPy's C structures, and to the library of worker/engines/python/numpy.
+
+Every field that is used here has four bytes, so positions are in words. They are those of NumPy
+2.4 and CPython 3.14 in WebAssembly.
+"""
+
+from __future__ import annotations
+
+import functools
+import gc
+import importlib
+import os
+import sys
+from typing import Any, Callable
+
+# As in `Slot` of memory.ts.
+_SLOTS = (
+    "Overflowed",
+    "OverflowError",
+    "RecoverUfunc",
+    "RecoverScalars",
+    "RefuseCast",
+    "AssignItems",
+    "UfuncVectorcall",
+    "UniformResolver",
+    "PythonInt",
+    "NumpyInteger",
+    "DefaultType",
+    "DefaultMethods",
+    "Int32Methods",
+    "PythonStr",
+)
+_LIBRARY_PATH = "/tmp/lull_numpy.so"
+# In NumPy's C API, `PyUFuncObject`, `PyArray_ArrFuncs` and its array function dispatcher.
+_GET_ARRAY_FUNCTIONS = 365
+_UFUNC_LOOPS = 6
+_DOT_FUNCTION = 27
+_DISPATCHER_IMPLEMENTATION = 5
+
+Wrap = Callable[[Any], Callable[..., Any]]
+
+
+class Native:
+    def __init__(self) -> None:
+        # Imported late, to keep them out of the interpreter's snapshot.
+        self.ctypes: Any = importlib.import_module("ctypes")
+        self.numpy: Any = importlib.import_module("numpy")
+        self.core = self.numpy._core._multiarray_umath
+        self._kept: list[Any] = []
+        with open(_LIBRARY_PATH, "wb") as file:
+            # Declared by web/dev/build/python-assets.ts.
+            file.write(sys.modules["lull_numpy_library"].CODE)
+        self._library = self.ctypes.PyDLL(_LIBRARY_PATH)
+        os.unlink(_LIBRARY_PATH)
+
+    def words(self, address: int) -> Any:
+        """The memory from `address` on, as a mutable sequence."""
+        return self.ctypes.cast(address, self.ctypes.POINTER(self.ctypes.c_uint32))
+
+    def object_at(self, address: int) -> Any:
+        return self.ctypes.cast(address, self.ctypes.py_object).value
+
+    def keep(self, value: Any) -> int:
+        """The address of an object that is never freed."""
+        self._kept.append(value)
+        return id(value)
+
+    def address_of(self, buffer: Any) -> int:
+        """The same for the content of a ctypes object."""
+        self.keep(buffer)
+        return int(self.ctypes.addressof(buffer))
+
+    def c_array(self, words: list[int]) -> int:
+        return self.address_of((self.ctypes.c_uint32 * len(words))(*words))
+
+    def function(self, name: str) -> int:
+        return int(self.ctypes.cast(self._library[name], self.ctypes.c_void_p).value)
+
+    def slot(self, name: str) -> Any:
+        """Its `value` is shared with the library."""
+        return self.ctypes.c_uint32.from_address(self._library.slotAddress(_SLOTS.index(name)))
+
+    def replace_loop(self, ufunc: Any, code: str, name: str) -> None:
+        """Replaces the loop whose operands all have the type `code`."""
+        position = ufunc.types.index(f"{code * ufunc.nin}->{code}")
+        self.words(self.words(id(ufunc))[_UFUNC_LOOPS])[position] = self.function(name)
+
+    def replace_dot(self, code: str, name: str) -> None:
+        """Replaces the loop of `dot`, `inner`, `vdot`, `convolve` and `correlate`."""
+        ctypes = self.ctypes
+        open_capsule = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object, ctypes.c_void_p)(
+            ("PyCapsule_GetPointer", ctypes.pythonapi)
+        )
+        api = self.words(open_capsule(self.core._ARRAY_API, None))
+        functions_of = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object)(
+            api[_GET_ARRAY_FUNCTIONS]
+        )
+        self.words(functions_of(self.numpy.dtype(code)))[_DOT_FUNCTION] = self.function(name)
+
+    def wrap_function(self, function: Any, wrap: Wrap) -> None:
+        """Wraps what a function such as `np.dot` does, wherever it has been imported."""
+        fields = self.words(id(function))
+        original = self.object_at(fields[_DISPATCHER_IMPLEMENTATION])
+        fields[_DISPATCHER_IMPLEMENTATION] = self.keep(functools.wraps(original)(wrap(original)))
+
+    def wrap_method(self, cls: type, name: str, wrap: Wrap) -> None:
+        """Compiled classes refuse `setattr`."""
+        original = vars(cls)[name]
+        gc.get_referents(vars(cls))[0][name] = functools.wraps(original)(wrap(original))
+        self.ctypes.pythonapi.PyType_Modified(self.ctypes.py_object(cls))
+
+    def wrap_random(self, name: str, wrap: Wrap) -> None:
+        """Wraps a method of `RandomState`, and the function of `np.random` that is bound to it."""
+        module = self.numpy.random
+        self.wrap_method(module.RandomState, name, wrap)
+        for holder in (module, module.mtrand):
+            vars(holder)[name] = getattr(module.mtrand._rand, name)

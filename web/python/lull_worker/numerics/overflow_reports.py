@@ -1,0 +1,66 @@
+"""What the user is told about default integers that exceed 32 bits."""
+
+from __future__ import annotations
+
+import os
+import sys
+from types import FrameType
+
+from lull_worker.notices import is_user_frame, log_once
+
+_REFUSAL = (
+    "a value does not fit in an array of NumPy's default integers, which have 32 bits on donors. "
+    "Create the array with dtype=np.int64, or with np.int32 if it should wrap."
+)
+_WIDENING = (
+    "NumPy's default integer exceeded 32 bits, so the result has 64, as on other machines. "
+    "If it should wrap instead, use .astype(np.int32)."
+)
+
+
+class OverflowReports:
+    def __init__(self) -> None:
+        self._last_refusal: OverflowError | None = None
+        self._has_noted_widening = False
+
+    def refuse(self) -> None:
+        """For a value that cannot be widened, because it is written to an existing array."""
+        self.log_caught_refusal()
+        frame: FrameType | None = sys._getframe()
+        while frame is not None and not is_user_frame(frame):
+            frame = frame.f_back
+        self._last_refusal = OverflowError(_located(frame, _REFUSAL))
+        raise self._last_refusal
+
+    def is_refusal(self, error: BaseException) -> bool:
+        return error is self._last_refusal
+
+    def log_caught_refusal(self) -> None:
+        """The code may have taken it for an error in its own data, and carried on."""
+        error, self._last_refusal = self._last_refusal, None
+        if error and error.__traceback__ and is_user_frame(error.__traceback__.tb_frame):
+            log_once(f"Lull: {error}")
+
+    def note_widening(self) -> None:
+        """A few ways to get an int32, such as a field of records, look like the default."""
+        if not self._has_noted_widening and (frame := user_calling_numpy()):
+            self._has_noted_widening = True
+            log_once(f"Lull: {_located(frame, _WIDENING)}")
+
+
+def user_calling_numpy() -> FrameType | None:
+    """None if another library has called NumPy."""
+    frame = sys._getframe()
+    while frame.f_back and _package_of(frame) in ("numpy", "lull_worker"):
+        frame = frame.f_back
+    return frame if is_user_frame(frame) else None
+
+
+def _package_of(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__")).partition(".")[0]
+
+
+def _located(frame: FrameType | None, message: str) -> str:
+    if frame is None:
+        return message
+    return f"{os.path.basename(frame.f_code.co_filename)}, line {frame.f_lineno}: {message}"

@@ -1,0 +1,47 @@
+"""Notes where the size of the default integer shows in bytes.
+
+They may come from or go to another machine, or stay on this one, so neither size is always right.
+"""
+
+from __future__ import annotations
+
+import functools
+from typing import Any, Callable
+
+from lull_worker.notices import is_called_by_user, log_once
+from lull_worker.numerics.arguments import Parameter
+from lull_worker.numerics.native import Native
+
+_RAW_INTEGERS_NOTICE = (
+    "Lull: in {}(), NumPy's default integer takes 4 bytes on donors, but 8 on your machine. "
+    "If the bytes pass between them, use np.int64."
+)
+
+
+def watch_raw_integers(native: Native) -> None:
+    numpy = native.numpy
+    defaults = (int, "int", numpy.long)
+
+    def reading(original: Any, name: str, dtype: Parameter) -> Callable[..., Any]:
+        @functools.wraps(original)
+        def read(*args: Any, **kwargs: Any) -> Any:
+            given = dtype.value_in(args, kwargs)
+            if not isinstance(given, numpy.dtype) and given in defaults and is_called_by_user():
+                log_once(_RAW_INTEGERS_NOTICE.format(name))
+            return original(*args, **kwargs)
+
+        return read
+
+    def writing(original: Any) -> Callable[..., Any]:
+        def write(array: Any, /, *args: Any, **kwargs: Any) -> Any:
+            if array.dtype.char == "l" and is_called_by_user():
+                log_once(_RAW_INTEGERS_NOTICE.format(original.__name__))
+            return original(array, *args, **kwargs)
+
+        return write
+
+    for name in ("frombuffer", "fromfile"):
+        vars(numpy)[name] = reading(getattr(numpy, name), name, Parameter(1, "dtype"))
+    numpy.memmap.__new__ = reading(numpy.memmap.__new__, "memmap", Parameter(2, "dtype"))
+    for name in ("tobytes", "tofile"):
+        native.wrap_method(numpy.ndarray, name, writing)

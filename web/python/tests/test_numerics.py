@@ -1,0 +1,191 @@
+"""Pyodide's 32-bit NumPy, with lull_worker/numerics, against the NumPy of this machine."""
+
+import numpy as np
+import pytest
+from compare import assert_same
+
+import lull
+
+OVERFLOWING = """
+np.arange(100_000).sum()
+np.arange(100_000).cumsum()[-1]
+np.prod(range(1, 16))
+np.lcm.reduce(np.arange(1, 30))
+np.add.reduceat(np.full(4, 2 * 10**9), [0, 2])
+np.full(3, 2 * 10**9, np.int32).sum()
+np.full((70_000, 2), 65_000, np.uint16).sum(axis=0)
+np.ones(60_000, bool).sum() * np.ones(60_000, bool).sum()
+np.arange(2000)[-3:] ** 3
+np.bincount(np.zeros(60_000, np.uint8)) ** 2
+2_147_483_000 + np.arange(1000)[-2:]
+np.diff([-2 * 10**9, 2 * 10**9])
+abs(np.array([-(2**31)])), -np.array([-(2**31)])
+1 << np.arange(30, 36)
+(np.arange(9) // 2 % 3 & 7) * 2**30
+(np.arange(5) * 1103515245 + 12345) & 0x7FFFFFFF
+np.array([1, 2]) + 10**10
+np.multiply([70_000], [70_000], out=np.zeros(1))
+np.multiply.outer([70_000], [70_000])
+np.arange(5)[3] ** 30, np.arange(5)[3] << 40, 10**10 - np.arange(5)[3], np.arange(5)[3] % 2**32
+np.int32(2**30) * np.arange(5)[3]
+np.dot(np.arange(3000), np.arange(3000)), np.arange(3000).dot(np.arange(3000))
+np.einsum("i,i", np.arange(3000), np.arange(3000))
+np.linalg.matrix_power(np.array([[1, 1], [1, 0]]), 60)
+np.matvec([[70_000, 1], [2, 3]], [70_000, 5]), np.vecmat([70_000, 5], [[70_000, 1], [2, 3]])
+np.vecdot([70_000], [70_000]), np.vdot([70_000], [70_000]), np.convolve([70_000, 1], [70_000, 1])
+np.cross([70_000, 0, 0], [0, 70_000, 0])
+np.array([1.7e12]).astype(int), np.array([4 * 10**9], np.uint32).astype(int)
+np.array(["2024-05-01", "NaT"], "M8[ms]").astype(int), np.array(["2024"], "M8[ms]").view(int)
+np.int32([2**30]).astype(int, copy=False) * 4
+np.array([1], np.uint) << 40
+np.random.RandomState(1).randint(0, 10**6, 3) ** 2
+np.random.RandomState(1).randint(0, 2**32)
+np.random.default_rng(1).integers(0, 2**40, 3, dtype=int)
+"""
+WRAPPING = """
+np.array([4 * 10**9], np.uint32) * np.uint32(2654435761) + np.uint32(4 * 10**9)
+np.array([2 * 10**9], np.int32) * np.int32(31), np.array([2 * 10**9], "int32") * 31
+np.full(2, 2 * 10**9, "i4") * 31, np.frombuffer(b"zzzz", "<i4") * 31, np.float32([3]).view("i4") * 9
+np.int64([2**40 + 5]).astype(np.int32), np.int64([2**40 + 5]).astype("i4")
+np.full(3, 2 * 10**9, np.int32).sum(dtype=np.int32), np.full(3, 4 * 10**9, "u4").sum(dtype="u4")
+np.int32([2**30]).__imul__(np.array([5]))
+np.int32(3) ** 40
+int32s * 2**30
+"""
+# Their dtypes are compared too.
+SMALL = """
+np.bincount(int64s), np.arange(3).sum(), np.ma.array([1, 2], mask=[0, 1]), np.zeros(2, "i4,f8")
+np.arange(24).reshape(2, 3, 4) @ np.arange(20).reshape(5, 4).T[::-1]
+np.power(np.arange(5), 2, dtype=float), np.arange(5)[3] * np.timedelta64(1, "D")
+np.array([1.5, -2.5]).astype(int), np.array([5], "m8[D]").astype(int)
+np.repeat([7, 8, 9], int64s), np.repeat([7, 8], np.random.default_rng(1).poisson(3, 2))
+np.choose(int64s, [5, 6, 7]), np.add.reduceat(np.ones(5), int64s)
+np.searchsorted(int64s, 1, sorter=int64s), (a := np.zeros(4), a.put(int64s, 1))
+np.random.RandomState(1).binomial(int64s, 0.5), np.random.binomial(int64s, 1.0)
+(a := np.zeros(2, int), np.add.at(a, [0, 0, -1], np.arange(3)))
+isinstance(np.arange(2)[0], (np.int32, np.int64))
+pickle.loads(pickle.dumps([np.int_, np.int32, np.zeros])) == [np.int_, np.int32, np.zeros]
+"""
+EVALUATE = """
+    import numpy as np, pickle
+    int32s, int64s = np.arange(4, dtype=np.int32), np.arange(3, dtype=np.int64)
+    def evaluate(text):
+        return eval(text, dict(np=np, pickle=pickle, int32s=int32s, int64s=int64s))
+"""
+
+
+@pytest.fixture
+def donor(network, with_wheels):
+    network.donor = with_wheels
+    return network
+
+
+def assert_like_here(evaluate, cases, known=()):
+    """`known` has the values of further cases, which cannot be evaluated here."""
+    expected = {text: evaluate(text) for text in cases.splitlines() if text} | dict(known)
+    for text, got in zip(expected, lull.map(evaluate, list(expected))):
+        try:
+            assert_same(got, expected[text])
+        except AssertionError as error:
+            raise AssertionError(text) from error
+
+
+def test_an_overflow_gives_the_answer_of_64_bits(donor, script, capsys):
+    assert_like_here(script(EVALUATE).evaluate, OVERFLOWING)
+    assert capsys.readouterr().err.count("line 1: NumPy's default integer exceeded 32 bits") == 1
+
+
+def test_other_integers_are_as_here_without_a_notice(donor, script, capsys):
+    assert_like_here(script(EVALUATE).evaluate, WRAPPING + SMALL)
+    assert capsys.readouterr().err == ""
+
+
+def test_what_cannot_be_widened_is_reported(donor, script, capsys):
+    main = script("""
+        import numpy as np
+        def fn(case):
+            counts = np.full(2, 2**30)
+            if case == 0: counts *= 4
+            if case == 1: counts[[0]] = counts[:1] * 4
+            if case == 2: np.add.at(counts, [0, 0], counts)
+            if case == 3: np.repeat([1], np.int64([2**32 + 1]))
+            if case == 4: counts[0] = 2**40
+            if case == 5: return np.frombuffer(bytes(8), int)
+            try: counts += counts
+            except Exception: return "caught"
+    """)
+    *errors, _, caught = lull.map(main.fn, range(7), return_exceptions=True)
+    for case, error in enumerate(errors):
+        assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
+        assert f'main.py", line {case + 5}' in str(error.__cause__)
+    logged = capsys.readouterr().err
+    assert "in frombuffer(), NumPy's default integer takes 4 bytes" in logged
+    assert caught == "caught"
+    assert logged.count("does not fit") == logged.count("line 11: a value does not fit") == 1
+
+
+def products(dtype):
+    """Of small whole numbers, so that they are exact in any order of addition."""
+    draw = np.random.default_rng(1).integers
+    wrong = []
+    shapes = [(5, 0, 5), (1, 1100, 1), (3, 7, 35), (35, 37, 1), (4, 4, 8), (9, 300, 261)]
+    layouts = [np.asarray, np.asfortranarray, lambda x: np.repeat(x[::-1], 2, 1)[::-1, ::2]]
+    for rows, depth, columns in shapes:
+        a, b = draw(-9, 9, (rows, depth)), draw(-9, 9, (depth, columns))
+        exact = a @ b
+        for left, right in ((left, right) for left in layouts for right in layouts):
+            x, y = left(a.astype(dtype)), right(b.astype(dtype))
+            results = {
+                "@": (x @ y, exact),
+                "out": (np.matmul(x, y, left(np.ones(exact.shape, dtype))), exact),
+                "stack": (np.stack([x, -x]) @ y, [exact, -exact]),
+                "dot": (np.dot(x, y), exact),
+                "dot into": (x.dot(y, np.ones(exact.shape, dtype)), exact),
+                "row": (np.dot(x[0], y), exact[0]),
+                "column": (x @ y[:, 0], exact[:, 0]),
+                "inner": (np.inner(x, y.T), exact),
+            }
+            for name, (got, expected) in results.items():
+                if got.dtype != dtype or not np.array_equal(got, expected):
+                    wrong.append((name, x.shape, x.strides, y.shape, y.strides))
+    # NumPy's own loops add up in sequence, which in float32 stops at 2**24.
+    ones = np.ones((4, 1024), dtype)
+    first = np.where(np.arange(1024) < 256, 2**16, ones).astype(dtype)
+    return wrong, float((first @ ones.T)[0, 0]), float(np.dot(first, ones.T)[0, 0])
+
+
+def test_matrix_products_in_all_layouts(donor):
+    assert lull.map(products, ["f4", "f8"]) == [([], 2**24 + 768, 2**24 + 768)] * 2
+
+
+IN_LIBRARIES = """
+pd.Series([1.7e12]).astype(int)
+pd.Series(np.arange(70_000, 70_003)) ** 2, pd.Series(np.arange(100_000)).sum()
+pd.DataFrame({"k": [0, 0, 1], "v": np.full(3, 2 * 10**9)}).groupby("k").v.sum()
+pd.Series(np.array([2**30, 2**30])).unique() * 4, pd.Series([2**30]).astype("int32") * 4
+pd.to_numeric(pd.Series([2**40, 1]), downcast="integer"), pd.util.hash_array(np.int32([1, 2]))
+np.repeat([7, 8], pd.Series([1, 2])), pd.cut(np.arange(6), 2, labels=False)
+round(float(stats.kendalltau(np.arange(70_000) % 9, np.arange(70_000) % 8).pvalue), 6)
+sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2).toarray()
+ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
+"""
+
+
+def test_libraries_raise_no_false_alarm(donor, script, capsys):
+    main = script("""
+        import numpy as np, pandas as pd
+        from scipy import ndimage, sparse, stats
+        def evaluate(text):
+            if text == "scikit-learn":
+                from sklearn.metrics import rand_score
+                from sklearn.utils.multiclass import type_of_target
+                labels = np.arange(100_000) % 2
+                return rand_score(labels, 1 - labels), type_of_target([1e12, 2.0, 3.0])
+            if text == "Matplotlib":
+                from matplotlib import colormaps
+                return colormaps["gray"](np.array([0, 1e9, np.nan]))[:, 0].tolist()
+            return eval(text, dict(np=np, pd=pd, ndimage=ndimage, sparse=sparse, stats=stats))
+    """)
+    known = {"scikit-learn": (1.0, "multiclass"), "Matplotlib": [0.0, 1.0, 0.0]}
+    assert_like_here(main.evaluate, IN_LIBRARIES, known)
+    assert "does not fit" not in capsys.readouterr().err
