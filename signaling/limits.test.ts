@@ -80,6 +80,14 @@ describe('the limits', () => {
     expect(member.client.isClosed).toBe(false);
   });
 
+  test('a message of countless fragments closes its socket', async () => {
+    await start();
+    const other = await TestSocket.open(`${server.wsUrl}/directory`);
+    for (let i = 0; i < 1_000; i++) other.socket.send('x', { fin: false });
+    await within(other.closed, 4_000, 'the cut');
+    expect(await refusals('malformed')).toBe(1);
+  });
+
   test('an invalid WebSocket frame closes only its own socket', async () => {
     await start();
     const member = await join(server.wsUrl, testPeer());

@@ -24,6 +24,9 @@ export interface SocketGateOptions {
 
 /** The same advice is logged at most this often. */
 const logEveryMs = 600_000;
+/** Each piece of an unfinished message costs memory, however small it is. */
+const fragmentsMax = 256;
+const readsPerFrameMax = 1_024;
 
 export interface SocketHandler {
   readonly endpoint: SocketEndpoint;
@@ -46,6 +49,8 @@ export class SocketGate {
         clientTracking: false,
         perMessageDeflate: false,
         maxPayload,
+        maxFragments: fragmentsMax,
+        maxBufferedChunks: readsPerFrameMax,
       });
     this.#servers = {
       directory: server(relayFrameBytesMax),
