@@ -106,7 +106,7 @@ export interface ServerLimits {
   /** What may wait for one reader: from one sender (the windows of a few links), and from all. */
   readonly relayQueuedPerPairBytesMax: number;
   readonly relayQueuedPerPeerBytesMax: number;
-  /** Above this total, the reader with the longest queue is disconnected. */
+  /** Above this total, the readers that are furthest behind in time are disconnected. */
   readonly relayQueuedBytesMax: number;
 
   readonly reportBodyBytesMax: number;

@@ -5,11 +5,13 @@ import {
   encodeRelayFrame,
   type RelayFrame,
 } from '../../web/kernel/protocol/signaling/relay.ts';
-import type { ServerLimits } from '../limits.ts';
+import { defaultServerLimits, type ServerLimits } from '../limits.ts';
+import { ServerMetrics } from '../metrics.ts';
 import type { ServerOptions } from '../server.ts';
 import { join, testPeer, until, type JoinOverrides } from '../testing/client.ts';
 import { MemoryBroker } from '../testing/memory-broker.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
+import { Relay } from './relay.ts';
 
 const running: ServerUnderTest[] = [];
 afterEach(() => Promise.all(running.splice(0).map((server) => server.close())));
@@ -126,6 +128,40 @@ test('when all queues together are full, the slowest reader is disconnected', as
   await expect.poll(() => server.metric('lull_relay_queued_bytes')).toBe(0);
   await expectServed(ann, cyd);
   ben.client.terminate();
+});
+
+test('readers that never read cannot get another disconnected whose queue is longer', () => {
+  let now = 0;
+  const relay = new Relay({
+    limits: { ...defaultServerLimits, relayQueuedBytesMax: mib },
+    metrics: new ServerMetrics(),
+    nowMs: () => now,
+    wallMs: () => 0,
+    report: () => undefined,
+    locate: () => ({ network: 'public', server: undefined }),
+  });
+  const dropped: string[] = [];
+  /** A peer that has sent itself `frames`, none of which has left the server yet. */
+  const queue = (name: string, frames: number) => {
+    const { peer } = testPeer();
+    let send!: (bytes: Uint8Array) => void;
+    const socket = {
+      onBinary: (listener: typeof send) => void (send = listener),
+      sendBinary: () => undefined,
+      pause: () => undefined,
+      terminate() {
+        dropped.push(name);
+        relay.disconnect(peer);
+      },
+    };
+    relay.connect(peer, socket, name);
+    for (let i = 0; i < frames; i++)
+      send(encodeRelayFrame({ kind: 'data', peer, link, payload: chunk }));
+  };
+  for (let i = 0; i < 6; i++) queue('stuck', 1);
+  now += 5_000;
+  queue('newcomer', 3);
+  expect(dropped).toEqual(['stuck', 'stuck']);
 });
 
 test('a fast sender is slowed down, and loses nothing', async () => {

@@ -42,6 +42,8 @@ interface Client {
   /** What waits to be written to its socket, in all and by sender. */
   queuedBytes: number;
   readonly queuedFrom: Map<PeerId, number>;
+  /** Nothing in its queue is older than this. */
+  behindSince: number;
 }
 
 /** What a frame costs in time and memory beyond its bytes, so that tiny ones are limited too. */
@@ -85,9 +87,13 @@ export class Relay {
       partners: new Set(),
       queuedBytes: 0,
       queuedFrom: new Map(),
+      behindSince: 0,
     };
     this.#clients.set(peer, client);
-    socket.onBinary((bytes) => this.#receive(client, bytes));
+    socket.onBinary((bytes) => {
+      this.#receive(client, bytes);
+      this.#dropSlowestReaders();
+    });
   }
 
   /** The peer's socket, here or on another server, has closed or been replaced. */
@@ -108,6 +114,7 @@ export class Relay {
   onRemoteFrame(to: PeerId, bytes: Uint8Array): void {
     const frame = decodeRelayFrame(bytes);
     if (frame !== undefined) this.#bounce(to, frame, this.#enqueue(to, frame));
+    this.#dropSlowestReaders();
   }
 
   #receive(sender: Client, bytes: Uint8Array): void {
@@ -153,7 +160,7 @@ export class Relay {
   }
 
   #enqueue(to: PeerId, frame: RelayFrame): RelayNotice | undefined {
-    const { limits } = this.options;
+    const { limits, nowMs } = this.options;
     const client = this.#clients.get(to);
     if (client === undefined) return 'gone';
     const bytes = encodeRelayFrame(frame);
@@ -163,9 +170,13 @@ export class Relay {
       (client.queuedFrom.get(frame.peer) ?? 0) + cost > limits.relayQueuedPerPairBytesMax
     )
       return 'overloaded';
+    const queuedAt = nowMs();
+    if (client.queuedBytes === 0) client.behindSince = queuedAt;
     this.#count(client, frame.peer, cost);
-    client.socket.sendBinary(bytes, () => this.#count(client, frame.peer, -cost));
-    if (this.#queuedBytes > limits.relayQueuedBytesMax) this.#dropSlowestReader();
+    client.socket.sendBinary(bytes, () => {
+      client.behindSince = queuedAt;
+      this.#count(client, frame.peer, -cost);
+    });
     return undefined;
   }
 
@@ -178,10 +189,13 @@ export class Relay {
     else client.queuedFrom.set(from, queued);
   }
 
-  #dropSlowestReader(): void {
-    [...this.#clients.values()]
-      .reduce((slowest, client) => (client.queuedBytes > slowest.queuedBytes ? client : slowest))
-      .socket.terminate('unsent');
+  /** By age, not length: many short queues that nobody reads must not displace a busy reader. */
+  #dropSlowestReaders(): void {
+    const isFull = () => this.#queuedBytes > this.options.limits.relayQueuedBytesMax;
+    if (!isFull()) return;
+    const readers = [...this.#clients.values()].filter(({ queuedBytes }) => queuedBytes > 0);
+    for (const { socket } of readers.toSorted((a, b) => a.behindSince - b.behindSince))
+      if (isFull()) socket.terminate('unsent');
   }
 
   #watch(client: Client, partner: PeerId): void {
