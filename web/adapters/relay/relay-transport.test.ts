@@ -209,6 +209,17 @@ test('a server that swaps the keys can read the hellos, but passes neither hands
   expect(outcomes).toMatchObject([{ fault: { code: 'refused' } }, { fault: { code: 'refused' } }]);
 });
 
+test('a peer that never finishes its dials does not lock out the others', async () => {
+  const [ann, ben, eve] = await Promise.all([tab(), tab(), tab()]);
+  let opens = 0;
+  ben.hostile.filter = (frame) => ((opens += Number(frame.kind === 'open')), [frame]);
+  eve.hostile.filter = () => [];
+  await Promise.all([ann.start(), ben.start(), eve.start()]);
+  for (let i = 0; i < 32; i++) void eve.transport.dial(ben.peer);
+  await expect.poll(() => opens).toBe(32);
+  expect(await ann.transport.dial(ben.peer)).toMatchObject({ ok: true });
+});
+
 test('an invalid key fails the dial', async () => {
   const [ann, ben] = await Promise.all([tab(), tab()]);
   ann.hostile.filter = (frame) => [flipped(frame)];

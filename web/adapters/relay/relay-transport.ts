@@ -30,6 +30,8 @@ export interface RelayTransportOptions {
 const openMsMax = connectTimeoutMs - relayAfterMs;
 /** In each direction, so that strangers' dials cannot prevent this tab's. */
 const openingMax = 32;
+/** So that one peer cannot take all of those, or all of the kernel's handshakes. */
+const connectionsPerPeerMax = 8;
 
 const serverIsDown = failure('unreachable', 'The server is unreachable, and so is its relay.');
 const faults: Readonly<Record<RelayNotice | 'close', Fault>> = {
@@ -101,9 +103,16 @@ export class RelayTransport implements Transport {
     if (kind === 'gone') this.#endAll(peer, faults.gone);
     else if (kind !== 'open' && kind !== 'data') connection?.end(faults[kind]);
     else if (connection !== undefined) connection.push(payload);
-    else if (kind === 'open' && this.#started !== undefined && this.#opening.inbound < openingMax)
-      void this.#accept(frame);
+    else if (kind === 'open' && this.#admits(peer)) void this.#accept(frame);
     else this.#post({ kind: 'close', peer, link });
+  }
+
+  #admits(peer: PeerId): boolean {
+    return (
+      this.#started !== undefined &&
+      this.#opening.inbound < openingMax &&
+      this.#connectionsTo(peer).length < connectionsPerPeerMax
+    );
   }
 
   async #accept({ peer, link, payload }: Required<RelayFrame>): Promise<void> {
@@ -153,10 +162,13 @@ export class RelayTransport implements Transport {
     return success(link);
   }
 
-  /** Ends the connections to one peer, or with '' to all. */
+  /** With '', those to all peers. */
+  #connectionsTo(peer: PeerId | ''): RelayConnection[] {
+    return [...this.#connections].flatMap(([key, one]) => (key.startsWith(peer) ? [one] : []));
+  }
+
   #endAll(peer: PeerId | '', fault: Fault): void {
-    for (const [key, connection] of this.#connections)
-      if (key.startsWith(peer)) connection.end(fault);
+    for (const connection of this.#connectionsTo(peer)) connection.end(fault);
   }
 
   #post(frame: RelayFrame): void {
