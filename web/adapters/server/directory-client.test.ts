@@ -74,6 +74,7 @@ describe('with a fake socket', () => {
     onerror: DirectorySocket['onerror'] = null;
     readonly sent: string[] = [];
     closed = false;
+    bufferedAmount = 0;
 
     send(text: string): void {
       this.sent.push(text);
@@ -145,6 +146,17 @@ describe('with a fake socket', () => {
       expect(wait).toBeLessThanOrEqual(ceiling);
     });
     expect(new Set(waits).size).toBe(waits.length);
+  });
+
+  test('abandons a socket whose unsent messages exceed all windows of the relay', () => {
+    const { directory, last } = set();
+    last().welcome();
+    const closesAt = (mib: number) => {
+      last().bufferedAmount = mib * 2 ** 20;
+      directory.binary.send(new Uint8Array(1));
+      return last().closed;
+    };
+    expect([closesAt(96), closesAt(200)]).toEqual([false, true]);
   });
 
   test('announces the loss of a connection once, however many attempts fail', async () => {

@@ -45,6 +45,8 @@ const welcomeMsMax = 10_000;
 const silenceMsMax = 3 * directoryBeatEveryMs;
 /** A connection that lasted this long resets the backoff. */
 const stableMs = 5_000;
+/** More than the windows of all relayed links. A peer can acknowledge what is still unsent. */
+const unsentBytesMax = 128 * 2 ** 20;
 
 /** The part of a WebSocket that is used. Both the browser's and that of the `ws` package fit. */
 export interface DirectorySocket {
@@ -52,6 +54,7 @@ export interface DirectorySocket {
   onclose: (() => void) | null;
   onerror: (() => void) | null;
   binaryType?: string;
+  readonly bufferedAmount?: number;
   send(data: string | Uint8Array<ArrayBuffer>): void;
   close(): void;
 }
@@ -214,7 +217,9 @@ class Connection {
   }
 
   sendBinary(bytes: Uint8Array<ArrayBuffer>): void {
-    if (this.isUp) this.#socket?.send(bytes);
+    if (!this.isUp) return;
+    if ((this.#socket?.bufferedAmount ?? 0) <= unsentBytesMax) this.#socket?.send(bytes);
+    else this.#retry('The connection to the server is overloaded. Retrying.');
   }
 
   #receive(socket: DirectorySocket, data: unknown): void {
