@@ -11,7 +11,7 @@ import type { ServerOptions } from '../server.ts';
 import { join, testPeer, until, type JoinOverrides } from '../testing/client.ts';
 import { MemoryBroker } from '../testing/memory-broker.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
-import { Relay } from './relay.ts';
+import { Relay, type RelaySocket } from './relay.ts';
 
 const running: ServerUnderTest[] = [];
 afterEach(() => Promise.all(running.splice(0).map((server) => server.close())));
@@ -130,38 +130,53 @@ test('when all queues together are full, the slowest reader is disconnected', as
   ben.client.terminate();
 });
 
-test('readers that never read cannot get another disconnected whose queue is longer', () => {
-  let now = 0;
+/** A relay whose sockets never drain. `remote` is connected to another server. */
+function onFakeSockets(limits: Partial<ServerLimits>) {
+  const seen = { nowMs: 0, dropped: [] as string[], pausedMs: 0 };
+  const remote = testPeer().peer;
   const relay = new Relay({
-    limits: { ...defaultServerLimits, relayQueuedBytesMax: mib },
+    limits: { ...defaultServerLimits, ...limits },
     metrics: new ServerMetrics(),
-    nowMs: () => now,
+    nowMs: () => seen.nowMs,
     wallMs: () => 0,
     report: () => undefined,
-    locate: () => ({ network: 'public', server: undefined }),
+    locate: (peer) => ({ network: 'public', server: peer === remote ? 'other' : undefined }),
+    cluster: { forwardRelayFrame: () => true },
   });
-  const dropped: string[] = [];
-  /** A peer that has sent itself `frames`, none of which has left the server yet. */
-  const queue = (name: string, frames: number) => {
+  /** A new peer sends `payloads`, by default to itself. */
+  const send = (name: string, payloads: readonly Uint8Array[], to?: RelayFrame['peer']) => {
     const { peer } = testPeer();
-    let send!: (bytes: Uint8Array) => void;
-    const socket = {
-      onBinary: (listener: typeof send) => void (send = listener),
+    const socket: RelaySocket = {
+      onBinary(receive) {
+        for (const payload of payloads)
+          receive(encodeRelayFrame({ kind: 'data', peer: to ?? peer, link, payload }));
+      },
       sendBinary: () => undefined,
-      pause: () => undefined,
+      pause: (ms) => void (seen.pausedMs = ms),
       terminate() {
-        dropped.push(name);
+        seen.dropped.push(name);
         relay.disconnect(peer);
       },
     };
     relay.connect(peer, socket, name);
-    for (let i = 0; i < frames; i++)
-      send(encodeRelayFrame({ kind: 'data', peer, link, payload: chunk }));
   };
-  for (let i = 0; i < 6; i++) queue('stuck', 1);
-  now += 5_000;
-  queue('newcomer', 3);
-  expect(dropped).toEqual(['stuck', 'stuck']);
+  return { seen, remote, send };
+}
+
+test('readers that never read cannot get another disconnected whose queue is longer', () => {
+  const { seen, send } = onFakeSockets({ relayQueuedBytesMax: mib });
+  for (let i = 0; i < 6; i++) send('stuck', [chunk]);
+  seen.nowMs += 5_000;
+  send('newcomer', [chunk, chunk, chunk]);
+  expect(seen.dropped).toEqual(['stuck', 'stuck']);
+});
+
+test('a tiny frame to another server counts with its envelope', () => {
+  const { seen, remote, send } = onFakeSockets({
+    relayBrokerByteRate: { burst: 0, perSecond: 1_000 },
+  });
+  send('ann', [Uint8Array.of(1)], remote);
+  expect(seen.pausedMs).toBeGreaterThan(200);
 });
 
 test('a fast sender is slowed down, and loses nothing', async () => {

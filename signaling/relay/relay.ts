@@ -128,7 +128,7 @@ export class Relay {
       Math.max(
         sender.rate.reserve(cost),
         this.#addressRates.reserve(sender.address, cost),
-        recipient?.server === undefined ? 0 : this.#brokerRate.reserve(bytes.length),
+        recipient?.server === undefined ? 0 : this.#brokerRate.reserve(cost),
       ),
     );
     const forwarded = { ...frame, peer: sender.peer };
