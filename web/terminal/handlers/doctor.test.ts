@@ -123,6 +123,8 @@ test('a site that cannot be opened exits with 3, and the remedy fits the cause',
   const url = await behind(await startSite(), { responses: { '/config.json': 401 } });
   expect(await findings(url)).toEqual({ exitCode: 3, https: like(/^failed.*401.*no login/) });
   expect((await findings(url.replace('http', 'https')))['https']).toMatch(/does not serve https/);
+  const moved = await behind(await startSite(), { responses: { '/config.json': 308 } });
+  expect((await findings(moved))['https']).toMatch(/Use the final address/);
 });
 
 test.each([

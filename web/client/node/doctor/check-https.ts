@@ -32,11 +32,15 @@ const remedies: Readonly<Record<string, string>> = {
 /** @param error as thrown by `openSite` */
 export function explainUnreachable({ message, cause }: Error): Finding {
   const { code = '', status = 0 } = (cause ?? {}) as { code?: string; status?: number };
-  const general =
-    status >= 500
-      ? "Start the server, and check that the proxy forwards to the server's port."
-      : 'Check the address. Lull needs a host name of its own, with every path forwarded and no login.';
-  return failed(message, remedies[code] ?? general);
+  return failed(message, remedies[code] ?? remedyForStatus(status));
+}
+
+function remedyForStatus(status: number): string {
+  if (status >= 500)
+    return "Start the server, and check that the proxy forwards to the server's port.";
+  if (status >= 300 && status < 400)
+    return 'Use the final address, because programs follow no redirect. If it is a login page, exempt the site from it.';
+  return 'Check the address. Lull needs a host name of its own, with every path forwarded and no login.';
 }
 
 export async function checkHttps(

@@ -13,7 +13,7 @@ export function checkStun({ address, site, udp }: SiteFacts): Finding {
   const silent = probes.filter(({ responds }) => !responds);
   const [problem, consequence] =
     site.relay || site.hasTurn
-      ? [warning, 'traffic between networks is relayed']
+      ? [warning, 'most traffic between networks is relayed']
       : [failed, 'tabs on different networks cannot connect'];
   if (probes.length === 0) {
     if (site.iceServers.flatMap(({ urls }) => urls).some((url) => url.startsWith('stun')))
