@@ -57,7 +57,7 @@ async function diagnose(
   if (facts.site.hasTurn) await report('turn', checkTurn(facts));
   const cannotJoin =
     facts.site.protocol !== protocolVersion
-      ? skipped("This check needs the site's version of the command line.")
+      ? skipped("This check needs the same protocol on both sides.")
       : sockets.status === 'failed'
         ? skipped('This check needs WebSockets.')
         : undefined;
