@@ -4,12 +4,12 @@ import type { FrameToHost, HostToFrame } from '../../web/kernel/protocol/sandbox
 
 declare global {
   /**
-   * When a sandbox last received a prestart, stop or run message, and its code's last log line with
-   * its time.
+   * How many sandboxes were rewound, when one last received a stop or run message, and its code's
+   * last log line with its time.
    */
   // oxlint-disable-next-line no-var -- a global can only be declared so
   var sandboxes: {
-    prestartAt: number;
+    rewinds: number;
     stopAt: number;
     runAt: number;
     loggedAt: number;
@@ -20,15 +20,17 @@ declare global {
 export const watchSandboxes = (page: Page): Promise<void> =>
   page.evaluate(() => {
     const seen = (globalThis.sandboxes = {
-      prestartAt: 0,
+      rewinds: 0,
       stopAt: 0,
       runAt: 0,
       loggedAt: 0,
       logged: '',
     });
+    const opened = new WeakSet<MessagePort>();
     const { postMessage } = MessagePort.prototype;
     MessagePort.prototype.postMessage = function (message: HostToFrame | null, ...rest: unknown[]) {
-      if (message?.t === 'prestart') seen.prestartAt = Date.now();
+      if (message?.t === 'open' && opened.has(this)) seen.rewinds++;
+      if (message?.t === 'open') opened.add(this);
       if (message?.t === 'save' && message.stay) seen.stopAt = Date.now();
       if (message?.t === 'run') {
         seen.runAt = Date.now();

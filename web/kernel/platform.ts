@@ -9,7 +9,6 @@ import type { SignedDenyList, SignedReport } from './protocol/operator/deny-list
 import type { ListKind } from './protocol/operator/signed-lists.ts';
 import type { Layer } from './lib/jobs/syscall-layer-types.ts';
 import type {
-  EngineKind,
   FileRange,
   ProbeMeasurement,
   SavedStateChunk,
@@ -263,7 +262,7 @@ export interface Storage {
   close(): void;
 }
 
-/** Runs untrusted code: one frame, one Worker, one job. It can be killed at any time. */
+/** Runs untrusted code: one frame, one Worker, one job at a time. It can always be killed. */
 export interface SandboxInstance {
   /** Runs the items of `span` in order, one span at a time. Events go to the `SandboxHost`. */
   run(span: SandboxSpan): void;
@@ -293,9 +292,20 @@ export interface SandboxInstance {
   pause(): Promise<{ readonly memoryBytes: number } | undefined>;
   /** Continues after `pause` has resolved. */
   resume(): void;
+  /**
+   * Between spans of a job that `isRewindable`: undoes what the job has done, unless it is hostile.
+   * Undefined if that is not possible; the sandbox is then killed.
+   */
+  rewind?(): Promise<LoadNextJob | undefined>;
   /** No event follows. The code stops at once, or within the time for a pause. Idempotent. */
   kill(): void;
 }
+
+/**
+ * Like `Sandbox.open`, in a sandbox that has just been rewound. The job must have the same runtime,
+ * memory limit, packages and code cache as the last.
+ */
+export type LoadNextJob = (job: SandboxJob, host: SandboxHost) => void;
 
 /** The callbacks of a sandbox's owner. */
 export interface SandboxHost {
@@ -323,11 +333,6 @@ export interface Sandbox {
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
-  /**
-   * Starts an engine in the warm frame, for the next job of this kind. No untrusted code runs until
-   * that job is opened.
-   */
-  prestart?(kind: EngineKind): void;
 }
 
 export interface MachineListener {

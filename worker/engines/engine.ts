@@ -51,6 +51,11 @@ export interface Program {
   heldBytes?(): number;
   /** While the promise from `run` is pending, the code can be expected to yield. */
   readonly canPause?: boolean;
+  /**
+   * Between items: undoes all that the job has done, so that the engine's next `open`, for a job
+   * with the same packages, is quick. False if it cannot. The caller must cancel the job's timers.
+   */
+  rewind?(): boolean;
 }
 
 /** See protocol/sandbox/code-cache.ts, whose size limit the engine must respect. */
@@ -91,6 +96,8 @@ export interface EngineContext extends Semantics {
   readonly memoryMiB: number;
   /** An app, whose items are calls (`SandboxJob.app`). */
   readonly app: boolean;
+  /** `Program.rewind` may be called. */
+  readonly isRewindable?: boolean;
   /** A monotonic clock, in milliseconds. It stands still during a pause. */
   elapsed(): number;
   /** Yields to the event loop, so that the page can save or pause the item. */
@@ -98,10 +105,6 @@ export interface EngineContext extends Semantics {
 }
 
 export interface Engine {
-  /**
-   * Does the part of `open` that does not depend on the job. The job must not be able to detect it.
-   */
-  prestart?(context: Pick<EngineContext, 'asset' | 'log'>): Promise<void>;
   /**
    * Loads the code.
    * @throws LoadError if it is not a valid program for this runtime, or whatever the code throws

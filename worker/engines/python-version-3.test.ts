@@ -69,26 +69,6 @@ def run(item):
   });
 });
 
-test('a job cannot tell whether its interpreter was prestarted', async () => {
-  const code = `
-import os, random, sys, time
-at_load = [time.time(), os.urandom(8), random.random(), id(object()), hash("a"), hasattr(sys, "left_behind")]
-sys.left_behind = True
-def run(item):
-    return [at_load, time.time(), random.random(), id([])]`;
-  const observed = async (prestart: boolean) => {
-    await python.open({
-      code,
-      shared: [],
-      assets,
-      prestart,
-      semantics: { version: 3, epochMs: Date.UTC(2026, 0), checked: true },
-    });
-    return python.run(0);
-  };
-  expect(await observed(true)).toEqual(await observed(false));
-});
-
 test('JavaScript reads the same values as in version 2', async () => {
   const expression = `[
     None, __import__("math").nan, 2.0, -0.0, 2**53 + 1, -(10**30), "é😀", b"ab", bytearray(2), (1, (2,)), [0.5] * 20, range(5, 0, -2), frozenset([1]),

@@ -7,7 +7,8 @@ import { loadPyodide } from 'pyodide';
 import type { Engine, EngineContext } from './engine.ts';
 import { redirectGlobals } from './python/redirect-time-and-entropy.ts';
 import { pythonOptions } from './python/pyodide-options.ts';
-import { openProgram, type Interpreter } from './python/program.ts';
+import { Interpreter } from './python/interpreter.ts';
+import { openProgram } from './python/program.ts';
 import { headerOf, restoreMemory, type Heap } from './python/sparse-snapshot.ts';
 import { StackSwitcher } from './python/stack-switching.ts';
 import { jspi } from './python/suspension-point.ts';
@@ -15,7 +16,7 @@ import { jspi } from './python/suspension-point.ts';
 removeShims();
 redirectGlobals();
 
-async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
+async function start({ asset, log, nextTurn }: EngineContext): Promise<Interpreter> {
   const bytes = async (name: string) => new Uint8Array(await asset(name));
   const [wasm, library, snapshot] = await Promise.all([
     bytes('python.wasm'),
@@ -41,13 +42,9 @@ async function start({ asset, log }: Pick<EngineContext, 'asset' | 'log'>) {
         stderr: log,
       }),
   );
-  return { python, switcher };
+  return new Interpreter(python, switcher?.enable(nextTurn) ? switcher : undefined);
 }
 
-/** An interpreter that has run no job's code. It is handed out once. */
-const unused: Interpreter[] = [];
-
 export default {
-  prestart: async (context) => void unused.push(await start(context)),
-  open: (context) => openProgram(context, async () => unused.pop() ?? start(context)),
+  open: (context) => openProgram(context, () => start(context)),
 } satisfies Engine;

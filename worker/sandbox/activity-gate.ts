@@ -60,6 +60,11 @@ export class ActivityGate {
     }
   }
 
+  /** Forgets the callbacks that wait. */
+  clear(): void {
+    this.#first = this.#last = undefined;
+  }
+
   close(): void {
     this.#isOpen = false;
   }

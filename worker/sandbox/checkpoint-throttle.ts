@@ -41,6 +41,10 @@ export class CheckpointThrottle {
     return true;
   }
 
+  dropQueued(): void {
+    this.#waiting = undefined;
+  }
+
   #wake(): void {
     this.schedule(() => {
       if (this.#waiting !== undefined && this.#inFlight === undefined) this.#send(this.#waiting);

@@ -13,7 +13,6 @@ import {
   pendingRequestsMax,
   reportsIdle,
   sandboxCreditsMax,
-  type EngineFiles,
   type FrameToHost,
   type FrameToWorker,
   type HostToFrame,
@@ -37,10 +36,10 @@ function relay(host: MessagePort): void {
   const clock = new PausableClock(() => performance.now());
   let job: SandboxJob | undefined;
   let urls: string[] = [];
-  let engineUrl: string | undefined;
   let cacheWriter: CodeCacheWriter | undefined;
   let running: { next: number; readonly end: number } | undefined;
   let loading = false;
+  let rewinding = false;
   /**
    * The earliest time at which the current item can have begun: at the last result, or at the end
    * of the last wait for credits.
@@ -71,11 +70,6 @@ function relay(host: MessagePort): void {
   const sendToWorker = (message: FrameToWorker, transfer: Transferable[] = []) =>
     worker.postMessage(message, transfer);
   const verifier = new PauseVerifier(sendToWorker);
-  // One URL, so that a job gets the module that was prestarted.
-  const importable = ({ script, assets }: EngineFiles) => ({
-    url: (engineUrl ??= blobUrl([script as Blob])),
-    assets,
-  });
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -157,6 +151,12 @@ function relay(host: MessagePort): void {
         return emit(
           message.t === 'ready' ? { type: 'ready' } : { type: 'failed', error: message.error },
         );
+      case 'rewound':
+        if (!rewinding) return die('garbled', 'The code sent an invalid message.');
+        rewinding = false;
+        // The page would take a late checkpoint or read for the next job's.
+        checkpoints.dropQueued();
+        return sendToPage({ ...message, isClean: message.isClean && pendingReads.size === 0 });
       case 'results': {
         if (++creditsOut > sandboxCreditsMax)
           return die('flood', 'The code sent too many messages.');
@@ -203,11 +203,12 @@ function relay(host: MessagePort): void {
   host.addEventListener('message', (event: MessageEvent<HostToFrame>) => {
     const message = event.data;
     switch (message.t) {
-      case 'prestart':
-        return sendToWorker({ ...message, engine: importable(message.engine) });
+      case 'rewind':
+        rewinding = true;
+        return sendToWorker(message);
       case 'open': {
         const { engine, modules = [], codeCache } = message;
-        cacheWriter =
+        cacheWriter ??=
           codeCache && new CodeCacheWriter(codeCache as Blob, (update) => host.postMessage(update));
         job = message.job;
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
@@ -217,7 +218,7 @@ function relay(host: MessagePort): void {
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
         if (engine === undefined) return sendToWorker({ t: 'open', url, job, moduleUrls });
-        const imported = importable(engine);
+        const imported = { url: blobUrl([engine.script as Blob]), assets: engine.assets };
         urls.push(imported.url);
         return sendToWorker({ t: 'open', url, job, moduleUrls, engine: imported, codeCache });
       }

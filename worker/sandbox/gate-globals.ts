@@ -27,6 +27,14 @@ let compilations = 0;
 /** The browser compiles on other threads, which no gate can hold. */
 export const isCompiling = (): boolean => compilations > 0;
 
+/** Cancels each pending timer, by its id. */
+const cancels = new Map<number, () => void>();
+
+export function cancelTimers(): void {
+  for (const cancel of cancels.values()) cancel();
+  cancels.clear();
+}
+
 /** Call it once, before an engine or untrusted code can retain the originals. */
 export function gateGlobals(scope: Scope, gate: ActivityGate, gatedTimers: Timers): void {
   replaceTimers(scope, gatedTimers);
@@ -44,7 +52,6 @@ export function gateGlobals(scope: Scope, gate: ActivityGate, gatedTimers: Timer
 export const hideEvent = (event: Event): void => apply(stopImmediatePropagation, event, []);
 
 function replaceTimers(scope: Scope, { after, every }: Timers): void {
-  const cancels = new Map<number, () => void>();
   let lastId = 0;
   const numbered =
     (start: StartTimer) =>

@@ -47,6 +47,12 @@ export class PageRequests {
     this.#waiting.shift()?.();
   }
 
+  /** The pending requests never settle. */
+  abandon(): void {
+    this.#pending.clear();
+    this.#waiting.length = 0;
+  }
+
   async #readChunk(file: number, from: number, end: number): Promise<Uint8Array> {
     while (this.#pending.size >= pendingRequestsMax)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));

@@ -24,7 +24,7 @@ import {
   type WorkerToFrame,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { CodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
-import type { EngineKind, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { CodeCache, Engine, Program, EngineContext } from '../engines/engine.ts';
 import { instrumentScopes } from '../engines/instrument-scopes.ts';
 import { js } from '../engines/js.ts';
@@ -49,7 +49,7 @@ import { provideRandomUUID } from './random-uuid.ts';
 import { seedGlobals } from '../item/seeded-globals.ts';
 import { capWebAssembly } from './wasm-memory-limit.ts';
 import { ActivityGate } from './activity-gate.ts';
-import { gateGlobals, hideEvent, isCompiling } from './gate-globals.ts';
+import { cancelTimers, gateGlobals, hideEvent, isCompiling } from './gate-globals.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { pausableTimers, type StartTimer } from './pausable-timers.ts';
 import { queueTask } from './task-queue.ts';
@@ -102,8 +102,9 @@ let task:
   | undefined;
 
 let isJavaScript = false;
-/** The engine that was started before its job arrived. */
-let prestarted: Promise<Engine> | undefined;
+/** These outlast a rewind. */
+let loadedEngine: Engine | undefined;
+let loadedCodeCache: CodeCache | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
@@ -191,15 +192,25 @@ function handle(message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'save'
       ...restoring.slice(0, message.keep),
       ...message.pieces.map((piece) => pauseGate.follow(bytesOf(piece))),
     ];
-  } else if (message.t === 'prestart') {
-    prestarted = prestart(message);
-    // `open` reports it.
-    prestarted.catch(() => undefined);
+  } else if (message.t === 'rewind') {
+    post({ t: 'rewound', isClean: rewind() });
   } else if (message.t === 'open') {
     void open(message);
   } else {
     void runSpan(message.span);
   }
+}
+
+/** Returns whether nothing is left of the job. The gate stays closed until the next one opens. */
+function rewind(): boolean {
+  if (task?.program.rewind?.() !== true) return false;
+  cancelTimers();
+  gate.clear();
+  pageRequests.abandon();
+  taskLog.newSpan();
+  task = currentCheckpoint = undefined;
+  [currentIndex, restoring, isKnownPausable] = [0, [], false];
+  return true;
 }
 
 const { apply } = Reflect;
@@ -227,7 +238,7 @@ Object.defineProperty(scope, 'console', {
 
 /** Once per Worker: the memory limit cannot be lifted again. */
 async function loadEngine(
-  { memoryMiB = wasmMiBDefault }: EngineKind,
+  memoryMiB: number,
   engine: ImportableEngine | undefined,
 ): Promise<Engine> {
   if (unremovable.length > 0)
@@ -240,15 +251,6 @@ async function loadEngine(
     : ((await import(/* @vite-ignore */ engine.url)) as { readonly default: Engine }).default;
 }
 
-async function prestart({
-  kind,
-  engine,
-}: Extract<FrameToWorker, { t: 'prestart' }>): Promise<Engine> {
-  const loaded = await loadEngine(kind, engine);
-  await loaded.prestart?.({ asset: assetsOf(engine.assets), log });
-  return loaded;
-}
-
 async function open({
   url,
   job,
@@ -257,13 +259,14 @@ async function open({
   codeCache,
 }: Extract<FrameToWorker, { t: 'open' }>): Promise<void> {
   try {
+    gate.open();
     codeUrl = url;
     isJavaScript = engine === undefined;
     const memoryMiB = job.memoryMiB ?? wasmMiBDefault;
     const read: EngineContext['read'] = (file, from, end) => pageRequests.read(file, from, end);
     const shared = job.shared ?? [];
     if (job.withoutWasm) Reflect.deleteProperty(scope, 'WebAssembly');
-    const { open: start } = await (prestarted ?? loadEngine(job, engine));
+    const { open: start } = (loadedEngine ??= await loadEngine(memoryMiB, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
     if (engine === undefined) {
       const source = replaceDynamicImports(job.app ? instrumentScopes(code) : code);
@@ -279,7 +282,7 @@ async function open({
       code,
       shared,
       packed,
-      codeCache: codeCache && (await openCodeCache(codeCache)),
+      codeCache: (loadedCodeCache ??= codeCache && (await openCodeCache(codeCache))),
       restartItem: () => itemContext(currentIndex, job, currentCheckpoint),
       moduleUrls: new Map(job.modules?.map((path, i) => [path, moduleUrls[i]!])),
       read,
@@ -293,6 +296,7 @@ async function open({
       ...(checked && { checked }),
       ...(seeded && { seeded }),
       app: job.app === true,
+      isRewindable: job.isRewindable === true,
       elapsed: clockNow,
       nextTurn: () => nextTurn(gate),
     };

@@ -61,23 +61,25 @@ test('a wheel with inline JavaScript is refused by name', async ({ cluster }) =>
   expect(reason).toContain(`${wheel.name} has a compiled module with inline JavaScript`);
 });
 
-test('the next Python job gets a prestarted interpreter, which no job has used and which has its memory limit', async ({
+test("a submitter's next job gets the same interpreter, without the last job's state and timers, if it has the same memory limit", async ({
   cluster,
 }) => {
   const { donors, submitter } = await cluster.donorsAndSubmitter(1);
   const donor = donors[0]!.page;
   await watchSandboxes(donor);
   const probe = `
-import sys
+import asyncio, os, sys
 was_used = hasattr(sys, "used")
 sys.used = True
-def run(item):
+async def run(item):
+    await asyncio.sleep(0.5)
     try:
         return [was_used, len(bytes(150 * 2**20)) > 0]
     except MemoryError:
+        for ms in range(400, 4000, 400):
+            asyncio.get_running_loop().call_later(ms / 1000, os.abort)
         return [was_used, False]`;
-  const run = async (memoryMiB: number) => {
-    const began = Date.now();
+  for (const memoryMiB of [128, 128, 256]) {
     const [result] = await submitter.page.evaluate(
       async (spec) =>
         (
@@ -90,9 +92,7 @@ def run(item):
         ).results(),
       { code: probe, limits: { memoryMiB } },
     );
-    await donor.waitForFunction((at) => globalThis.sandboxes.prestartAt > at, began);
-    return result;
-  };
-  for (const memoryMiB of [128, 128, 256, 256])
-    expect(await run(memoryMiB)).toMatchObject({ value: [false, memoryMiB === 256] });
+    expect(result).toMatchObject({ value: [false, memoryMiB === 256] });
+  }
+  expect(await donor.evaluate(() => globalThis.sandboxes.rewinds)).toBe(1);
 });

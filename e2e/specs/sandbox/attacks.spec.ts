@@ -14,6 +14,8 @@ import {
 import {
   inspector,
   lingerer,
+  saboteur,
+  smuggler,
   tamperer,
   traces,
   victimWheel,
@@ -326,7 +328,7 @@ test('no escape works in a job, an app or a layer module on the real site', asyn
   }
 });
 
-test("no cache carries anything from one submitter's job to another's", async () => {
+test("no cache or reused interpreter carries anything from one submitter's job to another's", async () => {
   const { cluster, close } = await openCluster();
   try {
     const { donors, submitter: attacker } = await cluster.donorsAndSubmitter(1);
@@ -348,11 +350,15 @@ test("no cache carries anything from one submitter's job to another's", async ()
         [{ code: code + traces, ...options }, wheel.name, bytes] as const,
       );
     expect(await tracesSeenBy(attacker, tamperer)).toHaveLength(6);
+    expect(await tracesSeenBy(attacker, smuggler)).toBe('planted');
     expect(await tracesSeenBy(donors[0]!, inspector)).toEqual([]);
     expect(await tracesSeenBy(attacker, inspector, { seed: 1 })).toEqual([]);
-    // The control: the forged bytecode is in the cache, which also outlives a stop.
+    // The controls: a rewind does not clean the realm, and the forged bytecode also outlives a stop.
+    expect(await tracesSeenBy(attacker, inspector)).toEqual(['realm', 'bytecode']);
     for (const on of [false, true])
       await donors[0]!.page.evaluate((is) => globalThis.lull.donate(is), on);
+    // A sandbox that does not finish its rewind is replaced.
+    expect(await tracesSeenBy(attacker, saboteur)).toBe('planted');
     expect(await tracesSeenBy(attacker, inspector)).toEqual(['bytecode']);
   } finally {
     await close();

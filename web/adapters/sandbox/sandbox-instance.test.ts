@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { FrameToHost, HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
-import { createInstance, pauseMsMax } from './sandbox-instance.ts';
+import { createInstance, pauseMsMax, rewindMsMax } from './sandbox-instance.ts';
 import { SharedProcess } from './shared-process.ts';
 
 let clock: VirtualClock;
@@ -15,13 +15,14 @@ beforeEach(() => {
 
 /** A running sandbox, whose relay responds after 10 ms. */
 function running({ isPausable = true, stops = true } = {}) {
-  const relay = { responds: true };
+  const relay = { responds: true, isClean: true };
   const deaths: SandboxEvent[] = [];
   const port = new EventTarget() as MessagePort;
   const emit = (data: FrameToHost) => port.dispatchEvent(new MessageEvent('message', { data }));
   port.postMessage = (message: HostToFrame) =>
     void clock.after(10, () => {
       if (message.t === 'pause' && stops) emit({ t: 'paused', memoryBytes: 7 });
+      if (message.t === 'rewind' && relay.responds) emit({ t: 'rewound', isClean: relay.isClean });
       if (message.t === 'ping' && relay.responds) emit({ t: 'pong', n: message.n, stalledMs: 0 });
     });
   const job = {
@@ -42,7 +43,13 @@ function running({ isPausable = true, stops = true } = {}) {
   emit({ t: 'event', event: { type: 'ready' } });
   instance.run({ first: 0, end: 1, offset: 0, inputs: { kind: 'range' }, careful: true });
   if (isPausable) emit({ t: 'pausable' });
-  return { ...instance, relay, deaths };
+  const finish = () => {
+    const [bytes, ends, tookMs] = [new Uint8Array(), new Uint32Array(1), new Float32Array(1)];
+    const results = { first: 0, bytes, ends, tookMs, errors: [] };
+    emit({ t: 'event', event: { type: 'results', results }, lines: [] });
+    emit({ t: 'event', event: { type: 'finished' } });
+  };
+  return { ...instance, relay, deaths, finish };
 }
 
 test('code that cannot pause is killed at once', async () => {
@@ -76,6 +83,20 @@ test.each([
     expect(process.size).toBe(frames);
   },
 );
+
+test.each([
+  { responds: true, isClean: true, frames: 1 },
+  { responds: true, isClean: false, frames: 0 },
+  { responds: false, isClean: true, frames: 0 },
+])('only a clean rewind in time leaves a frame: %o', async ({ frames, ...relay }) => {
+  const sandbox = running();
+  sandbox.finish();
+  Object.assign(sandbox.relay, relay);
+  const load = sandbox.rewind!();
+  await clock.advance(rewindMsMax);
+  expect([(await load) !== undefined, process.size]).toEqual([frames === 1, frames]);
+  expect(sandbox.deaths).toEqual([]);
+});
 
 test('killing all sandboxes waits for none', () => {
   for (const sandbox of [running(), running(), running()]) sandbox.kill();

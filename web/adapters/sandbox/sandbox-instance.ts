@@ -1,7 +1,13 @@
-// The host's side of the protocol with one sandbox frame, from loading a job until it is killed.
+// The host's side of the protocol with one sandbox frame, from loading its first job until it is killed.
 import { failure } from '../../kernel/lib/outcome.ts';
 import { isIsolated } from '../../kernel/lib/jobs/runtimes.ts';
-import type { Cancel, Clock, SandboxHost, SandboxInstance } from '../../kernel/platform.ts';
+import type {
+  Cancel,
+  Clock,
+  LoadNextJob,
+  SandboxHost,
+  SandboxInstance,
+} from '../../kernel/platform.ts';
 import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
 import type { CodeCacheSlot } from './code-cache-store.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
@@ -37,6 +43,8 @@ const stopMsMax = 500;
  * memory.
  */
 const copyMsMax = 5_000;
+/** Also how long it takes to notice that an idle frame has died with its process. */
+export const rewindMsMax = 1_000;
 
 interface Loading {
   readonly job: SandboxJob;
@@ -57,10 +65,13 @@ type Suspension =
 
 export function createInstance(
   frame: Frame,
-  { job, engine, modules, codeCache }: Loading,
+  { job: firstJob, engine, modules, codeCache }: Loading,
   clock: Clock,
-  host: SandboxHost,
+  firstHost: SandboxHost,
 ): SandboxInstance {
+  let job: SandboxJob;
+  let host: SandboxHost;
+  let watchdog: Watchdog;
   const { port, process } = frame;
   let state: Exclude<SandboxState, 'paused'> = 'loading';
   let suspension: Suspension = { is: 'none' };
@@ -77,12 +88,15 @@ export function createInstance(
   let lastRead: Promise<unknown> = Promise.resolve();
   /** A read that fails between two spans ends the next one. */
   let missingData: SandboxEvent | undefined;
+  let preloaded: readonly Uint8Array[] = [];
+  let settleRewind: ((isClean: boolean) => void) | undefined;
 
   const send = (message: HostToFrame) => port.postMessage(message);
   const markDead = () => {
     state = 'dead';
     watchdog.stop();
     for (const settle of pendingSaves.splice(0)) settle(undefined);
+    settleRewind?.(false);
   };
   const remove = (mayBeRunning = true) => {
     markDead();
@@ -123,12 +137,37 @@ export function createInstance(
   };
   const expected = (): ExpectedResults | undefined =>
     state === 'running' ? { next, end, resultItemBytesMax: job.resultItemBytesMax } : undefined;
-  const watchdog = new Watchdog(clock, job.itemMs, loadTimeLimitMs(job, engine !== undefined), {
-    state: () => (suspension.is === 'verified' && state !== 'dead' ? 'paused' : state),
-    nextItem: () => next,
-    ping: (n) => send({ t: 'ping', n }),
-    fail: finish,
-  });
+  const load: LoadNextJob = (nextJob, nextHost) => {
+    [job, host, state] = [nextJob, nextHost, 'loading'];
+    [isPausable, missingData, preloaded] = [false, undefined, []];
+    watchdog = new Watchdog(clock, job.itemMs, loadTimeLimitMs(job, engine !== undefined), {
+      state: () => (suspension.is === 'verified' && state !== 'dead' ? 'paused' : state),
+      nextItem: () => next,
+      ping: (n) => send({ t: 'ping', n }),
+      fail: finish,
+    });
+    send({
+      t: 'open',
+      job,
+      modules,
+      codeCache: codeCache?.initial,
+      ...(engine !== undefined && { engine }),
+    });
+    watchdog.start();
+  };
+  const rewind = async () => {
+    watchdog.stop();
+    if (state === 'dead') return undefined;
+    if (state !== 'ready') throw new Error(`a sandbox that is ${state} cannot be rewound`);
+    const cancel = clock.after(rewindMsMax, kill);
+    const isClean = await new Promise<boolean>((resolve) => {
+      settleRewind = resolve;
+      send({ t: 'rewind' });
+    });
+    cancel();
+    if (!isClean) kill();
+    return state === 'ready' ? load : undefined;
+  };
   process.enter(port, {
     isSuspended: () => suspension.is !== 'none',
     isWorthKeeping: () =>
@@ -176,6 +215,7 @@ export function createInstance(
     }
     if (message.t === 'pong') return watchdog.onPong(message.n, message.stalledMs);
     if (message.t === 'up') return undefined;
+    if (message.t === 'rewound') return settleRewind?.(message.isClean);
     if (message.t === 'pausable') return void (isPausable = true);
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
@@ -241,16 +281,8 @@ export function createInstance(
   port.addEventListener('messageerror', () => {
     if (state !== 'dead') onFrame(undefined);
   });
-  send({
-    t: 'open',
-    job,
-    modules,
-    codeCache: codeCache?.initial,
-    ...(engine !== undefined && { engine }),
-  });
-  watchdog.start();
+  load(firstJob, firstHost);
 
-  let preloaded: readonly Uint8Array[] = [];
   const preload = (chunks: readonly Uint8Array[]) => {
     if (state === 'dead' || chunks.length + preloaded.length === 0) return;
     let keep = 0;
@@ -307,6 +339,7 @@ export function createInstance(
       pausing = undefined;
       send({ t: 'resume' });
     },
+    rewind,
     kill,
   };
 }

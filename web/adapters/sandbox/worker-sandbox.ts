@@ -4,6 +4,7 @@
 // must be removed or paused (shared-process.ts).
 //
 //   opening -> up (warm) -> loading -> ready <-> running <-> paused
+//                           ^--rewind--'
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
@@ -16,7 +17,6 @@ import {
   parseFrameMessage,
   type HostToFrame,
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
-import type { EngineKind } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { createInstance } from './sandbox-instance.ts';
 import { SharedProcess } from './shared-process.ts';
 
@@ -38,12 +38,6 @@ const serverDownMs = 30_000;
  * of small jobs.
  */
 const rewarmAfterMs = 100;
-/**
- * After a Python job, a donor with a free core and no limit on its share of time prestarts an
- * interpreter for the next job with the same memory limit. It holds memory, so it does not wait for
- * a job for ever.
- */
-const prestartedMsMax = 120_000;
 
 interface Frame {
   readonly element: HTMLIFrameElement;
@@ -55,8 +49,6 @@ interface WarmFrame {
   readonly opened: Promise<Outcome<Frame>>;
   /** Removes it, in either state. */
   readonly dropping: AbortController;
-  /** Once it has an engine, it only suits jobs of that kind. */
-  prestarted?: EngineKind;
 }
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
@@ -159,7 +151,6 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (!engine.ok) return engine;
       const modules = await layerSources(job, host);
       if (!modules.ok) return modules;
-      if (warm?.prestarted !== undefined && !isSameKind(warm.prestarted, job)) dropWarm();
       let opened = await takeWarm();
       // A warm frame dies silently if another frame crashes their shared process.
       if (opened?.ok && !(await isResponsive(opened.value, clock))) {
@@ -189,36 +180,10 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       }
       rewarm?.();
       rewarm = undefined;
-      dropWarm();
-    },
-    prestart(kind) {
-      // A short job ends before the next frame is due.
-      rewarm?.();
-      makeWarm();
-      const waiting = warm;
-      if (waiting === undefined || waiting.prestarted !== undefined) return;
-      waiting.prestarted = kind;
-      void Promise.all([waiting.opened, engineFiles(kind.runtime)]).then(([opened, engine]) => {
-        // If a job has taken the frame meanwhile, it starts the engine itself.
-        if (warm !== waiting || !opened.ok || !engine.ok || engine.value === undefined) return;
-        opened.value.port.postMessage({
-          t: 'prestart',
-          kind,
-          engine: engine.value,
-        } satisfies HostToFrame);
-      });
-      clock.after(prestartedMsMax, () => {
-        if (warm !== waiting) return;
-        dropWarm();
-        makeWarm();
-      });
+      warm?.dropping.abort();
+      warm = undefined;
     },
   };
-
-  function dropWarm(): void {
-    warm?.dropping.abort();
-    warm = undefined;
-  }
 
   function takeWarm(): Promise<Outcome<Frame>> | Promise<undefined> {
     const taken = warm;
@@ -226,9 +191,6 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     return taken?.opened ?? Promise.resolve(undefined);
   }
 }
-
-const isSameKind = (a: EngineKind, b: EngineKind) =>
-  a.runtime === b.runtime && a.memoryMiB === b.memoryMiB;
 
 const sandboxFlags = 'allow-scripts';
 

@@ -2,11 +2,10 @@
 import { success, failure } from '../lib/outcome.ts';
 import { encodeValue } from '../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
-import type { Clock, Sandbox, SandboxInstance } from '../platform.ts';
+import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../platform.ts';
 import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
 import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';
 import type {
-  EngineKind,
   SandboxError,
   SandboxEvent,
   SandboxJob,
@@ -78,6 +77,8 @@ export interface ScriptedOptions {
   readonly isPausable?: (job: SandboxJob) => boolean;
   /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | 'time-out' | SandboxError;
+  /** Whether a rewind succeeds after this job. Default: always. */
+  readonly isClean?: (job: SandboxJob) => boolean;
   readonly openFault?: string;
   /** The site has no engine for the code. */
   readonly noEngine?: boolean;
@@ -86,13 +87,15 @@ export interface ScriptedOptions {
 export interface ScriptedSandbox extends Sandbox {
   readonly opened: SandboxJob[];
   readonly spans: SandboxSpan[];
-  readonly prestarted: EngineKind[];
+  /** The jobs that were loaded after a rewind. They are not in `opened`. */
+  readonly reloaded: SandboxJob[];
   /** Sandboxes that are alive now. */
   alive(): number;
   isWarm(): boolean;
 }
 
 const unresponsiveAfterMs = 3_000;
+export const rewindMs = 5;
 /** Code goes on for this long after it is asked to pause. */
 export const pauseDelayMs = 20;
 
@@ -104,7 +107,7 @@ export function scriptedSandbox(
   const opened: SandboxJob[] = [];
   const spans: SandboxSpan[] = [];
   const alive = new Set<(event: SandboxEvent) => void>();
-  const prestarted: EngineKind[] = [];
+  const reloaded: SandboxJob[] = [];
   let warm = false;
   const processDies = () => {
     for (const die of [...alive])
@@ -121,9 +124,10 @@ export function scriptedSandbox(
     alive: () => alive.size,
     isWarm: () => warm,
     warm: (on) => void (warm = on),
-    prestarted,
-    prestart: (kind) => void prestarted.push(kind),
-    open(job, { event: onEvent }) {
+    reloaded,
+    open(firstJob, firstHost) {
+      let [job, host] = [firstJob, firstHost];
+      const onEvent: SandboxHost['event'] = (event) => host.event(event);
       if (options.noEngine === true)
         return Promise.resolve(failure('not-found', 'Reload the page.'));
       if (options.openFault !== undefined)
@@ -155,19 +159,31 @@ export function scriptedSandbox(
         },
         resume: () => itemClock.thaw(),
         save: (...how) => Promise.resolve(alive.has(die) ? hooks.save?.(...how) : undefined),
+        rewind: async () => {
+          await new Promise<void>((resolve) => clock.after(rewindMs, resolve));
+          if (options.isClean?.(job) === false) alive.delete(die);
+          if (!alive.has(die)) return undefined;
+          return (...next) => {
+            [job, host] = next;
+            reloaded.push(job);
+            load();
+          };
+        },
         kill: () => void alive.delete(die),
       };
-      clock.after(
-        options.loadMs ?? 20,
-        live(() => {
-          const end = options.load?.(job) ?? 'ready';
-          if (end === 'ready') return onEvent({ type: 'ready' });
-          if (end === 'die') return void clock.after(unresponsiveAfterMs, live(processDies));
-          if (end === 'time-out')
-            return die({ type: 'failed', error: loadTimeout, timedOut: true });
-          return die({ type: 'failed', error: end });
-        }),
-      );
+      const load = () =>
+        void clock.after(
+          options.loadMs ?? 20,
+          live(() => {
+            const end = options.load?.(job) ?? 'ready';
+            if (end === 'ready') return onEvent({ type: 'ready' });
+            if (end === 'die') return void clock.after(unresponsiveAfterMs, live(processDies));
+            if (end === 'time-out')
+              return die({ type: 'failed', error: loadTimeout, timedOut: true });
+            return die({ type: 'failed', error: end });
+          }),
+        );
+      load();
       return Promise.resolve(success(instance));
     },
   };

@@ -8,10 +8,13 @@ import sys
 import traceback
 import types
 from array import array
+from collections.abc import Callable
 from datetime import date, datetime, time, timezone
+from importlib.util import find_spec
 from time import monotonic
 
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, run_blocking, watch_time_zone
+from _pyodide._importhook import jsfinder
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, import_numpy, run_blocking, watch_time_zone
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -45,6 +48,7 @@ CODES = {
 outside = None  # the functions of program.ts
 worker = None  # None before manifest version 3, whose values pass through JavaScript's
 resumed = None  # the checkpoint that the next item resumes from
+preparation_error = None  # reported when the job loads
 entry = None
 takes_task = True
 drawn = None  # where the shared generators of a restored item were
@@ -436,6 +440,26 @@ def syntax(error):
 # The job
 
 
+def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
+    """Runs once for all jobs of this interpreter. None of their code or files is there yet."""
+    global preparation_error
+    try:
+        if find_spec("numpy"):
+            import_numpy()
+    except BaseException as error:
+        preparation_error = error
+    for name in [name for name in sys.modules if name.partition(".")[0] in jsfinder.jsproxies]:
+        del sys.modules[name]
+    find = jsfinder.find_spec
+
+    def watched_find(name: str, *rest: object) -> object:
+        if name in jsfinder.jsproxies:
+            on_javascript_import()
+        return find(name, *rest)
+
+    jsfinder.find_spec = watched_find
+
+
 def open_job(source, functions, version, checked, seeded):
     """Runs the user's module and finds its function."""
     global outside, worker, entry, takes_task
@@ -447,6 +471,8 @@ def open_job(source, functions, version, checked, seeded):
     module = sys.modules["job"] = types.ModuleType("job")
     module.__file__ = FILE
     try:
+        if preparation_error:
+            raise preparation_error
         if version >= 3:
             worker = Worker(reduce_foreign, seeded, checked, outside.fileJournal)
         if checked:

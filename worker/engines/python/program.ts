@@ -1,27 +1,18 @@
 // Loads a job's module into a Python interpreter and runs its items. program.py is the Python side.
 import type { PyodideAPI } from 'pyodide';
-import type { PyCallable, PyProxy } from 'pyodide/ffi';
+import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
-import { allowAnyFileName } from './allow-any-file-name.ts';
-import { explainInstallError } from './explain-install-error.ts';
 import { BytecodeCache } from './bytecode-cache.ts';
 import { FileJournal } from './file-journal.ts';
 import { Environment } from './redirect-time-and-entropy.ts';
-import matplotlibBackend from './matplotlib_backend.py?raw';
+import type { Interpreter } from './interpreter.ts';
 import { PackedMount } from './packed-mount.ts';
-import type { StackSwitcher } from './stack-switching.ts';
 import { encodedInputOf, forPython } from './values.ts';
 import { Meter } from '../../item/usage-meter.ts';
-
-export interface Interpreter {
-  readonly python: PyodideAPI;
-  /** Undefined if the browser cannot suspend it. */
-  readonly switcher: StackSwitcher | undefined;
-}
 
 /** The part of an item's task that this engine uses. */
 interface Task {
@@ -54,21 +45,6 @@ interface ProgramModule extends PyProxy {
   run(index: number, item: unknown, isEncoded: boolean): unknown;
 }
 
-/** What Pyodide's `loadPackage` does with a file that it has fetched. */
-interface Installer {
-  readonly sitePackages: string;
-  install(
-    content: Uint8Array,
-    fileName: string,
-    directory: string,
-    metadata: ReadonlyMap<string, string>,
-  ): Promise<void>;
-}
-
-interface FatalErrorHook {
-  readonly _api: { on_fatal(error: unknown): void };
-}
-
 /** About how long an interpreter takes to start. */
 const startMs = 2_000;
 
@@ -81,32 +57,43 @@ const stackOverflow = {
 
 /** The task of the running item. */
 let task: Task | undefined;
+/** What the previous job has left for the next. */
+let rewound: Interpreter | undefined;
+let bytecode: BytecodeCache | undefined;
 
 /** Runs the job's module. @throws the load error, with a name, a message and a traceback */
 export async function openProgram(
   context: EngineContext,
   start: () => Promise<Interpreter>,
 ): Promise<Program> {
-  let heap: { readonly HEAP8: Int8Array };
+  let interpreter!: Interpreter;
   let running: Program | undefined;
   let mount: PackedMount | undefined;
-  let switcher: StackSwitcher | undefined;
   let wastedMs = 0;
-  const bytecode = context.codeCache && new BytecodeCache(context.codeCache);
+  bytecode ??= context.codeCache && new BytecodeCache(context.codeCache);
+  // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
+  const elapsed = () => context.elapsed() - (mount?.waitedMs ?? 0);
+  const environmentAfter = (draws: number) => Environment.activate({ ...context, elapsed }, draws);
 
   async function opened(): Promise<Program> {
-    // Waiting for a file must not use up the time for which a seeded item's clock is repeatable.
-    const elapsed = () => context.elapsed() - (mount?.waitedMs ?? 0);
-    const environment = Environment.activate({ ...context, elapsed });
-    const { python, switcher: offered } = await start();
-    switcher = offered?.enable(context.nextTurn) ? offered : undefined;
-    heap = (python as unknown as { readonly _module: typeof heap })._module;
-    allowAnyFileName(python);
+    let environment = environmentAfter(0);
+    if (rewound !== undefined) [interpreter, rewound] = [rewound, undefined];
+    else {
+      interpreter = await start();
+      await interpreter.install(context, bytecode);
+      interpreter.startDraws = environment.loadDraws;
+      if (context.isRewindable) await interpreter.prepareForReuse();
+    }
+    // The job must load with the same random numbers in all its interpreters, new or rewound.
+    if (context.isRewindable) environment = environmentAfter(interpreter.startDraws);
+    const { python, switcher } = interpreter;
+    // Also discards an unfinished line of the previous job.
+    python.setStdout({ batched: context.log });
+    python.setStderr({ batched: context.log });
     mount = context.packed && new PackedMount(python, context.packed, context.elapsed, switcher);
     await putFiles(python, context);
-    if (bytecode !== undefined) cacheImports(python, bytecode);
     running = await programIn(
-      { python, switcher },
+      interpreter,
       context,
       environment,
       mount,
@@ -143,9 +130,16 @@ export async function openProgram(
     meter: new Meter({ memory: true }),
     ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
-    memoryBytes: () => heap.HEAP8.length,
-    heldBytes: () => heap.HEAP8.length,
-    canPause: switcher !== undefined,
+    memoryBytes: () => interpreter.memoryBytes,
+    heldBytes: () => interpreter.memoryBytes,
+    canPause: interpreter.switcher !== undefined,
+    rewind() {
+      const data = context.shared.filter(({ role }) => role !== 'package');
+      const dataBytes = data.reduce((sum, { bytes }) => sum + bytes, 0);
+      if (running === undefined || !interpreter.rewind(dataBytes)) return false;
+      [rewound, running, task] = [interpreter, undefined, undefined];
+      return true;
+    },
     run:
       context.packed === undefined
         ? run
@@ -153,43 +147,26 @@ export async function openProgram(
   };
 }
 
-/** Writes shared files where `open(path)` finds them, and installs wheels for `import`. */
-async function putFiles(python: PyodideAPI, { shared, read }: EngineContext): Promise<void> {
-  const { FS } = python;
-  const { install, sitePackages } = (python as unknown as { readonly _api: Installer })._api;
-  FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
+/** Writes shared files where `open(path)` finds them. */
+async function putFiles({ FS }: PyodideAPI, { shared, read }: EngineContext): Promise<void> {
   for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
-    if (role === 'pack' || role === 'listing') continue;
+    if (role === 'pack' || role === 'listing' || role === 'package') continue;
     const content = bytes === 0 ? new Uint8Array(0) : await read(fileIndex, 0, bytes);
-    if (role === 'package') {
-      // A few packages need a library that is not a wheel.
-      const folder = path.endsWith('.zip') ? '/usr/lib' : sitePackages;
-      await install(content, path, folder, new Map()).catch((error: unknown) => {
-        throw explainInstallError(error, path);
-      });
-      continue;
-    }
     if (path.includes('/')) FS.mkdirTree(path.slice(0, path.lastIndexOf('/')));
     FS.writeFile(path, content, { canOwn: true });
   }
 }
 
-function cacheImports(python: PyodideAPI, cache: BytecodeCache): void {
-  const { sitePackages } = (python as unknown as { readonly _api: Installer })._api;
-  (python.pyimport('lull_cached_imports.cache_imports') as PyCallable)(sitePackages, cache);
-}
-
 async function programIn(
-  { python, switcher }: Interpreter,
+  interpreter: Interpreter,
   context: EngineContext,
   environment: Environment,
   mount: PackedMount | undefined,
   onCrash: () => void,
 ): Promise<Program> {
+  const { python, switcher } = interpreter;
   /** After a miss, nothing that the code does may leave the interpreter. */
   const isValid = () => mount === undefined || mount.missed.size === 0;
-  const suspendable = <Args extends unknown[]>(call: (...args: Args) => unknown) =>
-    switcher ? (...args: Args) => switcher.call(call as PyCallable, args) : call;
   let failure: object | undefined;
   const check = () => {
     if (failure === undefined) return;
@@ -226,7 +203,7 @@ async function programIn(
     file: (bytes: Uint8Array<ArrayBuffer>, name: string, type: string) =>
       new File([bytes], name, { type }),
   };
-  await suspendable(program.open_job)(
+  await interpreter.suspendable(program.open_job)(
     context.code,
     functions,
     context.version ?? 2,
@@ -235,7 +212,7 @@ async function programIn(
   );
   check();
 
-  const run = suspendable(program.run);
+  const run = interpreter.suspendable(program.run);
   const resultOf = (value: unknown) =>
     isExact && value instanceof Uint8Array ? encodedPythonValue(value) : value;
   // Python exceptions arrive through `fail`, so whatever is thrown is a crash.
@@ -248,9 +225,6 @@ async function programIn(
       stack: '',
     };
   };
-  // Python can catch a crash in a nested call, after which Pyodide turns crashes into `undefined`.
-  let fatalError: unknown;
-  (python as unknown as FatalErrorHook)._api.on_fatal = (error) => (fatalError = error);
   const compute = (item: unknown): unknown => {
     let value: unknown;
     try {
@@ -262,7 +236,7 @@ async function programIn(
     return value instanceof Promise ? value.then(returned, crash) : returned(value);
   };
   const returned = (value: unknown): unknown => {
-    if (fatalError !== undefined) crash(fatalError);
+    if (interpreter.fatalError !== undefined) crash(interpreter.fatalError);
     if (failure !== undefined) check();
     return isProxy(value) ? awaited(value) : resultOf(value);
   };
@@ -291,7 +265,7 @@ async function programIn(
   async function withFiles(item: unknown, itemTask: Task) {
     const { args, restored } = itemTask;
     const checkpoint = isExact ? (restored as Checkpoint | undefined) : { state: restored };
-    if (!argsAreSet) await suspendable(program.set_args)(await forPython(args));
+    if (!argsAreSet) await interpreter.suspendable(program.set_args)(await forPython(args));
     check();
     argsAreSet = true;
     if (wasRestored || restored !== undefined) program.restore(await forPython(checkpoint?.state));

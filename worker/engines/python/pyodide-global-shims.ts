@@ -2,6 +2,7 @@
 // (`WorkerGlobalScope`, `location`, `fetch`), which the sandbox has removed. They reach only the
 // files passed in here, and are removed before any untrusted code runs.
 import { withClockHook, withTimeZoneHook } from './redirect-time-and-entropy.ts';
+import { rewindableRegistry } from './restore-point.ts';
 
 /** The base URL of the files. It is never requested over a network. */
 export const filesUrl = 'https://files.invalid/';
@@ -18,6 +19,7 @@ const shims = [
   [globalThis, 'WorkerGlobalScope', { [Symbol.hasInstance]: () => true, prototype: {} }],
   [globalThis, 'location', new URL(filesUrl)],
   [globalThis, 'fetch', fetch],
+  [globalThis, 'FinalizationRegistry', rewindableRegistry(FinalizationRegistry)],
   [
     WebAssembly,
     'instantiateStreaming',

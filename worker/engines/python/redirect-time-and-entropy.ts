@@ -17,6 +17,8 @@ let isReadingClock = false;
 export class Environment {
   /** Called at the next conversion to or from local time. */
   onLocalTime: (() => void) | undefined;
+  /** How many numbers were drawn outside of items. */
+  loadDraws = 0;
   #item: Item | undefined;
   #clock: ItemClock | undefined;
   #lastMs = 0;
@@ -30,9 +32,11 @@ export class Environment {
         : itemRandom(context.seed, -1, undefined, 'globals');
   }
 
-  /** Call it before each start of Python. */
-  static activate(context: EngineContext): Environment {
-    return (current = new Environment(context));
+  /** Call it before each start of Python, or with the `loadDraws` of a start that is skipped. */
+  static activate(context: EngineContext, skippedDraws = 0): Environment {
+    current = new Environment(context);
+    while (current.loadDraws < skippedDraws) current.random();
+    return current;
   }
 
   beginItem(item: Item, clock?: ClockState): void {
@@ -49,7 +53,9 @@ export class Environment {
   }
 
   random(): number {
-    return this.#item ? this.#item.random() : this.#loadRandom();
+    if (this.#item) return this.#item.random();
+    this.loadDraws++;
+    return this.#loadRandom();
   }
 
   nowMs(): number {

@@ -48,6 +48,12 @@ export class StackSwitcher {
   /** What the poll in progress waits for, if not for the next turn. */
   #next: Promise<void> | undefined;
   #lastCall: Promise<unknown> = Promise.resolve();
+  #calls = 0;
+
+  /** Whether a call is suspended or queued. */
+  get isBusy(): boolean {
+    return this.#calls > 0;
+  }
 
   /** Emscripten's settings, with a suspension point as the import that asks for a signal. */
   linkedInto<Settings extends object>(settings: Settings): Settings {
@@ -106,10 +112,12 @@ export class StackSwitcher {
   #enqueue(callable: number, args: unknown[]): Promise<unknown> {
     const module = this.#module;
     module._Py_IncRef(callable);
+    this.#calls++;
     const run = async () => {
       const result = await this.#apply(callable, args, args.length, [], 0).catch(
         module.API.fatal_error,
       );
+      this.#calls--;
       module._Py_DecRef(callable);
       return result === module.error ? module._pythonexc2js() : result;
     };

@@ -23,13 +23,12 @@ let saved: Uint8Array | undefined;
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
 const jobs = {
-  async open({ code, shared, args: payload, assets, semantics, prestart }: TestEngineJob) {
+  async open({ code, shared, args: payload, assets, semantics, isRewindable }: TestEngineJob) {
     const loaded = (await import(/* @vite-ignore */ engine)) as { readonly default: Engine };
     saved = undefined;
     seed = semantics?.seed ?? '5'.repeat(64);
     const asset = async (name: string) => assets[name]!.slice().buffer as ArrayBuffer;
     const log = (line: string) => void logs.push(line);
-    if (prestart) await loaded.default.prestart!({ asset, log });
     const listed = shared.map(({ path, role, content }) => ({ path, role, bytes: content.length }));
     const read = async (file: number, from: number, end: number) =>
       shared[file]!.content.slice(from, end);
@@ -45,6 +44,7 @@ const jobs = {
       memoryMiB: 1_024,
       epochMs: 0,
       app: false,
+      isRewindable: isRewindable === true,
       seed: '0'.repeat(64),
       elapsed: () => performance.now(),
       nextTurn: async () => undefined,
@@ -53,6 +53,7 @@ const jobs = {
     args = payload === undefined ? undefined : (program.decode ?? decodeValue)(payload);
     return undefined;
   },
+  rewind: async () => encodeValue(program.rewind!()),
   async run({ index, item }: { readonly index: number; readonly item: Uint8Array }) {
     const restored = saved;
     newTask = () => {

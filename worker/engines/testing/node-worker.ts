@@ -16,12 +16,12 @@ export interface TestEngineJob {
   })[];
   readonly args?: Uint8Array;
   readonly semantics?: Partial<Semantics>;
-  readonly prestart?: boolean;
+  readonly isRewindable?: boolean;
   readonly assets: Readonly<Record<string, Uint8Array>>;
 }
 export interface EngineRequest {
   readonly id: number;
-  readonly name: 'open' | 'run';
+  readonly name: 'open' | 'run' | 'rewind';
   readonly payload: unknown;
 }
 export interface HostPort {
@@ -91,6 +91,10 @@ export class EngineInNode {
 
   async runEncoded(item: Uint8Array, index = 0): Promise<Uint8Array> {
     return (await this.#request('run', { index, item }))!;
+  }
+
+  async rewind(): Promise<boolean> {
+    return decodeValue((await this.#request('rewind', undefined))!) as boolean;
   }
 
   async end(): Promise<void> {

@@ -10,7 +10,7 @@ interface RuntimeTraits {
   readonly isolated: boolean;
   /** Its code can wait for a shared file, so none has to be fetched before it starts. */
   readonly readsOnDemand: boolean;
-  /** Its engine is slow to start, and can be started before the job is known. */
+  /** Its engine is slow to start, and can be rewound for another job. */
   readonly startsSlowly: boolean;
 }
 
@@ -24,7 +24,7 @@ const traits: Readonly<Record<Runtime, RuntimeTraits>> = {
 export const hasTrait = (runtime: Runtime, trait: keyof RuntimeTraits): boolean =>
   runtime in traits && traits[runtime][trait];
 
-/** Whether its sandbox is started in advance, and stays open while other jobs run. */
+/** Whether its sandbox stays open while other jobs run. */
 export const staysWarm = ({ runtime }: { readonly runtime: Runtime }): boolean =>
   hasTrait(runtime, 'startsSlowly');
 

@@ -7,7 +7,6 @@ import { isIsolated, staysWarm } from '../../lib/jobs/runtimes.ts';
 import { checkpointValueBytesMax, stateBytesMax } from '../../limits.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type {
-  EngineKind,
   FileRange,
   ListedFile,
   LogLine,
@@ -149,14 +148,18 @@ export function parsePausedMessage(data: unknown): PausedMessage | undefined {
     : undefined;
 }
 
+/** The response to 'rewind'. If `isClean`, another 'open' may follow. */
+export interface RewoundMessage {
+  readonly t: 'rewound';
+  readonly isClean: boolean;
+}
+
 export type SentSpan = Omit<SandboxSpan, 'restored'>;
 
 export type HostToFrame =
-  /** At most once, before 'open', whose job must be of this kind. */
-  | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: EngineFiles }
   /**
    * `engine`: for every runtime but JavaScript, which is built into the sandbox page. `modules`:
-   * the sources of `job.modules`.
+   * the sources of `job.modules`. After a rewind, the first job's engine and code cache stay.
    */
   | {
       readonly t: 'open';
@@ -172,6 +175,7 @@ export type HostToFrame =
   | { readonly t: 'run'; readonly span: SentSpan }
   | PauseRequest
   | { readonly t: 'resume' }
+  | { readonly t: 'rewind' }
   | { readonly t: 'taken'; readonly messages: number }
   | { readonly t: 'ping'; readonly n: number };
 
@@ -179,6 +183,7 @@ export type FrameToHost =
   | { readonly t: 'up' }
   | { readonly t: 'pausable' }
   | PausedMessage
+  | RewoundMessage
   | { readonly t: 'event'; readonly event: SandboxEvent; readonly lines?: readonly LogLine[] }
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement }
   | WorkerRequest
@@ -196,7 +201,6 @@ export interface ImportableEngine {
 }
 
 export type FrameToWorker =
-  | { readonly t: 'prestart'; readonly kind: EngineKind; readonly engine: ImportableEngine }
   | {
       readonly t: 'open';
       readonly url: string;
@@ -212,6 +216,7 @@ export type FrameToWorker =
   | { readonly t: 'run'; readonly span: SentSpan }
   | (PauseRequest & { readonly token: string })
   | { readonly t: 'resume' }
+  | { readonly t: 'rewind' }
   | { readonly t: 'credits'; readonly messages: number };
 
 /** Such a sandbox stays open while others use its core, so it holds the core until it is idle. */
@@ -224,6 +229,7 @@ export type WorkerToFrame =
   /** The code yields, so a pause is worth trying. Only a hint. */
   | { readonly t: 'pausable' }
   | (PausedMessage & { readonly token: string })
+  | RewoundMessage
   | { readonly t: 'failed'; readonly error: SandboxError }
   /** `lines`: what these items wrote to their logs and was not sent yet. */
   | { readonly t: 'results'; readonly results: SandboxResults; readonly lines: readonly LogLine[] }
@@ -315,6 +321,8 @@ export function parseWorkerMessage(
     case 'idle':
     case 'pausable':
       return { t: message['t'] };
+    case 'rewound':
+      return parseRewound(message);
     case 'failed': {
       const error = parseError(message['error'], 0, 1);
       return error && { t: 'failed', error };
@@ -347,6 +355,11 @@ export function parseWorkerMessage(
   }
 }
 
+const parseRewound = ({ isClean }: Record<string, unknown>): RewoundMessage => ({
+  t: 'rewound',
+  isClean: isClean === true,
+});
+
 function parseLines(value: unknown): LogLine[] | undefined {
   if (!Array.isArray(value) || value.length > logLinesMax + 1) return undefined;
   const lines: LogLine[] = [];
@@ -371,6 +384,7 @@ export function parseFrameMessage(
 ): Exclude<FrameToHost, WorkerRequest | PausedMessage | SavedStateMessage> | undefined {
   const message = record(data);
   if (message?.['t'] === 'up' || message?.['t'] === 'pausable') return { t: message['t'] };
+  if (message?.['t'] === 'rewound') return parseRewound(message);
   if (message?.['t'] === 'pong') {
     const { n, stalledMs } = message;
     return typeof n === 'number' && typeof stalledMs === 'number' && stalledMs >= 0

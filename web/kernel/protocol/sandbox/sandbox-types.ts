@@ -69,10 +69,9 @@ export interface SandboxJob extends Semantics {
   readonly isOwn?: true;
   /** The code gets no `WebAssembly` global. */
   readonly withoutWasm?: true;
+  /** Its engine prepares to serve another job afterwards (`SandboxInstance.rewind`). */
+  readonly isRewindable?: true;
 }
-
-/** The fields of a job that starting its engine depends on. */
-export type EngineKind = Pick<SandboxJob, 'runtime' | 'memoryMiB'>;
 
 /** How much CPU time a busy thread got. */
 export interface ProbeMeasurement {

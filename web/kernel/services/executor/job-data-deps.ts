@@ -24,7 +24,10 @@ function isNeededAtStart({ role, path }: SharedFile, manifest: JobManifest): boo
 
 export function jobDataDepsOf(
   source: JobDataSource,
-): Pick<RunDeps, 'manifest' | 'code' | 'batches' | 'reader' | 'fetchAhead' | 'shared'> {
+): Pick<
+  RunDeps,
+  'manifest' | 'code' | 'batches' | 'reader' | 'fetchAhead' | 'segmentHashes' | 'shared'
+> {
   return {
     manifest: (job) => source.job(job),
     code: (manifest) => source.code(manifest),
@@ -35,6 +38,7 @@ export function jobDataDepsOf(
       const needed = sharedFilesOf(manifest).filter((file) => isNeededAtStart(file, manifest));
       return source.prefetch(needed.map(({ object }) => object));
     },
+    segmentHashes: (object) => source.segmentHashes(object),
     shared: (manifest) =>
       createSharedFileReader(
         sharedFilesOf(manifest).map(({ object }) => object),

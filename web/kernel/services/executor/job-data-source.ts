@@ -148,6 +148,11 @@ export class JobDataSource {
       });
   }
 
+  /** Each upload of a file is another object, but these are the same. @throws FaultError */
+  async segmentHashes(object: ObjectId): Promise<string[]> {
+    return (await this.#object(object, true)).segments.map(({ hash }) => hash);
+  }
+
   clearCaches(): void {
     this.#prefetched.clear();
     this.#codes.clear();

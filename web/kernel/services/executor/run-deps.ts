@@ -18,6 +18,8 @@ export interface RunDeps {
   reader(input: JobInput): SegmentReader;
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest): Promise<void>;
+  /** Identifies the content of a shared file. */
+  segmentHashes(object: ObjectId): Promise<readonly string[]>;
   /** Serves a sandbox's reads of the job's shared files. */
   shared(manifest: JobManifest): LoadableJob['read'];
   /** The job's current system call layers. Undefined for a job that cannot have any. */

@@ -23,6 +23,7 @@ import type { RunDeps } from './run-deps.ts';
 import { RunningSpan } from './running-span.ts';
 import { loadableOf, spanOf } from './sandbox-input.ts';
 import type { LoadableJob, LoadedSandbox } from './sandbox-pool.ts';
+import { mayShareSandbox, reuseKeyOf } from './sharing-keys.ts';
 import { RunEndError, WorkerSlot } from './worker-slot.ts';
 import { ItemStates, type RemoteItemState, type LocalItemState } from './item-resume-states.ts';
 
@@ -285,11 +286,14 @@ export class Run {
     const manifest = await this.#slot.unlessStopped(this.deps.manifest(this.request.job));
     const code = await this.#slot.unlessStopped(this.deps.code(manifest));
     await this.#slot.unlessStopped(this.deps.fetchAhead(manifest));
+    const reuseKey = mayShareSandbox(this.request.job, manifest)
+      ? await this.#slot.unlessStopped(reuseKeyOf(manifest, this.deps))
+      : undefined;
     const spans = withReadAhead(this.#spans(manifest, ranges));
     // Fetched before taking a worker, so that no core waits for the network.
     await this.#slot.unlessStopped(Promise.all([spans.peek(), this.#states.load(this.#next)]));
     await this.#slot.enter();
-    const loadable = loadableOf(this.request.job, manifest, code, this.deps);
+    const loadable = loadableOf(this.request.job, manifest, code, this.deps, reuseKey);
     while (this.#next < this.#end) {
       const span = await this.#slot.unlessStopped(spans.next());
       if (span === undefined || span.first >= this.#end) break;

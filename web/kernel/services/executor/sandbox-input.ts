@@ -9,16 +9,17 @@ import {
 } from '../../protocol/jobs/job-manifest.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import { codeCacheKeyOf } from './code-cache-key.ts';
 import type { InputSpan } from './input-spans.ts';
 import type { RunDeps } from './run-deps.ts';
 import type { LoadableJob } from './sandbox-pool.ts';
+import { codeCacheKeyOf } from './sharing-keys.ts';
 
 export function loadableOf(
   id: JobId,
   manifest: JobManifest,
   code: Uint8Array | string,
   deps: Pick<RunDeps, 'shared'>,
+  reuseKey?: string,
 ): LoadableJob {
   const shared = sharedFilesOf(manifest);
   const modules = preloadedModulesOf(manifest);
@@ -35,8 +36,9 @@ export function loadableOf(
     ...(modules.length > 0 && { modules }),
     resultItemBytesMax: itemBytesMaxOf(manifest),
     ...(hasCheckpoints(manifest) && { checkpoints: true }),
+    ...(reuseKey !== undefined && { isRewindable: true }),
   };
-  return { job, read: deps.shared(manifest), codeCacheKey: codeCacheKeyOf(manifest) };
+  return { job, read: deps.shared(manifest), codeCacheKey: codeCacheKeyOf(manifest), reuseKey };
 }
 
 /**

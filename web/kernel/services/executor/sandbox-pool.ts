@@ -1,11 +1,10 @@
 // Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run
-// of the same job. It is never reused for another job.
+// of the same job. Another job with the same `reuseKey` may take it over, once it is rewound.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { staysWarm } from '../../lib/jobs/runtimes.ts';
-import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
+import type { Clock, LoadNextJob, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
 import type {
-  EngineKind,
   Pace,
   ProbeMeasurement,
   SandboxError,
@@ -22,7 +21,10 @@ import {
 } from './sandbox-retention.ts';
 
 export const idleSandboxMs = 10_000;
-const sizedJobsMax = 64;
+/** For a small sandbox that can be rewound: a submitter's next job often follows after a while. */
+export const rewindableIdleMs = 120_000;
+const smallSandboxMiBMax = 512;
+const rememberedJobsMax = 64;
 
 type Listener = (event: SandboxEvent) => void;
 
@@ -50,17 +52,26 @@ export type SandboxLoadResult =
 
 interface PooledSandbox {
   readonly key: string;
+  readonly reuseKey: string | undefined;
   readonly job: SandboxJob;
   readonly sandbox: LoadedSandbox;
+  instance?: SandboxInstance;
   readonly expiry: Timer;
   heapBytes: number;
   isIdle: boolean;
+  /** Until then, no other job takes it over. */
+  reservedUntil: number;
 }
+
+const isRewindable = ({ reuseKey, instance }: PooledSandbox) =>
+  reuseKey !== undefined && instance?.rewind !== undefined;
 
 /** A job's code, and the reader for its shared files. */
 export interface LoadableJob extends Pick<SandboxHost, 'codeCacheKey'> {
   readonly job: SandboxJob;
   readonly read: NonNullable<SandboxHost['read']>;
+  /** Jobs with the same key can use one sandbox in turn, so they must trust each other. */
+  readonly reuseKey?: string | undefined;
 }
 
 /**
@@ -86,7 +97,8 @@ export class SandboxPool {
   readonly #sandboxes = new Set<PooledSandbox>();
   readonly #loadTimeouts = new Map<string, number>();
   readonly #itemBytes = new Map<string, number>();
-  #latest: EngineKind | undefined;
+  /** Jobs whose sandbox was taken over. One that runs again takes turns with others. */
+  readonly #displaced = new Set<string>();
 
   /** `pace` is read at the start of every span. */
   constructor(
@@ -98,8 +110,8 @@ export class SandboxPool {
   ) {}
 
   /**
-   * Returns an idle sandbox for `key`, or opens a new one. Killing `handle` may leave the promise
-   * unsettled.
+   * Returns an idle sandbox for `key`, or takes one over, or opens a new one. Killing `handle` may
+   * leave the promise unsettled.
    */
   async acquire(
     key: string,
@@ -108,25 +120,20 @@ export class SandboxPool {
   ): Promise<Outcome<SandboxLoadResult>> {
     const idle = this.#idle().find((one) => one.key === key);
     if (idle !== undefined) {
-      idle.expiry.cancel();
-      idle.isIdle = false;
-      handle.attach(idle.sandbox);
+      this.#take(idle, handle);
       this.#trim(key);
       return success({ state: 'ready', sandbox: idle.sandbox });
     }
     // These are cheap to open again, and their memory is unknown.
     for (const { job, sandbox } of this.#idle()) if (!staysWarm(job)) sandbox.kill();
-    return this.#open(key, code, handle);
-  }
-
-  /**
-   * Starts an engine for a job like the latest, since one often follows another. At most once per
-   * sandbox that was opened.
-   */
-  prestart(): void {
-    if (this.#latest !== undefined && staysWarm(this.#latest))
-      this.sandbox.prestart?.(this.#latest);
-    this.#latest = undefined;
+    const spare = this.#spareFor(code);
+    if (spare === undefined) return this.#open(key, code, handle);
+    this.#take(spare, handle);
+    evictOldest(this.#displaced.add(spare.key), rememberedJobsMax);
+    const load = await spare.instance!.rewind!();
+    this.#sandboxes.delete(spare);
+    if (handle.killed) return failure('refused', 'The sandbox is no longer needed.');
+    return this.#open(key, code, handle, load && { ...spare, load });
   }
 
   /** The mean size of the latest results for `key`. */
@@ -135,7 +142,7 @@ export class SandboxPool {
   }
 
   noteItemBytes(key: string, bytes: number): void {
-    evictOldest(this.#itemBytes.set(key, bytes), sizedJobsMax);
+    evictOldest(this.#itemBytes.set(key, bytes), rememberedJobsMax);
   }
 
   killIdle(): void {
@@ -153,13 +160,25 @@ export class SandboxPool {
     return [...this.#sandboxes].filter(({ isIdle }) => isIdle);
   }
 
+  #take(pooled: PooledSandbox, handle: SandboxHandle): void {
+    pooled.expiry.cancel();
+    pooled.isIdle = false;
+    handle.attach(pooled.sandbox);
+  }
+
+  #spareFor({ reuseKey }: LoadableJob): PooledSandbox | undefined {
+    const now = this.clock.now();
+    return this.#idle().findLast(
+      (one) => isRewindable(one) && one.reuseKey === reuseKey && one.reservedUntil <= now,
+    );
+  }
+
   #open(
     key: string,
-    { job, read, codeCacheKey }: LoadableJob,
+    { job, read, codeCacheKey, reuseKey }: LoadableJob,
     handle: SandboxHandle,
+    rewound?: PooledSandbox & { readonly load: LoadNextJob },
   ): Promise<Outcome<SandboxLoadResult>> {
-    const { runtime, memoryMiB } = job;
-    this.#latest = { runtime, ...(memoryMiB !== undefined && { memoryMiB }) };
     const loadTimeouts = this.#loadTimeouts.get(key) ?? 0;
     return new Promise((resolve) => {
       let listen: Listener = (event) => {
@@ -205,28 +224,41 @@ export class SandboxPool {
         },
       };
       const expiry = new Timer(this.clock, () => sandbox.kill());
-      const pooled: PooledSandbox = { key, job, sandbox, expiry, heapBytes: 0, isIdle: false };
-      void this.sandbox
-        .open(loadTimeouts > 0 ? { ...job, loadTimeouts } : job, {
-          event: (event) => {
-            this.#observe(pooled, event);
-            listen(event);
-          },
-          probe: this.onProbe,
-          read,
-          codeCacheKey,
-        })
-        .then(
-          (opened) => {
-            if (!opened.ok) return resolve(opened);
-            instance = opened.value;
-            this.#sandboxes.add(pooled);
-            handle.attach(sandbox);
-            return this.#trim(key);
-          },
-          (error: unknown) =>
-            resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
-        );
+      const pooled: PooledSandbox = {
+        key,
+        reuseKey,
+        job,
+        sandbox,
+        expiry,
+        heapBytes: rewound?.heapBytes ?? 0,
+        isIdle: false,
+        reservedUntil: 0,
+      };
+      const loaded = loadTimeouts > 0 ? { ...job, loadTimeouts } : job;
+      const host: SandboxHost = {
+        event: (event) => {
+          this.#observe(pooled, event);
+          listen(event);
+        },
+        probe: this.onProbe,
+        read,
+        codeCacheKey,
+      };
+      const adopt = (opened: SandboxInstance) => {
+        pooled.instance = instance = opened;
+        this.#sandboxes.add(pooled);
+        handle.attach(sandbox);
+        this.#trim(key);
+      };
+      if (rewound !== undefined) {
+        rewound.load(loaded, host);
+        return adopt(rewound.instance!);
+      }
+      return void this.sandbox.open(loaded, host).then(
+        (opened) => (opened.ok ? adopt(opened.value) : resolve(opened)),
+        (error: unknown) =>
+          resolve(failure('internal', `The sandbox could not be opened: ${String(error)}`)),
+      );
     });
   }
 
@@ -235,7 +267,10 @@ export class SandboxPool {
     this.#sandboxes.add(pooled);
     pooled.isIdle = true;
     // It must outlast the core's cooldown, or all the allowed time would go into loading.
-    pooled.expiry.restart((idleSandboxMs * 100) / this.pace().shareOfTime);
+    const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
+    if (this.#displaced.has(pooled.key)) pooled.reservedUntil = this.clock.now() + idleMs;
+    const awaitsNextJob = isRewindable(pooled) && estimatedMiB(pooled) <= smallSandboxMiBMax;
+    pooled.expiry.restart(awaitsNextJob ? Math.max(idleMs, rewindableIdleMs) : idleMs);
   }
 
   #observe(pooled: PooledSandbox, event: SandboxEvent): void {

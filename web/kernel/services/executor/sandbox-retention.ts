@@ -10,7 +10,7 @@ export interface Allowance {
 }
 
 export interface Footprint {
-  readonly job: Pick<SandboxJob, 'memoryMiB' | 'shared'>;
+  readonly job: Pick<SandboxJob, 'memoryMiB' | 'shared' | 'isRewindable'>;
   /** The size of its WebAssembly memory, as last reported. */
   readonly heapBytes: number;
 }
@@ -22,11 +22,15 @@ const sandboxesMax = 32;
 const engineMiB = 64;
 /** Shared files are held outside that memory, and wheels are unpacked. */
 const wheelExpansion = 4;
+/** The copy of the memory that an engine rewinds to: this much, and what the wheels add. */
+const restorePointBytes = 20 * 2 ** 20;
+const restorePointPerWheelByte = 4;
 
-export function estimatedMiB({ job: { shared = [] }, heapBytes }: Footprint): number {
+export function estimatedMiB({ job: { shared = [], isRewindable }, heapBytes }: Footprint): number {
+  const perWheelByte = wheelExpansion + (isRewindable ? restorePointPerWheelByte : 0);
   const total = shared.reduce(
-    (sum, { role, bytes }) => sum + bytes * (role === 'package' ? wheelExpansion : 1),
-    heapBytes,
+    (sum, { role, bytes }) => sum + bytes * (role === 'package' ? perWheelByte : 1),
+    heapBytes + (isRewindable ? restorePointBytes : 0),
   );
   return Math.max(workerMiB, engineMiB + total / 2 ** 20);
 }

@@ -27,6 +27,7 @@ import { WithBuffers, type Service } from '../../service.ts';
 import { fakeResourceState, type ResourceChanges } from '../../testing/fake-resources.ts';
 import {
   pauseDelayMs,
+  rewindMs,
   scriptedSandbox,
   type Scripted,
   type ScriptedOptions,
@@ -37,7 +38,7 @@ import { testDigest, testSigner } from '../../testing/test-crypto.ts';
 import { stoppableService } from '../../testing/stoppable-service.ts';
 import { VirtualClock } from '../../testing/virtual-clock.ts';
 import { crashesPerRunMax, runResultBytesMax } from './run.ts';
-import { idleSandboxMs } from './sandbox-pool.ts';
+import { idleSandboxMs, rewindableIdleMs } from './sandbox-pool.ts';
 import { executorService } from './service.ts';
 
 const id = (digit: string) => digit.repeat(64);
@@ -74,6 +75,8 @@ interface World extends ScriptedOptions {
   readonly itemMs?: number;
   readonly runtime?: JobManifest['runtime'];
   readonly isStoppable?: boolean;
+  /** Fields that replace those of a job's manifest. */
+  readonly manifestOf?: (job: string) => object;
   readonly shareOfTime?: number;
   memoryMiB?: number;
   readonly segments?: Record<string, Uint8Array[]>;
@@ -129,7 +132,7 @@ async function setUp(world: World = {}) {
     ...world.segments,
   };
   const input = world.input ?? { kind: 'range', items: 1_000, offset: 0 };
-  const signed = {
+  const signed = ({ job }: { job: string }) => ({
     bytes: encodeWire({
       ...manifest(input, world.itemMs),
       ...(world.appended && { open: true }),
@@ -138,12 +141,13 @@ async function setUp(world: World = {}) {
         v: 2,
         shared: [{ role: 'stoppable', path: 'a.wasm', object: codeObject, bytes: 3 }],
       }),
+      ...world.manifestOf?.(job),
     }),
     signature: new Uint8Array(64),
-  };
+  });
   const batches: InputBatch[] = [{ batch: null, first: 0, input }, ...(world.appended ?? [])];
   register(dispatcher, ledgerContract.name, ledgerContract, {
-    jobs: { get: () => signed },
+    jobs: { get: signed },
     batches: {
       query: () => ({ batches, items: batches.reduce((sum, { input }) => sum + input.items, 0) }),
     },
@@ -163,7 +167,10 @@ async function setUp(world: World = {}) {
             expires: 0,
             k: 1,
             n: 1,
-            segments: parts.map((part) => ({ size: part.length, hash: world.codeIs ?? id('e') })),
+            segments: parts.map((part) => ({
+              size: part.length,
+              hash: object === codeObject ? (world.codeIs ?? id('e')) : id(String(part[0]! % 10)),
+            })),
             holders: [],
           },
         };
@@ -358,7 +365,7 @@ test('respects the worker limit, and reuses a sandbox for the same job', async (
   expect(sandbox.opened.length).toBe(2);
 });
 
-test('two jobs never share a sandbox', async () => {
+test('two JavaScript jobs never share a sandbox', async () => {
   const { clock, submit, sandbox } = await setUp();
   await clock.finish(submit([[0, 1]], jobs.one));
   await clock.finish(submit([[0, 1]], jobs.two));
@@ -405,24 +412,78 @@ test('closes an idle sandbox after a while', async () => {
   expect(sandbox.alive()).toBe(0);
 });
 
-test('Python is prestarted once after a job, when a core has no work', async () => {
-  const { clock, submit, run, sandbox, allow } = await setUp({ runtime: 'python' });
-  allow(1);
-  const [first, second] = [submit([[0, 1]]), submit([[1, 50]], jobs.one, '2')];
-  await clock.finish(first, 1_000);
-  expect(sandbox.prestarted).toEqual([]);
-  await clock.finish(second, 1_000);
-  await run([[50, 51]]);
-  expect(sandbox.prestarted).toEqual([{ runtime: 'python' }]);
+/** Runs a part of each job on one core, and counts the interpreters that were started. */
+async function startsIn(turns: string, changes: Record<string, object> = {}, world: World = {}) {
+  const manifestOf = (job: string) => ({ v: 3, ...changes[job[0]!] });
+  return (await inTurn(turns, { ...world, manifestOf })).sandbox.opened.length;
+}
+const wheel = (object: string) => ({
+  shared: [{ role: 'package', path: 'a.whl', object, bytes: 3 }],
 });
 
-test.each<[string, World]>([
-  ['for JavaScript', {}],
-  ['by a donor who gives only a share of the time', { runtime: 'python', shareOfTime: 50 }],
-])('nothing is prestarted %s', async (_, world) => {
-  const { run, sandbox } = await setUp(world);
-  expect((await run([[0, 1]])).ended).toBe('finished');
-  expect(sandbox.prestarted).toEqual([]);
+test("a submitter's Python jobs follow each other in one sandbox", async () => {
+  const { sandbox, clock } = await inTurn('123', { manifestOf: () => ({ v: 3 }) });
+  expect(sandbox.opened).toMatchObject([{ seed: id('1'), isRewindable: true }]);
+  expect(sandbox.reloaded.map(({ seed }) => seed)).toEqual([id('2'), id('3')]);
+  await clock.advance(idleSandboxMs);
+  expect(sandbox.alive()).toBe(1);
+  await clock.advance(rewindableIdleMs);
+  expect(sandbox.alive()).toBe(0);
+});
+
+test.each<[string, object]>([
+  ['another submitter', { submitter: testSigner('eve').identity }],
+  ['another memory limit', { memoryMiB: 256 }],
+  ['a package', wheel(codeObject)],
+  ['a seed', { seed: '1' }],
+  ['checking', { redundancy: 2 }],
+  ['an audit', { redundancy: 'audited' }],
+  ['version 2', { v: 2 }],
+])('a job with %s shares no sandbox with a plain one', async (_, change) => {
+  expect(await startsIn('12', { 1: change })).toBe(2);
+  expect(await startsIn('12', { 2: change })).toBe(2);
+});
+
+test.each<[string, object, object]>([
+  ['seeded jobs', { seed: '1' }, { seed: '1' }],
+  ['checked jobs', { redundancy: 2 }, { redundancy: 2 }],
+  ['jobs with different wheels of one name', wheel(codeObject), wheel(inputObject)],
+])('two %s share no sandbox', async (_, first, second) => {
+  const segments = { [inputObject]: [Uint8Array.of(3, 2, 1)] };
+  expect(await startsIn('12', { 1: first, 2: second }, { segments })).toBe(2);
+});
+
+test('two uploads of one wheel share a sandbox', async () => {
+  const [first, second] = [id('a'), id('b')];
+  const segments = { [first]: [Uint8Array.of(3, 2, 1)], [second]: [Uint8Array.of(3, 2, 1)] };
+  expect(await startsIn('12', { 1: wheel(first), 2: wheel(second) }, { segments })).toBe(1);
+});
+
+test('a sandbox that cannot be rewound is replaced', async () => {
+  expect(await startsIn('123', {}, { isClean: ({ seed }) => seed !== id('1') })).toBe(2);
+});
+
+test("a submitter's jobs that take turns end up with a sandbox each", async () => {
+  const { sandbox } = await inTurn('12121212', { manifestOf: () => ({ v: 3 }) });
+  expect([sandbox.opened.length, sandbox.reloaded.length]).toEqual([2, 2]);
+});
+
+test('a large sandbox does not wait for the next job', async () => {
+  const world = { manifestOf: () => ({ v: 3 }), heapBytes: () => 2 ** 30 };
+  const { sandbox, clock } = await inTurn('1', world);
+  await clock.advance(idleSandboxMs);
+  expect(sandbox.alive()).toBe(0);
+});
+
+test('a sandbox dies during its rewind if the donor returns', async () => {
+  const { sandbox, clock, submit, allow } = await inTurn('1', { manifestOf: () => ({ v: 3 }) });
+  const run = submit([[0, 1]], jobs.two);
+  await clock.advance(rewindMs - 1);
+  allow(0);
+  expect(answerOf(await clock.finish(run, 1)).ended).toBe('stopped');
+  expect(sandbox.alive()).toBe(0);
+  await clock.advance(1_000);
+  expect([sandbox.alive(), sandbox.opened.length, sandbox.reloaded.length]).toEqual([0, 1, 0]);
 });
 
 test('kills every sandbox immediately when the donor returns, and retains finished items', async () => {

@@ -141,10 +141,6 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           } finally {
             runs.delete(run);
             publisher.publishNow();
-            // Prestarting uses a core that is not accounted for, so it needs one that is idle and
-            // donated in full.
-            if (runs.size < cores.forJobs && pace.shareOfTime === 100 && !isFinishing)
-              pool.prestart();
           }
         },
         query: () => ({ running: runs.all().map((run) => run.status()) }),

@@ -1,0 +1,161 @@
+// A job in a rewound interpreter must see what it would see in a new one. Timers and the Worker's
+// realm need the real sandbox: e2e/specs/sandbox/attacks.spec.ts.
+import { setFlagsFromString } from 'node:v8';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { compiledWheel, fakeWheel } from '../../web/client/sdk/testing/fake-wheel.ts';
+import { pythonAssets } from '../../web/dev/build/python-assets.ts';
+import { EngineInNode, unpacked, type TestEngineJob } from './testing/node-worker.ts';
+
+let assets: TestEngineJob['assets'];
+let python: EngineInNode;
+let wheels: TestEngineJob['shared'];
+beforeAll(async () => {
+  setFlagsFromString('--expose-gc');
+  [assets, python] = await Promise.all([
+    pythonAssets().then(unpacked),
+    EngineInNode.start('engines/python.ts'),
+  ]);
+  const library = fakeWheel('library-1.0-py3-none-any.whl', {
+    'library.py': 'value = 1',
+    'texts/a.txt': 'first',
+    'texts/b.txt': 'second',
+    'texts/c.txt': 'third',
+  });
+  wheels = await Promise.all([library, compiledWheel()].map(asPackage));
+}, 120_000);
+afterAll(() => python.end());
+
+const asPackage = async (wheel: File) =>
+  ({
+    role: 'package',
+    path: wheel.name,
+    content: new Uint8Array(await wheel.arrayBuffer()),
+  }) as const;
+
+function open(code: string, changes: Partial<TestEngineJob> = {}, seed = '1'): Promise<void> {
+  const semantics = { version: 3, seed: seed.repeat(64) } as const;
+  return python.open({ code, shared: wheels, assets, semantics, isRewindable: true, ...changes });
+}
+
+const observer = `
+import decimal, os, random, sys
+at_load = [random.random(), os.urandom(4), sorted(sys.modules)]
+import builtins, fast, library, pathlib, warnings
+
+def run(item):
+    texts = pathlib.Path(library.__file__).with_name("texts")
+    os.write(1, b"a line\\n")
+    return {
+        "load": at_load,
+        "random": random.random(),
+        "modules": [library.value, fast.pi(10), hasattr(builtins, "left")],
+        "settings": [decimal.getcontext().prec, len(warnings.filters), sys.getrecursionlimit()],
+        "process": [dict(os.environ), os.getcwd(), os.umask(0), sys.path],
+        "descriptors": [os.open("/dev/null", os.O_RDONLY) for _ in range(3)],
+        "folders": [os.listdir(folder) for folder in (".", "/tmp", texts)],
+        "files": [(path.read_text(), path.stat().st_mode) for path in texts.iterdir()],
+    }`;
+
+const vandal = `
+import builtins, decimal, fast, fractions, library, mmap, os, pathlib, random, socket, sys, warnings
+
+def run(item):
+    global kept
+    texts = pathlib.Path(library.__file__).with_name("texts")
+    library.value = fast.pi = builtins.left = 2
+    random.seed(1)
+    decimal.getcontext().prec = 3
+    warnings.simplefilter("error")
+    sys.setrecursionlimit(200)
+    os.environ["LEFT"] = "1"
+    os.umask(0o77)
+    sys.path.append("/tmp")
+    kept = [open(path, "w") for path in ("/tmp/left", "left")] + [os.pipe(), bytearray(2**24)]
+    with open(texts / "b.txt", "r+b") as file:
+        file.write(b"X")
+    with open(texts / "c.txt", "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+        mapped[:1] = b"X"
+    os.chmod(texts / "c.txt", 0o400)
+    os.rename(texts / "a.txt", texts / "moved.txt")
+    (texts / "a.txt").write_text("new")
+    os.write(1, b"half a line")
+    os.close(1)
+    os.chdir("/tmp")
+    return "done"`;
+
+test('nothing of a job reaches the next', async () => {
+  const observed = async () => {
+    await open(observer);
+    return [await python.run(0), python.logs];
+  };
+  const inNew = await observed();
+  for (let round = 0; round < 3; round++) {
+    expect(await python.rewind()).toBe(true);
+    const data = { role: 'data', path: 'data/a', content: new Uint8Array(1) } as const;
+    await open(vandal, { shared: [...wheels, data] }, '2');
+    expect(await python.run(0)).toBe('done');
+    expect(await python.rewind()).toBe(true);
+    expect(await observed()).toEqual(inNew);
+  }
+});
+
+test('a job draws the same numbers at load as where interpreters are not reused', async () => {
+  const code = 'import random\ndrawn = random.random()\ndef run(item): return drawn';
+  await python.rewind();
+  await open(code);
+  const drawn = await python.run(0);
+  await open(code, { isRewindable: false });
+  expect(await python.run(0)).toBe(drawn);
+  expect(await python.rewind()).toBe(false);
+});
+
+test("JavaScript's references to a job's objects do not outlive it", async () => {
+  // It takes a way into JavaScript that is not watched.
+  const code = `
+from _pyodide._importhook import jsfinder
+from pyodide.ffi import create_proxy
+realm = jsfinder.jsproxies["js"]
+def run(item):
+    global lists
+    if item == "leave":
+        lists = [realm.Math, realm.JSON]
+        for _ in range(2000):
+            realm.Array.of([7] * 50)
+            create_proxy([7] * 50, roundtrip=False)
+    elif item == "fill":
+        lists = [[n] * 50 for n in range(2000)]
+        realm.gc()
+    else:
+        return [sum(map(sum, lists)), realm.JSON.stringify(realm.Math.max(1, 2))]`;
+  await open(code);
+  await python.run('leave');
+  expect(await python.rewind()).toBe(true);
+  await open(code);
+  await python.run('fill');
+  expect(await python.run('sum')).toEqual([50 * 1_999_000, '2']);
+});
+
+test.each([
+  ['imports js', 'import js; del sys.modules["js"]'],
+  ["imports Pyodide's API", 'from pyodide_js import FS'],
+  ['runs JavaScript', 'from pyodide.code import run_js; run_js("1")'],
+  ['links a library', 'ctypes.CDLL(shutil.copy(fast.__file__, "/tmp/copy.so"))'],
+  ['grows the memory by much', 'bytes(100 * 2**20)'],
+  ['crashes', 'os.abort()'],
+])('a job that %s is the last of its interpreter', async (_, statement) => {
+  await python.rewind();
+  await open(`import ctypes, fast, os, shutil, sys\ndef run(item):\n    ${statement}`);
+  const error = await python.run(0).then(
+    () => undefined,
+    ({ name }: Error) => name,
+  );
+  expect(error).toBe(statement === 'os.abort()' ? 'PythonCrash' : undefined);
+  expect(await python.rewind()).toBe(false);
+});
+
+test('a NumPy that cannot be imported fails the job with its own error', async () => {
+  const numpy = fakeWheel('numpy-1.0-py3-none-any.whl', { 'numpy.py': 'raise OSError("broken")' });
+  await expect(open('def run(item): pass', { shared: [await asPackage(numpy)] })).rejects.toThrow(
+    'broken',
+  );
+});

@@ -1,0 +1,92 @@
+// A Python interpreter with a job's packages. It can serve the submitter's next job too.
+import type { PyodideAPI } from 'pyodide';
+import type { PyCallable } from 'pyodide/ffi';
+import type { EngineContext } from '../engine.ts';
+import { allowAnyFileName } from './allow-any-file-name.ts';
+import type { BytecodeCache } from './bytecode-cache.ts';
+import { explainInstallError } from './explain-install-error.ts';
+import matplotlibBackend from './matplotlib_backend.py?raw';
+import { RestorePoint } from './restore-point.ts';
+import type { StackSwitcher } from './stack-switching.ts';
+
+interface Internals {
+  readonly _module: { readonly HEAP8: Int8Array };
+  readonly _api: {
+    readonly sitePackages: string;
+    /** What Pyodide's `loadPackage` does with a file that it has fetched. */
+    install(
+      content: Uint8Array,
+      fileName: string,
+      directory: string,
+      metadata: ReadonlyMap<string, string>,
+    ): Promise<void>;
+    on_fatal(error: unknown): void;
+  };
+}
+
+/** The most memory that a job may leave to the next, which does not need it. */
+const leftoverBytesMax = 64 * 2 ** 20;
+
+export class Interpreter {
+  /** Python can catch a crash in a nested call, after which Pyodide turns crashes into `undefined`. */
+  fatalError: unknown;
+  /** How many random numbers it took to start it and install the packages. */
+  startDraws = 0;
+  readonly #internals: Internals;
+  #restorePoint: RestorePoint | undefined;
+
+  /** `switcher` is undefined if the browser cannot suspend Python. */
+  constructor(
+    readonly python: PyodideAPI,
+    readonly switcher: StackSwitcher | undefined,
+  ) {
+    this.#internals = python as unknown as Internals;
+    this.#internals._api.on_fatal = (error) => (this.fatalError = error);
+    allowAnyFileName(python);
+  }
+
+  get memoryBytes(): number {
+    return this.#internals._module.HEAP8.length;
+  }
+
+  /** Makes a call of a Python function suspendable, if the browser can. */
+  suspendable<Args extends unknown[]>(call: (...args: Args) => unknown): typeof call {
+    const { switcher } = this;
+    return switcher ? (...args) => switcher.call(call as PyCallable, args) : call;
+  }
+
+  async install({ shared, read }: EngineContext, cache: BytecodeCache | undefined): Promise<void> {
+    const { install, sitePackages } = this.#internals._api;
+    this.python.FS.writeFile(`${sitePackages}/lull_matplotlib.py`, matplotlibBackend);
+    for (const [fileIndex, { role, path, bytes }] of shared.entries()) {
+      if (role !== 'package') continue;
+      // A few packages need a library that is not a wheel.
+      const folder = path.endsWith('.zip') ? '/usr/lib' : sitePackages;
+      const content = await read(fileIndex, 0, bytes);
+      await install(content, path, folder, new Map()).catch((error: unknown) => {
+        throw explainInstallError(error, path);
+      });
+    }
+    if (cache !== undefined)
+      this.#function('lull_cached_imports.cache_imports')(sitePackages, cache);
+  }
+
+  /** Does what all jobs with these packages begin with, and makes that the state to rewind to. */
+  async prepareForReuse(): Promise<void> {
+    // No change to the Worker's realm can be undone.
+    const onJavaScriptImport = () => (this.#restorePoint = undefined);
+    await this.suspendable(this.#function('lull_program.prepare_for_reuse'))(onJavaScriptImport);
+    this.#restorePoint = new RestorePoint(this.python);
+  }
+
+  /** Returns whether it is as before the job's code ran. `dataBytes`: the size of the job's files. */
+  rewind(dataBytes: number): boolean {
+    const point = this.#restorePoint;
+    if (point === undefined || this.fatalError !== undefined || this.switcher?.isBusy) return false;
+    return point.grownBytes + dataBytes <= leftoverBytesMax && point.rewind();
+  }
+
+  #function(name: string): PyCallable {
+    return this.python.pyimport(name) as PyCallable;
+  }
+}
