@@ -7,6 +7,7 @@ import type { BytecodeCache } from './bytecode-cache.ts';
 import { explainInstallError } from './explain-install-error.ts';
 import matplotlibBackend from './matplotlib_backend.py?raw';
 import { RestorePoint } from './restore-point.ts';
+import { speedUpLinking } from './speed-up-linking.ts';
 import type { StackSwitcher } from './stack-switching.ts';
 
 interface Internals {
@@ -43,6 +44,7 @@ export class Interpreter {
     this.#internals = python as unknown as Internals;
     this.#internals._api.on_fatal = (error) => (this.fatalError = error);
     allowAnyFileName(python);
+    speedUpLinking(this.#internals._module);
   }
 
   get memoryBytes(): number {
