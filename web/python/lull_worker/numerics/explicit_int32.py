@@ -6,6 +6,7 @@ dtypes still compare equal, so libraries accept either, and `long` now means "64
 
 from __future__ import annotations
 
+import sys
 import types
 from typing import Any, Callable
 
@@ -14,6 +15,11 @@ from lull_worker.numerics.native import Native
 
 # NumPy's parser turns these into `long`, without looking them up.
 _INT32_CODES = ("i4", "<i4", "=i4")
+# Their C code may insist on the very type that was int32 when it was compiled, as L-BFGS-B does.
+_SOLVERS = tuple(
+    f"scipy.{name}"
+    for name in ("integrate", "interpolate", "linalg", "optimize", "signal", "sparse.linalg")
+)
 # With the position of their dtype.
 _CONSTRUCTORS = {
     "array": 1,
@@ -62,12 +68,27 @@ def separate_int32(native: Native) -> None:
     for cls, name in ((numpy.intc, "int32"), (default, "long")):
         text = native.ctypes.create_string_buffer(f"numpy.{name}".encode())
         native.words(id(cls))[_TYPE_NAME] = native.address_of(text)
+    numpy.sctypeDict["int32"] = numpy.intc
+    _choose_int32_by_caller(numpy)
     # `uint` has 64 bits elsewhere too. Unlike `int_`, it is not the type of indexes.
-    for name, cls in (("int32", numpy.intc), ("uint", numpy.uint64)):
-        vars(numpy)[name] = numpy.sctypeDict[name] = cls
+    vars(numpy)["uint"] = numpy.sctypeDict["uint"] = numpy.uint64
     native.slot("PythonStr").value = id(str)
     for name, position in _CONSTRUCTORS.items():
         _divert(native, getattr(numpy, name), Parameter(position, "dtype"))
+
+
+def _choose_int32_by_caller(numpy: Any) -> None:
+    variables = vars(numpy)
+    other_attribute, other_names = variables["__getattr__"], variables["__dir__"]
+
+    def attribute(name: str) -> Any:
+        if name != "int32":
+            return other_attribute(name)
+        caller = str(sys._getframe(1).f_globals.get("__name__"))
+        return numpy.long if caller.startswith(_SOLVERS) else numpy.intc
+
+    del variables["int32"]
+    variables.update(__getattr__=attribute, __dir__=lambda: [*other_names(), "int32"])
 
 
 def explicit_dtype(dtype: Any) -> Any:
