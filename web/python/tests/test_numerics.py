@@ -164,17 +164,21 @@ pd.Series(np.arange(70_000, 70_003)) ** 2, pd.Series(np.arange(100_000)).sum()
 pd.DataFrame({"k": [0, 0, 1], "v": np.full(3, 2 * 10**9)}).groupby("k").v.sum()
 pd.Series(np.array([2**30, 2**30])).unique() * 4, pd.Series([2**30]).astype("int32") * 4
 pd.to_numeric(pd.Series([2**40, 1]), downcast="integer"), pd.util.hash_array(np.int32([1, 2]))
+pd.Series(np.int32([2**30])).astype(int) * 4, pd.to_datetime(["2024"]).year.astype(int) * 10**8
+pd.Series(np.array([-(2**30), 2**30])).diff(), pd.Series(np.array([10**5])).convert_dtypes() ** 2
+sparse.csr_array(np.full((2, 2), 10**5)) @ np.full(2, 10**5)
 np.repeat([7, 8], pd.Series([1, 2])), pd.cut(np.arange(6), 2, labels=False)
 round(float(stats.kendalltau(np.arange(70_000) % 9, np.arange(70_000) % 8).pvalue), 6)
 sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2).toarray()
+optimize.minimize(lambda x: (x[0] - 2) ** 2, [0.0], method="L-BFGS-B").x.round(3)
 ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 """
 
 
-def test_libraries_raise_no_false_alarm(donor, script, capsys):
+def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
     main = script("""
         import numpy as np, pandas as pd
-        from scipy import ndimage, sparse, stats
+        from scipy import ndimage, optimize, sparse, stats
         def evaluate(text):
             if text == "scikit-learn":
                 from sklearn.metrics import rand_score
@@ -184,7 +188,8 @@ def test_libraries_raise_no_false_alarm(donor, script, capsys):
             if text == "Matplotlib":
                 from matplotlib import colormaps
                 return colormaps["gray"](np.array([0, 1e9, np.nan]))[:, 0].tolist()
-            return eval(text, dict(np=np, pd=pd, ndimage=ndimage, sparse=sparse, stats=stats))
+            modules = dict(ndimage=ndimage, optimize=optimize, sparse=sparse, stats=stats)
+            return eval(text, dict(modules, np=np, pd=pd))
     """)
     known = {"scikit-learn": (1.0, "multiclass"), "Matplotlib": [0.0, 1.0, 0.0]}
     assert_like_here(main.evaluate, IN_LIBRARIES, known)

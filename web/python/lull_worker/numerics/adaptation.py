@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 
 from lull_worker.numerics.explicit_int32 import separate_int32
+from lull_worker.numerics.libraries import widen_in_libraries
 from lull_worker.numerics.native import Native
 from lull_worker.numerics.overflow import watch_overflows
 from lull_worker.numerics.overflow_reports import OverflowReports
@@ -29,4 +30,5 @@ def adapt_numpy() -> OverflowReports | None:
     widening.wrap_operations()
     accept_wide_indexes(native)
     watch_raw_integers(native)
+    widen_in_libraries(native.numpy)
     return widening.reports

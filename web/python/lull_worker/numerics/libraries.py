@@ -1,0 +1,66 @@
+"""Keeps default integers out of the code of pandas and SciPy that would take them for int32.
+
+Their compiled arithmetic cannot be checked, so it gets int64, as on other machines.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+from typing import Any, Callable
+
+from lull._calls.import_hooks import when_imported
+
+
+def widen_in_libraries(numpy: Any) -> None:
+    for name, change in (("pandas", _widen_in_pandas), ("scipy.sparse", _widen_in_sparse)):
+        when_imported(name, functools.partial(_change_if_known, change, numpy))
+
+
+def _change_if_known(change: Callable[[Any, Any], None], numpy: Any, module: Any) -> None:
+    # A wheel of the user's may have other internals.
+    with contextlib.suppress(AttributeError):
+        change(numpy, module)
+
+
+def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
+    def widened(dtype: Any) -> Any:
+        if type(dtype) is dict:
+            return {column: widened(one) for column, one in dtype.items()}
+        return numpy.int64 if dtype is int or (type(dtype) is str and dtype == "int") else dtype
+
+    def widening(original: Any) -> Callable[..., Any]:
+        """To pandas, an int32 column such as `dt.year` has the dtype `int` already."""
+
+        @functools.wraps(original)
+        def astype(values: Any, /, dtype: Any, *args: Any, **kwargs: Any) -> Any:
+            return original(values, widened(dtype), *args, **kwargs)
+
+        return astype
+
+    for cls in (pandas.core.generic.NDFrame, pandas.Index):
+        cls.astype = widening(cls.astype)
+
+    # NumPy then computes the differences.
+    pandas.core.algorithms._diff_special.discard("int32")
+
+    blocks = pandas.core.internals.blocks
+    nullable_dtype = blocks.convert_dtypes
+
+    def convert_dtypes(values: Any, *args: Any, **kwargs: Any) -> Any:
+        dtype = nullable_dtype(values, *args, **kwargs)
+        is_default = isinstance(values, numpy.ndarray) and values.dtype.char == "l"
+        return pandas.Int64Dtype() if is_default and type(dtype) is pandas.Int32Dtype else dtype
+
+    blocks.convert_dtypes = convert_dtypes
+
+
+def _widen_in_sparse(numpy: Any, sparse: Any) -> None:
+    base = sparse._base._spbase
+    original = base._matmul_dispatch
+
+    def multiply(matrix: Any, other: Any) -> Any:
+        is_default = matrix.dtype.char == "l"
+        return original(matrix.astype(numpy.int64) if is_default else matrix, other)
+
+    base._matmul_dispatch = multiply
