@@ -112,27 +112,29 @@ test('a job draws the same numbers at load as where interpreters are not reused'
 test("JavaScript's references to a job's objects do not outlive it", async () => {
   // It takes a way into JavaScript that is not watched.
   const code = `
+import asyncio, os, sys
 from _pyodide._importhook import jsfinder
 from pyodide.ffi import create_proxy
 realm = jsfinder.jsproxies["js"]
-def run(item):
-    global lists
-    if item == "leave":
-        lists = [realm.Math, realm.JSON]
-        for _ in range(2000):
-            realm.Array.of([7] * 50)
-            create_proxy([7] * 50, roundtrip=False)
-    elif item == "fill":
-        lists = [[n] * 50 for n in range(2000)]
+
+async def run(is_first):
+    global kept
+    if is_first:
+        kept = [realm.Math, realm.JSON, *(create_proxy(os) for _ in range(3))]
+        return None
+    references, finalized = sys.getrefcount(os), []
+    registry = realm.FinalizationRegistry.new(create_proxy(finalized.append))
+    # Registries take turns, so Pyodide's has had one when this one has had several.
+    while len(finalized) < 5:
+        registry.register(realm.Object.new(), 0)
         realm.gc()
-    else:
-        return [sum(map(sum, lists)), realm.JSON.stringify(realm.Math.max(1, 2))]`;
+        await asyncio.sleep(0.005)
+    return [sys.getrefcount(os) - references, realm.JSON.stringify(realm.Math.max(1, 2))]`;
   await open(code);
-  await python.run('leave');
+  await python.run(true);
   expect(await python.rewind()).toBe(true);
   await open(code);
-  await python.run('fill');
-  expect(await python.run('sum')).toEqual([50 * 1_999_000, '2']);
+  expect(await python.run(false)).toEqual([0, '2']);
 });
 
 test.each([
