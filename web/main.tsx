@@ -96,7 +96,11 @@ async function run(): Promise<void> {
   });
 
   const [site, identity, aheadMs] = await Promise.all([
-    loadSite(),
+    loadSite().then((loaded) => {
+      // An invite's dialog shows it, and holds up everything else.
+      if (loaded.ok) snapshots.setState({ siteDescription: loaded.value.description });
+      return loaded;
+    }),
     opening,
     fetchClockSkewMs(),
     profile.answered(),
@@ -109,7 +113,6 @@ async function run(): Promise<void> {
     siteVersion: site.value.siteVersion,
     identityPersistent: identity.value.persistent,
     firstVisit: identity.value.isNew === true,
-    siteDescription: site.value.description,
   });
   Object.assign(host, { rates: site.value.rates });
   snapshots.setState({ siteFingerprint: site.value.fingerprint });

@@ -19,6 +19,8 @@ import {
   sliceHashesOf,
 } from '../../harness/stored-slices.ts';
 
+test.use({ serverEnv: { SITE_PURPOSE: 'Counting primes' } });
+
 /** The recovery phrase, as a user copies it from the page. */
 async function phraseOn(page: Page): Promise<string> {
   await page.getByRole('button', { name: 'Show the phrase' }).click();
@@ -237,6 +239,7 @@ test('a private network is joined by link and isolated; returning to the public 
 
   // Joining does not imply consent to compute: the dialog asks, and has no default.
   await outside.page.goto(toJob);
+  await expect(outside.page.getByRole('dialog')).toContainText('Counting primes');
   const join = outside.page.getByRole('dialog').getByRole('button', { name: 'Join' });
   await join.click();
   await expect(outside.page.getByRole('alert')).toHaveText('Choose Yes or No first.');
