@@ -189,11 +189,12 @@ test('a fast sender is slowed down, and loses nothing', async () => {
   expect(ann.frames).toEqual([]);
 });
 
-test('the sender and the operator learn that the quota is used up, and a close still passes', async () => {
+test('both ends and the operator learn that the quota is used up, and a close still passes', async () => {
   const server = await serve({ relayBytesPerDayMax: 100_000 });
   const [ann, ben] = [await tab(server), await tab(server)];
   ann.send(ben, chunk);
   expect(await ann.next()).toMatchObject({ kind: 'quota', peer: ben.peer, link });
+  expect(await ben.next()).toMatchObject({ kind: 'quota', peer: ann.peer, link });
   ann.send(ben, undefined, 'close');
   expect(await ben.next()).toMatchObject({ kind: 'close', peer: ann.peer });
   expect(server.reports).toEqual([expect.stringContaining('RELAY_GIB_PER_DAY')]);

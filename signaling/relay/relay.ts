@@ -134,9 +134,11 @@ export class Relay {
     const forwarded = { ...frame, peer: sender.peer };
     if (recipient === undefined || recipient.network !== locate(sender.peer)?.network)
       return this.#bounce(to, forwarded, 'gone');
-    // A close always passes, so that both ends of a link learn that the quota has ended it.
     if (frame.kind !== 'close' && !this.#quota.take(sender.address, bytes.length)) {
       this.#reportQuota();
+      // The recipient may still have quota, and would not know why its link fails.
+      if (frame.kind === 'data')
+        this.#route(to, { kind: 'quota', peer: sender.peer, link: frame.link });
       return this.#bounce(to, forwarded, 'quota');
     }
     metrics.count('lull_relay_bytes_total', {}, bytes.length);

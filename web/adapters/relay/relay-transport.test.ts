@@ -249,5 +249,5 @@ test('a used-up quota ends the link on both sides, and is named as the obstacle'
   expect(ann.transport.obstacle()).toBeNull();
   links[0].data.send(new Uint8Array(60_000));
   await Promise.all(links.map(closed));
-  expect(ann.transport.obstacle()).toBe('relay-quota');
+  for (const { transport } of [ann, ben]) expect(transport.obstacle()).toBe('relay-quota');
 });

@@ -99,7 +99,7 @@ export class RelayTransport implements Transport {
     if (frame === undefined) return;
     const { kind, peer, link, payload } = frame;
     const connection = this.#connections.get(peer + link);
-    if (kind === 'quota') this.#obstacle = 'relay-quota';
+    if (kind === 'quota' && connection !== undefined) this.#obstacle = 'relay-quota';
     if (kind === 'gone') this.#endAll(peer, faults.gone);
     else if (kind !== 'open' && kind !== 'data') connection?.end(faults[kind]);
     else if (connection !== undefined) connection.push(payload);
