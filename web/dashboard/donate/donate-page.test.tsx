@@ -3,6 +3,7 @@ import { leaseMs } from '../../kernel/limits.ts';
 import { FakeOperatorClient } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { kernelSources } from '../../startup/kernel-sources.ts';
 import { openPage, pageSnapshots } from '../testing/test-page.ts';
 
 const limits = () => pageSnapshots().getState().resources?.value.limits;
@@ -30,6 +31,15 @@ test('a visitor sees who runs the site and why, as plain text, before agreeing',
   pageSnapshots().setState({ siteDescription });
   await page.find('button', 'Start donating');
   for (const text of Object.values(siteDescription)) await page.shows(text);
+});
+
+test('a donor without work is told that the relay has cut it off', async () => {
+  const net = await TestNetwork.open('cut off', { groups: 1, size: 2 });
+  const donor = net.tabs[1]!;
+  const { network } = kernelSources(() => donor.kernel.bus);
+  const ways = async () => ({ links: new Map(), unreached: 1, obstacle: 'relay-quota' as const });
+  const page = openPage(net, donor, '/', { network: { ...network, ways } });
+  await page.shows('relay has used up its quota');
 });
 
 test('nothing runs until the visitor presses Start donating', async () => {

@@ -16,6 +16,7 @@ import { Notice } from '../shell/shell.tsx';
 import { isSecondTab } from '../snapshot-store.ts';
 import { bytes, duration, formatItemRange, plural } from '../../data/text/format.ts';
 import { JobFilterCard } from '../moderation/job-filter-card.tsx';
+import { UnreachableNotice } from '../network/unreachable-notice.tsx';
 import { HandoverNotice } from './handover-notice.tsx';
 import { HistoryCard } from '../usage/history-card.tsx';
 import { LastHourChart } from './last-hour-chart.tsx';
@@ -122,6 +123,7 @@ export function DonatePage() {
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <HandoverNotice now={now} />
       <StorageErrorNotice />
+      {on && running.length === 0 ? <UnreachableNotice /> : null}
       {on || secondTab ? null : (
         <RestartCard resources={resources.value} busy={busy} onStart={start} />
       )}
