@@ -29,6 +29,8 @@ interface Entry {
 
 export class ResultBlobCache {
   readonly #entries = new Map<ObjectId, Entry>();
+  /** A reader that waits for a missing result reads the later ones again, from this peer's store. */
+  readonly #downloaded = new Set<ObjectId>();
 
   constructor(
     private readonly bus: () => Bus,
@@ -78,7 +80,8 @@ export class ResultBlobCache {
     if (size > resultBlobBytesMaxOf(this.job)) return undefined;
     this.#makeRoomFor(size);
     entry.bytes = size;
-    return this.track(async (report) => {
+    const track = this.#downloaded.has(entry.id) ? untracked : this.track;
+    return track(async (report) => {
       const chunks: Uint8Array[] = [];
       report(0, size);
       for (const segment of segments.keys()) {
@@ -86,6 +89,7 @@ export class ResultBlobCache {
         const doneBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
         report(doneBytes, size);
       }
+      this.#downloaded.add(entry.id);
       return decodeResultBlob(concatBytes(chunks));
     });
   }

@@ -31,6 +31,23 @@ describe('reading results', () => {
     ]);
   });
 
+  it('counts a large result as downloaded once, however often it is read', async () => {
+    const world = new FakeResults(1);
+    world.decide([0, 1], 1, world.blob(0, ['x'.repeat(200_000)]));
+    let downloads = 0;
+    const reader = new ResultReader(
+      () => world.bus,
+      someJob,
+      world.manifest,
+      undefined,
+      undefined,
+      undefined,
+      (fetch) => (downloads++, fetch(() => undefined)),
+    );
+    for (let n = 0; n < 2; n++) expect((await reader.read(0, 1)).results).toHaveLength(1);
+    expect(downloads).toBe(1);
+  });
+
   it('accepts all returned results, however many parts they span', async () => {
     const world = new FakeResults(700);
     for (let index = 0; index < 700; index++)
