@@ -56,7 +56,7 @@ function parsePublicUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'https:')
     throw new UsageError(
-      `--public must be an address such as https://lull.example, not "${text}".`,
+      `--public must be an https address such as https://lull.example, not "${text}".`,
     );
   if (url.href !== `${url.origin}/`)
     throw new UsageError(
