@@ -58,9 +58,17 @@ test('a sound site passes every check, in the network of the invite link', async
   const key = 'ab'.repeat(32);
   const { exitCode, output, joined } = await run([], { LULL_URL: `${url}/#join=${key}` });
   expect(output.match(/^\S+ +\S+/gm)!.map((line) => line.split(/ +/))).toEqual(
-    ['https', 'version', 'websockets', 'address', 'stun', 'relay', 'store', 'donors'].map(
-      (check) => [check, 'ok'],
-    ),
+    [
+      'https',
+      'version',
+      'websockets',
+      'headers',
+      'address',
+      'stun',
+      'relay',
+      'store',
+      'donors',
+    ].map((check) => [check, 'ok']),
   );
   expect(output).toContain("of today's quota is left");
   expect(output).not.toContain(key);
@@ -71,6 +79,7 @@ test.each<[ProxyOptions, string, RegExp]>([
   [{ dropsUpgradeAt: '/' }, 'websockets', /^failed.*directory.*404.*Upgrade/],
   [{ dropsUpgradeAt: '/peerjs' }, 'websockets', /^failed.*peerjs.*404.*Upgrade/],
   [{ replacesHost: true }, 'websockets', /^failed.*403.*Host header/],
+  [{ addsPolicy: "default-src 'self'" }, 'headers', /^failed.*default-src 'self'.*Remove/],
   [{ appendsAddress: false }, 'address', /^failed.*forge.*append to X-Forwarded-For/],
   [{ messageBytesMax: 65_536 }, 'relay', /^failed.*binary WebSocket messages/],
 ])('finds the mistake %j', async (mistake, check, expected) => {

@@ -6,6 +6,7 @@ import { protocolVersion } from '../../kernel/limits.ts';
 import { exitCodes, untilInterrupted, type CommandContext } from '../command-context.ts';
 import type { DoctorCommand } from '../commands/doctor.ts';
 import { checkAddress } from '../../client/node/doctor/check-address.ts';
+import { checkHeaders } from '../../client/node/doctor/check-headers.ts';
 import { checkHttps, explainUnreachable } from '../../client/node/doctor/check-https.ts';
 import { checkStun, checkTurn } from '../../client/node/doctor/check-ice.ts';
 import { checkPeers } from '../../client/node/doctor/check-peers.ts';
@@ -45,19 +46,21 @@ async function diagnose(
     await report('https', explainUnreachable(error));
     return exitCodes.unreachable;
   }
-  const [facts, sockets] = await Promise.all([
+  const [facts, sockets, headers] = await Promise.all([
     inspectSite(opened),
     checkWebSockets(opened.address),
+    checkHeaders(opened.address),
   ]);
   await report('https', await checkHttps(facts));
   await report('version', checkVersion(facts));
   await report('websockets', sockets);
+  await report('headers', headers);
   await report('address', checkAddress(facts));
   await report('stun', checkStun(facts));
   if (facts.site.hasTurn) await report('turn', checkTurn(facts));
   const cannotJoin =
     facts.site.protocol !== protocolVersion
-      ? skipped("This check needs the same protocol on both sides.")
+      ? skipped('This check needs the same protocol on both sides.')
       : sockets.status === 'failed'
         ? skipped('This check needs WebSockets.')
         : undefined;

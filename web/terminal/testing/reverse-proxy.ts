@@ -11,6 +11,8 @@ export interface ProxyOptions {
   readonly replacesHost?: boolean;
   /** Requests for WebSockets below this path are forwarded as plain ones. */
   readonly dropsUpgradeAt?: string;
+  /** A Content-Security-Policy that it adds to the server's. */
+  readonly addsPolicy?: string;
   readonly messageBytesMax?: number;
   /** Its own responses by path: a status, or JSON. */
   readonly responses?: Readonly<Record<string, number | object>>;
@@ -33,7 +35,15 @@ export async function reverseProxy(port: number, options: ProxyOptions = {}): Pr
     const own = responses[request.url!];
     if (typeof own === 'number') response.writeHead(own).end();
     else if (own !== undefined) response.end(JSON.stringify(own));
-    else forward(request, (answer) => answer.pipe(response.writeHead(answer.statusCode!)));
+    else
+      forward(request, (answer) => {
+        const policies = [answer.headers['content-security-policy'], options.addsPolicy];
+        response.setHeader(
+          'content-security-policy',
+          policies.flat().filter((one) => one !== undefined),
+        );
+        answer.pipe(response.writeHead(answer.statusCode!));
+      });
   });
   const sockets = new WebSocketServer({ noServer: true, maxPayload: options.messageBytesMax ?? 0 });
   server.on('upgrade', (request, raw, head) => {
