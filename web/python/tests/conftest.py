@@ -19,8 +19,9 @@ from lull._calls.open_job import job_registry
 from lull._typed_json import dump_fields
 
 HERE = pathlib.Path(__file__).parent
+SCIENTIFIC_PACKAGES = {"numpy", "pandas", "scipy", "scikit_learn", "matplotlib"}
 # No test may download from the internet.
-os.environ["PYTHON_MIRROR"] = "off"
+os.environ.update(PYTHON_MIRROR="off", PIP_NO_INDEX="1")
 
 
 @contextlib.contextmanager
@@ -28,7 +29,9 @@ def node(program):
     """Yields a function that sends it a request, and returns the response."""
     command = ["node", "--import", "tsx", program]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen(command, cwd=HERE.parents[2], **pipes) as process:
+    # Except for the donor's wheels, if they are not cached yet.
+    env = {name: value for name, value in os.environ.items() if name != "PIP_NO_INDEX"}
+    with subprocess.Popen(command, cwd=HERE.parents[2], env=env, **pipes) as process:
 
         def request(**fields):
             process.stdin.write(dump_fields(fields) + b"\n")
@@ -57,13 +60,6 @@ def with_wheels(pyodide):
     return functools.partial(pyodide, withWheels=True)
 
 
-def desktop(**job):
-    """The same worker package in CPython, since Pyodide's NumPy and pandas need a download."""
-    command = [os.environ.get("DONOR_PYTHON", sys.executable), "-B", HERE / "desktop_donor.py"]
-    env = {**os.environ, "PYTHONPATH": str(HERE.parent)}
-    return json.loads(subprocess.check_output(command, input=dump_fields(job), env=env))
-
-
 def use_gateway(monkeypatch, url):
     monkeypatch.setenv("LULL_GATEWAY", url)
     monkeypatch.delenv("LULL_URL", raising=False)
@@ -79,8 +75,8 @@ def network(pyodide, monkeypatch):
 
 
 @pytest.fixture
-def scientific(network):
-    network.donor = desktop
+def scientific(network, with_wheels):
+    network.donor, network.site_packages = with_wheels, SCIENTIFIC_PACKAGES
     return network
 
 
@@ -115,6 +111,14 @@ def open_gateway(gateway_process, pyodide, monkeypatch):
         # Idle jobs must not outlive their gateway.
         job_registry._end_all()
         job_registry.clear()
+
+
+@pytest.fixture
+def scientific_gateway(open_gateway, with_wheels):
+    open_gateway.donor = with_wheels
+    for name in SCIENTIFIC_PACKAGES:
+        open_gateway.call("addSitePackage", name)
+    return open_gateway
 
 
 @pytest.fixture

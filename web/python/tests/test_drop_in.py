@@ -5,7 +5,6 @@ import subprocess
 import sys
 
 import pytest
-from conftest import desktop
 
 SCRIPTS = pathlib.Path(__file__).parent / "scripts"
 POOL = "from concurrent.futures import ProcessPoolExecutor as Executor", "from lull import Executor"
@@ -42,9 +41,7 @@ def test_multiprocessing_pool(compare):
     compare("multiprocessing_pool.py", "from multiprocessing import Pool", "from lull import Pool")
 
 
-def test_numpy_arrays(compare, open_gateway):
-    open_gateway.donor = desktop
-    open_gateway.call("addSitePackage", "numpy")
+def test_numpy_arrays(compare, scientific_gateway):
     compare("numpy_arrays.py", *POOL)
 
 

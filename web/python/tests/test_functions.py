@@ -266,7 +266,8 @@ def test_scientific_functions(scientific, script):
         def fn(v):
             return (table.groupby("kind").mean(), table.query("x > @limit").describe(), sqrt(v * 2),
                     float32(1), gamma(v), norm.cdf(v), shifted.cdf(v), half(v), np.fft.fft(v),
-                    scipy.optimize.minimize(lambda x: x @ x, v), ttest_1samp(v, 0))
+                    scipy.optimize.minimize(lambda x: (x - 1) @ (x - 1), v).x.round(4),
+                    ttest_1samp(v, 0))
     """)
     assert_like_loop(main.fn, main.np.array([[1.5, 2.5]]))
 

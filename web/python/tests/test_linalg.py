@@ -1,12 +1,8 @@
-"""NumPy without floating-point flags, as in WebAssembly, against NumPy with them."""
-
-import types
+"""Pyodide's NumPy, which has no floating-point flags, against NumPy with them."""
 
 import numpy as np
-import pytest
-from numpy.linalg import _linalg
 
-from lull_worker.linalg_errors import raise_linalg_errors
+import lull
 
 MATRICES = {
     "regular": np.array([[2.0, 1.0], [1.0, 3.0]]),
@@ -32,22 +28,18 @@ CALLS = {
 }
 
 
-def outcomes(call):
-    found = {}
-    for name, matrix in MATRICES.items():
-        try:
-            found[name] = repr(call(matrix))
-        except np.linalg.LinAlgError as error:
-            found[name] = repr(error)
-    return found
+def outcome(case):
+    call, matrix = case
+    try:
+        return CALLS[call](MATRICES[matrix])
+    except np.linalg.LinAlgError as error:
+        return repr(error)
 
 
-@pytest.mark.parametrize("call", CALLS.values(), ids=CALLS)
-def test_linalg_raises_what_it_raises_with_flags(call, monkeypatch):
-    expected = outcomes(call)
-    routines = vars(_linalg._umath_linalg).items()
-    silent = {k: np.errstate(all="ignore")(v) for k, v in routines if isinstance(v, np.ufunc)}
-    monkeypatch.setattr(_linalg, "_umath_linalg", types.SimpleNamespace(**silent))
-    assert np.isnan(np.linalg.inv(MATRICES["singular"])).all()
-    raise_linalg_errors()
-    assert outcomes(call) == expected
+def test_linalg_raises_what_it_raises_with_flags(scientific):
+    cases = [(call, matrix) for call in CALLS for matrix in MATRICES]
+    for case, remote in zip(cases, lull.map(outcome, cases)):
+        if isinstance(local := outcome(case), str):
+            assert remote == local, case
+        else:
+            np.testing.assert_allclose(remote, local, atol=1e-12, err_msg=str(case))

@@ -12,10 +12,11 @@ import { reduceRunner } from '../../client/node/reduce.ts';
 import { deferred } from '../../client/sdk/lib/deferred.ts';
 import { createLull } from '../../client/sdk/lull.ts';
 import { createPortConnection } from '../../client/sdk/remote/remote-net.ts';
+import { packageName } from '../../client/sdk/runtimes/read-wheel.ts';
 import { SitePackages } from '../../client/sdk/runtimes/site-packages.ts';
 import { hostOf } from '../../client/sdk/testing/lull-of.ts';
 import type { Inputs, Job, JobSpec } from '../../client/api/types.ts';
-import { lockFileName } from '../../data/values/python/pyodide-lock-file.ts';
+import { lockFileName, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { gatewayServer } from '../gateway/server.ts';
 import { DelegatingSandbox, type ItemOutcome } from './delegating-sandbox.ts';
 
@@ -118,9 +119,11 @@ export class TestGateway {
     this.#about.network = digest;
   }
 
-  /** Its wheel is empty, so the donor must have the package already. */
-  addSitePackage(name: keyof typeof lockFile.packages): void {
-    this.#sitePackages.push(lockFile.packages[name].file_name);
+  /** With its dependencies. Their wheels are empty, so the donor must have them already. */
+  addSitePackage(name: string): void {
+    const { file_name: fileName, depends } = (lockFile as LockFile).packages[packageName(name)]!;
+    this.#sitePackages.push(fileName);
+    for (const dependency of depends) this.addSitePackage(dependency);
   }
 
   /** As `connect()` in Node does. */

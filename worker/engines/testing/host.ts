@@ -1,5 +1,6 @@
 // Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task
 // runtime does.
+import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
@@ -19,6 +20,8 @@ let newTask: () => object;
 let seed: string;
 /** The latest checkpoint, from which the next item resumes. */
 let saved: Uint8Array | undefined;
+/** The bytecode of earlier jobs' packages, without which large ones take seconds to import. */
+const compiled: Uint8Array[] = [];
 // As in the sandbox.
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
 
@@ -37,6 +40,10 @@ const jobs = {
       code,
       shared: listed,
       packed: await PackedFiles.open(listed, read),
+      codeCache: {
+        entries: concatBytes(compiled).buffer,
+        append: (entry) => void compiled.push(entry),
+      },
       restartItem: () => newTask(),
       read,
       asset,
