@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import math
 import random
 import sys
 from types import FrameType
@@ -10,6 +11,19 @@ from typing import Any, Callable
 
 # NumPy gives an unseeded generator 128 bits of entropy.
 _ENTROPY_MIN = 2**96
+_HASH_MODULUS = 2**61 - 1
+
+
+def _portable_seed(seed: Any) -> Any:
+    """A float seeds by its hash, so this returns the unsigned hash of a 64-bit Python."""
+    if not isinstance(seed, float) or math.isnan(seed):
+        return seed
+    if math.isinf(seed):
+        return hash(seed) % 2**64
+    numerator, denominator = abs(seed).as_integer_ratio()
+    size = numerator * pow(denominator, -1, _HASH_MODULUS) % _HASH_MODULUS
+    signed = -size if seed < 0 else size
+    return (-2 if signed == -1 else signed) % 2**64
 
 
 class Seedings:
@@ -31,7 +45,7 @@ class Seedings:
 
         def recording_seed(generator: Any, a: Any = None, version: int = 2) -> None:
             self._record(generator, a is not None, None if a is None else sys._getframe(1))
-            seed(generator, a, version)
+            seed(generator, _portable_seed(a), version)
 
         def recording_setstate(generator: Any, state: Any) -> None:
             self._record(generator, True, None)

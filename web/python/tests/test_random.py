@@ -42,6 +42,11 @@ def draw(request, network, script):
     return draw
 
 
+def test_a_float_is_the_same_seed_as_here(network):
+    seeds = [0.37, -0.37, 2.0, -1.0, 0.0, 1e300, 5e-324, float("-inf")]
+    assert_like_loop(lambda seed: random.Random(seed).random(), seeds)
+
+
 def test_unseeded_items_and_jobs_are_independent(draw):
     assert set(draw(None, workers=2)).isdisjoint(draw(None))
 
