@@ -17,6 +17,7 @@ from typing import Any, Callable
 
 from lull._calls.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
 from lull._files.paths import is_within
+from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.notices import log_once
 
 # In the sandbox. Not all of /tmp, because the user's folders may be mirrored there.
@@ -35,6 +36,7 @@ class CallFiles:
         os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
         tempfile.tempdir, sys.dont_write_bytecode = _SCRATCH, True
         self._ignore_own_lookups()
+        replace_mmap()
 
     def configure(self, outputs: list[str], reports_reads: bool) -> None:
         self._cwd, self._reports_reads = os.getcwd(), reports_reads
@@ -44,6 +46,7 @@ class CallFiles:
 
     @property
     def has_written_outputs(self) -> bool:
+        save_mappings()
         return bool(self._outputs) and any(
             self._output_of(path) is not None for path in self._journal.changedFiles()
         )
@@ -62,6 +65,7 @@ class CallFiles:
         self._journal.isRecording = True
 
     def end(self) -> Effects:
+        save_mappings()
         if not (text := self._take_entries()):
             return NO_EFFECTS
         entries = json.loads(text)
