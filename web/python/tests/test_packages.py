@@ -4,6 +4,7 @@ import ctypes
 import dataclasses
 import io
 import itertools
+import json
 import pathlib
 import runpy
 import sys
@@ -28,10 +29,12 @@ def install(tmp_path, monkeypatch):
     folder.mkdir()
     monkeypatch.syspath_prepend(folder)
 
-    def install(name, files, requires=(), record=True):
+    def install(name, files, requires=(), record=True, from_index=False):
         info = f"{name}-1.0.dist-info"
         metadata = [f"Name: {name}", "Version: 1.0", *(f"Requires-Dist: {r}" for r in requires)]
         files = {**files, f"{info}/METADATA": "\n".join(metadata), f"{info}/direct_url.json": "{}"}
+        if from_index:
+            del files[f"{info}/direct_url.json"]
         if record:
             files[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*files, "../../bin/tool"])
         for path, text in files.items():
@@ -94,6 +97,24 @@ def test_the_site_supplies_what_it_has_and_compiled_packages_stay(network, insta
     assert list(wheels_of(network.jobs[0])) == ["wrapper-1.0-py3-none-any.whl"]
 
 
+def test_a_compiled_package_is_downloaded_for_pyodide_in_the_local_version(
+    network, install, tmp_path, monkeypatch, capsys
+):
+    lock = pathlib.Path(__file__).parents[3] / "node_modules/pyodide/pyodide-lock.json"
+    tag = f"cp314-cp314-pyemscripten_{json.loads(lock.read_text())['info']['abi_version']}_wasm32"
+    for name, version in [("quick", "1.0"), ("quick", "2.0"), ("private", "1.0")]:
+        [content] = donor_wheel(name, version, f"import tiny\nBUILD = {version}").values()
+        (tmp_path / f"{name}-{version}-{tag}.whl").write_bytes(content)
+    monkeypatch.setenv("PIP_FIND_LINKS", str(tmp_path))
+    install("quick", {"quick/__init__.py": "", "quick/fast.so": ""}, ["tiny"], from_index=True)
+    install("private", {"private.so": ""})
+    install("tiny", {"tiny.py": ""})
+    code = "import quick\ndef run(_): return quick.BUILD\ndef unused(): import private"
+    assert lull.map(code, [0]) == [1.0]
+    assert list(wheels_of(network.jobs[0])) == [f"quick-1.0-{tag}.whl", "tiny-1.0-py3-none-any.whl"]
+    assert "sending quick 1.0 for Pyodide, downloaded with pip" in capsys.readouterr().err
+
+
 def test_a_compiled_function_needs_only_its_own_library(network, script):
     main = script("from numpy.random import seed, rand\ndef fn(x): seed(x); return rand()")
     lull.submit(main.fn, [1])
@@ -120,7 +141,7 @@ def test_time_zones_that_items_name_work_without_the_site(network, script, monke
 
 
 def donor_wheel(name, version, source):
-    info = {"METADATA": f"Name: {name}\nVersion: {version}\n"}
+    info = {"METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n"}
     files = {f"{name}.py": textwrap.dedent(source).encode()}
     return dict([local_packages._make_wheel(name, version, files, info)])
 

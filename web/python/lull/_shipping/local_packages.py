@@ -1,4 +1,4 @@
-"""Packs the pure-Python packages of this environment that the site lacks into wheels."""
+"""Finds wheels for the packages of this environment that the site lacks."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from typing import Callable
 
 from lull._errors import warn
 from lull._modules import is_standard_module
+from lull._shipping.published_wheels import published_wheel
 
 _COMPILED_FILE = re.compile(r"\.(so(\.\d+)*|pyd|dll|dylib)$")
 # RECORD and direct_url.json are left out: they name folders of this machine.
@@ -42,8 +43,15 @@ class _LocalPackage:
             if not re.search(r";.*\bextra\b", requirement) and (found := _package_named(name)):
                 yield found
 
-    @property
-    def wheel(self) -> tuple[str, bytes]:
+    def wheel(self) -> tuple[str, bytes] | None:
+        if self.is_pure:
+            return self._own_wheel()
+        # One from a folder or a URL may share its name with a stranger's. conda marks all that way.
+        read = self._distribution.read_text
+        is_published = not read("direct_url.json") or "conda" in (read("INSTALLER") or "")
+        return published_wheel(self.name, self.version) if is_published else None
+
+    def _own_wheel(self) -> tuple[str, bytes]:
         """Packed again after an edit, since a notebook may have reloaded it."""
         root = pathlib.Path(str(self._distribution.locate_file("")))
         paths = {name: path for name in self._files if (path := root / name).is_file()}
@@ -69,21 +77,28 @@ def local_wheels(
     The site's version of a package wins, since it fits the compiled packages there.
     """
     wheels: dict[str, bytes] = {}
+    downloaded: set[str] = set()
     seen = {_canonical(name.partition("-")[0]) for name in given}
 
     def add(package: _LocalPackage, needed_by: str | None) -> None:
-        if package.name in seen or not (package.is_pure or needed_by):
+        if package.name in seen:
             return
         seen.add(package.name)
         if site_has(package.name):
             return
-        if not package.is_pure:
+        if (wheel := package.wheel()) is None:
+            if needed_by is None:
+                # The site will name it. A package that needs it must still get the warning.
+                seen.remove(package.name)
+                return
             warn(
                 f"{needed_by} needs {package.name}, which is compiled for this machine, and the "
                 "site does not have it. Importing it will fail; pass a wheel for Pyodide."
             )
             return
-        wheels.update([package.wheel])
+        wheels.update([wheel])
+        if not package.is_pure:
+            downloaded.add(wheel[0])
         for requirement in package.requirements():
             add(requirement, package.name)
 
@@ -95,11 +110,16 @@ def local_wheels(
             add(package, None)
         if module == "tzdata" and module not in seen and not site_has(module):
             wheels.update(_system_time_zones())
-    if new := sorted(wheels.keys() - _announced_wheels):
+    _announce(wheels.keys() - downloaded, "from your Python environment")
+    _announce(downloaded, "for Pyodide, downloaded with pip")
+    return wheels
+
+
+def _announce(wheels: set[str], origin: str) -> None:
+    if new := sorted(wheels - _announced_wheels):
         _announced_wheels.update(new)
         names = ", ".join(" ".join(name.split("-")[:2]) for name in new)
-        print(f"lull: sending {names} from your Python environment", file=sys.stderr)
-    return wheels
+        print(f"lull: sending {names} {origin}", file=sys.stderr)
 
 
 def local_version(module: str) -> tuple[str, str] | None:
