@@ -1,6 +1,6 @@
 """Lets a job say that it needs more of `lull_worker` than older donors have."""
 
-REVISION = 5
+REVISION = 6
 """Raise it with each new step or tag. Revision 1 does not have this name."""
 
 
@@ -9,7 +9,3 @@ def revision_check(revision: int) -> str:
 if getattr(__import__("lull_worker"), "REVISION", 1) < {revision}:
     raise RuntimeError("This donor's Lull is too old for this job. Update the site or reload it.")
 """
-
-
-REVISION_CHECK = revision_check(2)
-"""For the steps and tags that `Requirements` tracks."""

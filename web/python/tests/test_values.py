@@ -13,6 +13,7 @@ import generate
 import numpy as np
 import pandas as pd
 import pytest
+from compare import assert_like_loop
 
 import lull
 from lull._values.decoder import Decoder
@@ -203,6 +204,13 @@ def test_nans_keep_their_identity(request, donor):
     items = [*known, float("nan")]
     assert lull.map(classify, items) == [classify(x) for x in items]
     assert lull.map(lambda at: known[at], range(3)) == known
+
+
+def test_records_keep_their_padding(scientific):
+    aligned = np.dtype([("flag", "u1"), ("mass", "f8")], align=True)
+    table = np.array([(1, 2, 3)], "i1,i2,i4")
+    items = [np.zeros(2, aligned), np.zeros(1, [("a", "u1"), ("b", aligned)]), table[["f2", "f0"]]]
+    assert_like_loop(lambda records: (records, records.itemsize, repr(records.dtype)), items)
 
 
 def test_numpys_nan_is_that_of_the_donor(scientific):

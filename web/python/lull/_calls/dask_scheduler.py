@@ -33,7 +33,9 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
     notice_near_misses(given, CALL_OPTIONS, "option")
     options = {name: given.pop(name) for name in CALL_OPTIONS if name in given}
     settings = {name: value for name, value in given.items() if name not in _LOCAL_POOL_OPTIONS}
-    dispatcher = Dispatcher(options, shares_jobs=True, watches_arguments=True)
+    dispatcher = Dispatcher(
+        options, shares_jobs=True, watches_arguments=True, shares_memory_maps=True
+    )
     tasks = sys.modules["dask._task_spec"].convert_legacy_graph(
         graph.__dask_graph__() if hasattr(graph, "__dask_graph__") else graph
     )

@@ -49,6 +49,7 @@ class Dispatcher:
         shares_jobs: bool = False,
         is_daemon: bool = False,
         watches_arguments: bool = False,
+        shares_memory_maps: bool = False,
         front_end: type | None = None,
     ) -> None:
         if initializer is not None and not callable(initializer):
@@ -69,6 +70,7 @@ class Dispatcher:
             PathOrigins(self._files.covers),
             take_unpickle_option(self._options, self._gateway),
             watches_arguments,
+            shares_memory_maps,
         )
         # Guards the bundles.
         self._encoding = threading.RLock()

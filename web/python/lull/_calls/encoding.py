@@ -71,6 +71,8 @@ class CallSettings(NamedTuple):
     trusts_donors: Callable[[], bool] | None
     watches_arguments: bool
     """The script may expect threads, which share their arguments with it."""
+    shares_memory_maps: bool
+    """joblib and Dask pass a memory map on, whereas a process pool copies it."""
 
     def prelude(self) -> str:
         """Precedes a bundle's code."""
@@ -125,6 +127,7 @@ class CallBundle(Bundle):
     def _pickle(self, job: JobPickler, function: Any, items: Sequence[Any], args: Any) -> None:
         self._job = job
         self._encoder = _CallEncoder(job, self._settings.paths.may_send_file)
+        self._encoder.shares_memory_maps = self._settings.shares_memory_maps
         self._functions: set[int] = set()
         self._scanned, self._modules_seen = 0, -1
         self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}

@@ -60,7 +60,9 @@ class _JoblibBackend:
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
-                self._dispatcher: Dispatcher = Dispatcher(options, *start, shares_jobs=True)
+                self._dispatcher: Dispatcher = Dispatcher(
+                    options, *start, shares_jobs=True, shares_memory_maps=True
+                )
             self._active_calls += 1
 
     def stop_call(self) -> None:

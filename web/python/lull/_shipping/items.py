@@ -17,11 +17,15 @@ from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import aliased_dict, class_kind
 from lull._values.nans import is_nan, nan_key
+from lull._values.numpy_values import reduce_mapped_array
 from lull._values.registry import Reduced, UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL
 
 
 class ItemEncoder(Encoder):
+    shares_memory_maps = True
+    """Whether the script expects to see what the function writes to a mapped file."""
+
     def __init__(self, job: JobPickler, may_send_file: Callable[[pathlib.Path], bool]) -> None:
         super().__init__(job.numbers)
         self.job, self._may_send_file = job, may_send_file
@@ -54,7 +58,8 @@ class ItemEncoder(Encoder):
         self.check_generator(value)
         if isinstance(value, pathlib.Path) and not self._may_send_file(value):
             return reduce_library_value(value)
-        if reduced := _reduce_path(value) or reduce_library_value(value):
+        mapped = reduce_mapped_array(value) if self.shares_memory_maps else None
+        if reduced := mapped or _reduce_path(value) or reduce_library_value(value):
             self.job.requirements.add_value(reduced)
             self.job.requirements.modules.add(cls.__module__.partition(".")[0])
             self._has_files |= reduced[0] == "file-path"
@@ -66,7 +71,8 @@ class ItemEncoder(Encoder):
         is_own = self.job.namespaces.is_own(cls.__module__)
         has_attributes = class_kind(cls) if is_own else class_kind(cls) == "namedtuple"
         if has_attributes and not self._customizes_pickling(cls):
-            self.job.requirements.needs_current_revision |= aliased_dict(value) is not None
+            if aliased_dict(value) is not None:
+                self.job.requirements.add_revision(2)
             return None
         return "pickle", self._pickle(value), label_of(value)
 

@@ -37,6 +37,7 @@ from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.wrappers import reduce_wrapper
 from lull._values.encoder import reduce_library_value
 from lull._values.nans import is_nan, nan_key
+from lull._values.numpy_values import reduce_mapped_array
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
@@ -137,7 +138,9 @@ class JobPickler(pickle.Pickler):
             # The results of an earlier job, without its connection.
             return list, (list(value),)
         is_unstable = module.partition(".")[0] in UNSTABLE_PICKLES
-        if (is_unstable or is_lull_module(module)) and (reduced := reduce_library_value(value)):
+        if (is_unstable or is_lull_module(module)) and (
+            reduced := reduce_mapped_array(value) or reduce_library_value(value)
+        ):
             self.requirements.add_value(reduced)
             return Step("value", *reduced).then()
         # The type of Cython's functions claims a module that no package provides.
@@ -294,7 +297,7 @@ class JobPickler(pickle.Pickler):
             steps += self._assign(member, member_attributes(member))
         steps += self._assign(cls, data)
         for step in registration_steps(cls):
-            self.requirements.needs_current_revision = True
+            self.requirements.add_revision(2)
             steps.append(self.order.defer(None, step))
         return steps
 

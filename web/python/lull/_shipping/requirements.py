@@ -11,13 +11,14 @@ import zoneinfo
 
 from lull._errors import is_lull_module
 from lull._modules import is_installed, is_standard_module
-from lull._revision import REVISION_CHECK
+from lull._revision import revision_check
 from lull._shipping.local_packages import local_version
 from lull._values.numpy_values import has_builtin_equivalent
 from lull._values.registry import Reduced
 
 _OPTIONAL_TAGS = ("pandas.Timestamp", "pandas.Timedelta", "pandas.missing")
-_CURRENT_TAGS = ("file-path", "utf-32")
+_TAG_REVISIONS = {"file-path": 2, "utf-32": 2}
+_VIEW_REVISIONS = {"memmap": 6, "read-only": 6}
 
 
 class Requirements:
@@ -27,8 +28,7 @@ class Requirements:
         """The top-level names of all libraries that the job uses, including standard ones."""
         self.variables: set[str] = set()
         """The environment variables that are set, and that the script mentions."""
-        self.needs_current_revision = False
-        """Only jobs that use its additions are kept from older donors."""
+        self._revision = 1
         self._libraries: dict[str, bool] = {}
         self._comments: dict[str, str] = {}
         self._installed_locally: set[str] = set()
@@ -55,9 +55,15 @@ class Requirements:
         if top in sys.modules or is_installed(top):
             self._installed_locally.add(top)
 
+    def add_revision(self, revision: int) -> None:
+        """Only jobs that use its additions are kept from older donors."""
+        self._revision = max(self._revision, revision)
+
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]
-        self.needs_current_revision |= tag in _CURRENT_TAGS
+        self.add_revision(_TAG_REVISIONS.get(tag, 1))
+        if tag == "numpy.view":
+            self.add_revision(_VIEW_REVISIONS.get(reduced[2], 1))
         if tag == "zone":
             self.add_zone(reduced[1])
         elif tag.startswith(("numpy.", "pandas.")):
@@ -89,7 +95,7 @@ class Requirements:
             text += f"_variable_checksums = {checksums}\n"
         if time.timezone or time.daylight:
             text += "_has_time_zone = True\n"
-        return text + (REVISION_CHECK if self.needs_current_revision else "")
+        return text + (revision_check(self._revision) if self._revision > 1 else "")
 
     def _imports(self) -> str:
         """The site reads a job's imports to choose its packages. This function is never called."""

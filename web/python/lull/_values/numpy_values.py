@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import sys
 from typing import Any
 
@@ -29,13 +30,14 @@ def reduce_numpy(value: Any) -> Reduced | None:
         return None
     if kind is numpy.ndarray:
         order = "F" if value.flags.f_contiguous and not value.flags.c_contiguous else "C"
-        return "numpy.array", _dtype_name(value.dtype), value.shape, _elements(value), order
+        name = _dtype_name(value.dtype) + _record_layout(value.dtype)
+        return "numpy.array", name, value.shape, _elements(value), order
     if isinstance(value, numpy.void):
         return "numpy.view", numpy.asarray(value), "void"
     if isinstance(value, numpy.generic):
         item = value.astype("i8") if value.dtype.kind in "Mm" else value
         return "numpy.scalar", _dtype_name(value.dtype), item.item()
-    if kind.__name__ in ("matrix", "recarray"):
+    if kind.__name__ in ("matrix", "memmap", "recarray"):
         return "numpy.view", numpy.asarray(value), kind.__name__
     if kind.__name__ == "MaskedConstant":
         return ("numpy.masked-constant",)
@@ -44,6 +46,33 @@ def reduce_numpy(value: Any) -> Reduced | None:
     if isinstance(value, numpy.dtype) and value.names is None:
         return "numpy.dtype", _dtype_name(value)
     return _reduce_numpy_random(value)
+
+
+def reduce_mapped_array(value: Any) -> Reduced | None:
+    """An array whose writes reach a file travels read-only, because a donor's would be lost."""
+    numpy = sys.modules.get("numpy")
+    if numpy is None or type(value) not in (numpy.ndarray, numpy.memmap):
+        return None
+    owner = value
+    while isinstance(owner.base, numpy.ndarray):
+        owner = owner.base
+    if not value.flags.writeable or getattr(owner, "mode", None) not in ("r+", "w+"):
+        return None
+    view = value.view()
+    view.flags.writeable = False
+    return "numpy.view", view, "read-only"
+
+
+def _record_layout(dtype: Any) -> str:
+    """The offsets of padded records, as a suffix of the dtype's name that older decoders ignore."""
+    # The size of a pointer differs on donors.
+    if dtype.names is None or dtype.hasobject:
+        return ""
+    offsets = ",".join(str(dtype.fields[name][1]) for name in dtype.names)
+    is_packed = dtype == _numpy().dtype([(name, dtype[name]) for name in dtype.names])
+    if dtype.isalignedstruct:
+        return f" {offsets} aligned"
+    return "" if is_packed else f" {offsets}"
 
 
 def _dtype_name(dtype: Any) -> str:
@@ -106,7 +135,7 @@ def _checked_dtype(name: str, count: int = 1) -> Any:
 def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -> Any:
     numpy = _numpy()
     if isinstance(elements, dict):
-        result = _build_records(shape, elements)
+        result = _build_records(name, shape, elements)
     elif isinstance(elements, list):
         result = numpy.empty(len(elements), _checked_dtype(name, len(elements)))
         for index, element in enumerate(elements):
@@ -119,15 +148,28 @@ def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -
     return numpy.asarray(result.reshape(shape), order=order)
 
 
-def _build_records(shape: tuple[int, ...], fields: dict[str, Any]) -> Any:
+def _build_records(layout: str, shape: tuple[int, ...], fields: dict[str, Any]) -> Any:
     numpy = _numpy()
     if any(require_type(f, numpy.ndarray).shape[: len(shape)] != shape for f in fields.values()):
         raise ValueError("the fields differ in shape")
     dtype = [(name, field.dtype, field.shape[len(shape) :]) for name, field in fields.items()]
-    records = numpy.empty(shape, dtype)
+    records = numpy.zeros(shape, _with_layout(numpy.dtype(dtype), layout, math.prod(shape)))
     for name, field in fields.items():
         records[name] = field
     return records
+
+
+def _with_layout(packed: Any, layout: str, count: int) -> Any:
+    name, *padding = layout.split()
+    if not padding or packed.hasobject:
+        return packed
+    fields = {
+        "names": packed.names,
+        "formats": [packed[field] for field in packed.names],
+        "offsets": [int(offset) for offset in padding[0].split(",")],
+        "itemsize": _checked_dtype(name, count).itemsize,
+    }
+    return _numpy().dtype(fields, align="aligned" in padding)
 
 
 def _build_scalar(name: str, item: Any) -> Any:
@@ -142,7 +184,11 @@ def _build_view(base: Any, kind: str) -> Any:
     require_type(base, numpy.ndarray)
     if kind == "void":
         return base[()]
-    return base.view({"matrix": numpy.matrix, "recarray": numpy.recarray}[kind])
+    if kind == "read-only":
+        base.flags.writeable = False
+        return base
+    classes = {"matrix": numpy.matrix, "memmap": numpy.memmap, "recarray": numpy.recarray}
+    return base.view(classes[kind])
 
 
 def _build_masked(*parts: Any) -> Any:

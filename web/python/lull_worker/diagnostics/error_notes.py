@@ -18,6 +18,8 @@ _NARROW_INTEGERS = (
 _EXPLANATIONS = {
     (OverflowError, "convert to C "): _NARROW_INTEGERS,
     (OverflowError, "out of bounds for int32"): _NARROW_INTEGERS,
+    (ValueError, " is read-only"): "if this is a memory map, donors have only a copy, so writes to "
+    "it would be lost. Return the values instead.",
     (RuntimeError, "start new thread"): "donors cannot start threads. Use a loop in the function.",
     (ImportError, "_multiprocessing"): "donors have no processes, managers or shared memory.",
     (ImportError, "_posixshmem"): "donors have no shared memory. Pass and return plain values.",
