@@ -2,7 +2,7 @@
 // disk. Only files of the lock file can be requested, so visitors can neither choose an address nor
 // make the cache larger than Pyodide's distribution.
 import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
@@ -49,6 +49,16 @@ export class PackageCache {
     return path;
   }
 
+  /** Whether the mirror has this file, or had it if it cannot be reached now. Downloads nothing. */
+  async has(wanted: Package, signal: AbortSignal): Promise<boolean> {
+    try {
+      (await this.#open(this.#urlOf(wanted.file_name), signal)).destroy();
+      return true;
+    } catch (error) {
+      return !(error instanceof DownloadError) && existsSync(this.#cachedPath(wanted));
+    }
+  }
+
   /** For a file that was deleted while the server ran. */
   evict({ file_name: name }: Package): void {
     this.#paths.delete(name);
@@ -58,10 +68,18 @@ export class PackageCache {
     this.#closed.abort();
   }
 
+  /** Pyodide's releases reuse file names for other contents. */
+  #cachedPath({ file_name: name, sha256 }: Package): string {
+    return join(this.mirror.cacheDirectory, `${sha256.slice(0, 16)}-${name}`);
+  }
+
+  #urlOf(name: string): URL {
+    return new URL(this.mirror.url + encodeURIComponent(name));
+  }
+
   async #load(requested: Package): Promise<string> {
     const { cacheDirectory, url } = this.mirror;
-    // Pyodide's releases reuse file names for other contents.
-    const path = join(cacheDirectory, `${requested.sha256.slice(0, 16)}-${requested.file_name}`);
+    const path = this.#cachedPath(requested);
     if ((await digestOf(path).catch(() => undefined)) === requested.sha256) return path;
     // Several servers may share the folder.
     const partial = `${path}.${randomUUID()}.part`;
@@ -111,8 +129,7 @@ export class PackageCache {
     this.#closed.signal.addEventListener('abort', abort);
     try {
       this.#closed.signal.throwIfAborted();
-      const url = new URL(this.mirror.url + encodeURIComponent(name));
-      for await (const chunk of await this.#open(url, request.signal)) {
+      for await (const chunk of await this.#open(this.#urlOf(name), request.signal)) {
         stall.refresh();
         yield chunk as Buffer;
       }

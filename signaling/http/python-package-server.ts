@@ -6,7 +6,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import {
+  formerLockFileName,
+  formerPackagesUrl,
   lockFileName,
+  officialPackagesUrl,
   packagesPath,
   type LockedPackage,
   type LockFile,
@@ -26,6 +29,7 @@ export interface PackageSources {
 }
 
 const jsonType = 'application/json; charset=utf-8';
+const mirrorProbeMs = 5_000;
 const packageFileName = /^[\w.+-]+\.(?:whl|zip)$/;
 
 export class PythonPackageServer {
@@ -35,6 +39,8 @@ export class PythonPackageServer {
     private readonly locked: ReadonlyMap<string, LockedPackage>,
     private readonly cache: PackageCache | undefined,
     private readonly waitMs: number,
+    /** Replaces the site's lock file. */
+    private readonly formerLock: Partial<LockFile> | undefined,
   ) {}
 
   /**
@@ -49,10 +55,20 @@ export class PythonPackageServer {
     const provided = packagesDirectory
       ? await packagesIn(packagesDirectory)
       : new Map<string, string>();
-    const ours = parseLockFile(site.files.get(packagesPath + lockFileName)?.bytes.toString() ?? '');
+    const [ours, former] = [lockFileName, formerLockFileName].map((name) =>
+      parseLockFile(site.files.get(packagesPath + name)?.bytes.toString() ?? ''),
+    );
+    const cacheOf = (mirror: MirrorOptions) => new PackageCache(mirror, limits, report);
+    const ownMirror =
+      packagesMirror && packagesMirror.url !== officialPackagesUrl
+        ? cacheOf(packagesMirror)
+        : undefined;
     const providedLock = provided.get(lockFileName);
+    const keepsFormer =
+      providedLock === undefined && (await holdsRelease(former, ours, provided, ownMirror));
+    const siteLock = keepsFormer ? former : ours;
     const lock =
-      providedLock === undefined ? ours : parseLockFile(await readFile(providedLock, 'utf8'));
+      providedLock === undefined ? siteLock : parseLockFile(await readFile(providedLock, 'utf8'));
     const [theirs = 'unknown', needed] = [lock, ours].map((one) => one?.info?.abi_version);
     if (needed !== undefined && theirs !== needed)
       throw new Error(
@@ -68,18 +84,28 @@ export class PythonPackageServer {
       if (other !== undefined && !provided.has(wanted))
         report(`PYTHON_PACKAGES: ${other} is not used, because the lock file names ${wanted}.`);
     }
-    const cache = packagesMirror ? new PackageCache(packagesMirror, limits, report) : undefined;
+    if (keepsFormer)
+      report(`The Python packages here are untested versions. The tested: ${officialPackagesUrl}`);
+    // A folder's own lock file may be the former one too.
+    const isFormer = former !== undefined && numpyOf(lock)?.sha256 === numpyOf(former)?.sha256;
+    const url = isFormer ? formerPackagesUrl : officialPackagesUrl;
+    const cache = ownMirror ?? (packagesMirror ? cacheOf({ ...packagesMirror, url }) : undefined);
     return new PythonPackageServer(
       provided,
       new Map(locked.map((one) => [one.file_name, one])),
       cache,
       limits.packageWaitMs,
+      keepsFormer ? former : undefined,
     );
   }
 
   /** False if there is no such package. */
   handle(path: string, request: IncomingMessage, response: ServerResponse): boolean {
     const name = decoded(path.slice(packagesPath.length));
+    if (name === lockFileName && this.formerLock !== undefined) {
+      sendJson(response, 200, this.formerLock);
+      return true;
+    }
     const [provided, locked] = [this.provided.get(name), this.locked.get(name)];
     let responding: Promise<void>;
     if (provided !== undefined) responding = sendFile(provided, request, response);
@@ -109,16 +135,34 @@ export class PythonPackageServer {
       const path = await Promise.race([cache.pathOf(locked), waited]).finally(() =>
         clearTimeout(timer),
       );
-      if (path === undefined) sendDelay(response, 503, { downloading: true });
+      if (path === undefined) sendJson(response, 503, { downloading: true });
       else await sendFile(path, request, response);
     } catch (error) {
       if (error instanceof DownloadError)
-        return sendDelay(response, 502, { problem: error.message });
+        return sendJson(response, 502, { problem: error.message });
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       cache.evict(locked);
       await this.#fromCache(cache, locked, request, response);
     }
   }
+}
+
+const numpyOf = (lock: Partial<LockFile> | undefined) => lock?.packages?.['numpy'];
+
+/** Whether the operator's folder or mirror has files of `release` that `other` does not name. */
+async function holdsRelease(
+  release: Partial<LockFile> | undefined,
+  other: Partial<LockFile> | undefined,
+  provided: ReadonlyMap<string, string>,
+  mirror: PackageCache | undefined,
+): Promise<boolean> {
+  const names = (lock: typeof release) =>
+    Object.values(lock?.packages ?? {}).map((one) => one.file_name);
+  const common = new Set(names(other));
+  if (names(release).some((name) => provided.has(name) && !common.has(name))) return true;
+  const numpy = numpyOf(release);
+  if (numpy === undefined || mirror === undefined) return false;
+  return mirror.has(numpy, AbortSignal.timeout(mirrorProbeMs));
 }
 
 async function packagesIn(directory: string): Promise<Map<string, string>> {
@@ -153,10 +197,14 @@ async function sendFile(
   }
 }
 
-function sendDelay(response: ServerResponse, status: number, delay: PackageDelay): void {
+function sendJson(
+  response: ServerResponse,
+  status: number,
+  body: PackageDelay | Partial<LockFile>,
+): void {
   response
     .writeHead(status, { ...fileHeaders(), 'Content-Type': jsonType, 'Cache-Control': 'no-store' })
-    .end(JSON.stringify(delay));
+    .end(JSON.stringify(body));
 }
 
 function parseLockFile(text: string): Partial<LockFile> | undefined {

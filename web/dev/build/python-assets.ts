@@ -61,6 +61,7 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
  */
 export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => ({
   'packages/pyodide-lock.json': await readFile(resolve('pyodide-packages/pyodide-lock.json')),
+  'packages/former-lock.json': await readFile(resolve('pyodide/pyodide-lock.json')),
 });
 
 /** The path of a file with the output of `make`, which depends only on Pyodide and `inputs`. */

@@ -38,6 +38,10 @@ export async function givenPackage(
   const isStoredAndCompiled = !(file instanceof Blob) && !file.name.endsWith('-any.whl');
   if (listed !== undefined && (isLibrary(file.name) || isStoredAndCompiled))
     return lockedPackage(listed, file);
+  // A job that is submitted again may hold a library of another release.
+  const library = /^(lib[a-z]+)-[\w.]+\.zip$/.exec(file.name)?.[1];
+  if (library !== undefined)
+    return { file, fileName: file.name, name: library, modules: [], requires: [], recommends: [] };
   // Only the lock file names the C libraries that a wheel links to.
   const locked = site.named(checkWheelName(file.name, info));
   const recommends = locked?.depends.map(packageName) ?? [];

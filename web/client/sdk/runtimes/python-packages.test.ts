@@ -98,6 +98,17 @@ describe('packages of a script', () => {
     expect(names(found.packages).toSorted()).toEqual(wanted.toSorted());
   });
 
+  test("may be given in another release's versions, with its libraries", async () => {
+    const given = [
+      fakeWheel(numpy.replace('2.4.3', '2.4.6'), { 'numpy/__init__.py': '' }),
+      new File([], 'libopenblas-0.3.31.zip'),
+    ];
+    expect(await pythonPackages('import numpy', given, {}, folderWith())).toEqual({
+      packages: given.toReversed(),
+      errors: [],
+    });
+  });
+
   test('are reported with the file to add if the site lacks them', async () => {
     const address = `https://cdn.jsdelivr.net/pyodide/v${version}/full/${numpy}`;
     const { errors } = await pythonPackages('import numpy', [], {}, folderWith());
