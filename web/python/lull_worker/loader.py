@@ -125,6 +125,14 @@ class Loader(ClassLoader):
         with contextlib.suppress(ImportError):
             self.library_setting(target, pkgutil.resolve_name(source))
 
+    def plot_style(self, settings: dict[str, Any]) -> None:
+        for name, value in settings.items():
+            try:
+                self.library("matplotlib").rcParams[name] = value
+            except Exception as error:
+                # The library may be optional, or have another version.
+                warn(f"Matplotlib's {name} cannot be set on donors: {error!r}")
+
     def csv_field_limit(self, limit: int) -> None:
         self.library("csv").field_size_limit(min(limit, sys.maxsize))
 

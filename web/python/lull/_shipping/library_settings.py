@@ -33,6 +33,8 @@ _SETTER = re.compile(r"(set|register|enable|disable|config|install)\w*|add_type|
 # These return the previous setting, which scripts often keep.
 _EXCHANGER = re.compile(r"seterr\w*|setlocale")
 _SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
+# They are about this machine's screen, programs and folders.
+_LOCAL_PLOT_SETTINGS = re.compile(r"(animation|backend|interactive|webagg)|savefig\.directory")
 _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
 # Sent in another way, or about the script's own process.
 _IGNORED_SETTINGS = re.compile(
@@ -82,7 +84,24 @@ def library_settings(job: JobPickler) -> list[Step]:
         _warn_of_losses(library, list(dict.fromkeys(lost)))
     if "csv" in used:
         steps["csv"] = Step("csv_field_limit", sys.modules["csv"].field_size_limit())
+    if "matplotlib" in used and (style := _plot_style()):
+        job.requirements.add_revision(6)
+        steps["matplotlib"] = Step("plot_style", style)
     return list(steps.values())
+
+
+def _plot_style() -> dict[str, Any]:
+    """Matplotlib's settings that differ from its defaults."""
+    current, defaults = (
+        # Their own methods would select a backend.
+        dict(dict.items(getattr(sys.modules.get("matplotlib"), name, {})))
+        for name in ("rcParams", "rcParamsDefault")
+    )
+    return {
+        name: value
+        for name, value in current.items()
+        if not _LOCAL_PLOT_SETTINGS.match(name) and repr(value) != repr(defaults.get(name))
+    }
 
 
 def _warn_of_losses(library: str, losses: list[str]) -> None:
