@@ -17,6 +17,7 @@ from lull._modules import is_own_module, is_standard_module
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
+from lull._values.library_results import reduce_library_result
 from lull._values.registry import Reduced, UnsupportedValue
 from lull._values.result_pickles import dump_result
 from lull._values.standard import reduce_standard
@@ -80,7 +81,7 @@ class WorkerEncoder(Encoder):
         self._loader, self._reduce_foreign = loader, reduce_foreign
 
     def reduce(self, value: Any) -> Reduced | None:
-        return self._reduce_foreign(value) or super().reduce(value)
+        return self._reduce_foreign(value) or reduce_library_result(value) or super().reduce(value)
 
 
 class ResultEncoder(WorkerEncoder):

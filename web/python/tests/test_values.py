@@ -19,6 +19,7 @@ import lull
 from lull._values.decoder import Decoder
 from lull._values.encoder import DICT, LIST, TUPLE, Encoder
 from lull._values.msgpack import pack
+from lull._values.registry import build
 
 
 def test_aliases_and_cycles_survive(network):
@@ -127,6 +128,21 @@ def test_hostile_results_are_refused(tree, tmp_path, monkeypatch):
     with pytest.raises(ValueError, match="cannot be decoded"):
         Decoder({0: os.mkdir}).decode(pack(tree))
     assert os.listdir() == []
+
+
+@pytest.mark.parametrize(
+    "parts",
+    [
+        ("sparse matrix", "csr_array", (1, 1), np.ones(1), (np.array([9]), np.array([0, 1]))),
+        ("sparse matrix", "csr_array", (2, 1), np.ones(0), (np.ones(0, int), np.array([0, 9, 0]))),
+        ("sparse matrix", "load_npz", (1, 1), np.ones(1), ()),
+        ("image", "L", (40_000, 40_000), b"", None, {}),
+        ("numpy.array", "|V1000000000 0", (9,), {"a": np.ones(9)}, "C"),
+    ],
+)
+def test_results_cannot_point_outside_their_data_or_claim_memory(parts):
+    with pytest.raises(ValueError, match="malformed|indices must|unexpected dtype"):
+        build(*parts)
 
 
 @pytest.mark.filterwarnings("ignore")

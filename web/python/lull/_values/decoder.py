@@ -16,10 +16,13 @@ from lull._values.instances import (
     set_attribute,
     substitute_class,
 )
+from lull._values.library_results import register_library_results
 from lull._values.msgpack import unpack
 from lull._values.nans import nan_for
 from lull._values.registry import build, require_type
 from lull._values.result_pickles import load_result
+
+register_library_results()
 
 ENCODED_VALUE = "lull:python"
 _TABLE_ROW = "lull:row"

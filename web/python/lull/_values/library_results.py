@@ -1,0 +1,67 @@
+"""Pillow's images and SciPy's sparse matrices as results. As items, they are pickled."""
+
+from __future__ import annotations
+
+import importlib
+import re
+import sys
+from typing import Any
+
+from lull._values.registry import NoneType, Reduced, register, require_type
+
+_SPARSE_CLASS = re.compile(r"(coo|csc|csr)_(array|matrix)")
+
+
+def reduce_library_result(value: Any) -> Reduced | None:
+    kind: type = type(value)
+    library = str(kind.__module__).partition(".")[0]
+    if library == "scipy" and _SPARSE_CLASS.fullmatch(kind.__name__):
+        indices = value.coords if value.format == "coo" else (value.indices, value.indptr)
+        return "sparse matrix", kind.__name__, value.shape, value.data, tuple(indices)
+    if library == "PIL" and issubclass(kind, getattr(sys.modules.get("PIL.Image"), "Image", ())):
+        pixels = value.tobytes()
+        palette = value.palette and (value.palette.mode, value.getpalette(value.palette.mode))
+        # Others are objects of Pillow's.
+        info = {k: v for k, v in value.info.items() if _is_plain(v)}
+        return "image", value.mode, value.size, pixels, palette, info
+    return None
+
+
+def _is_plain(value: Any) -> bool:
+    if type(value) is tuple:
+        return all(_is_plain(part) for part in value)
+    return type(value) in (bool, int, float, str, bytes)
+
+
+def _build_sparse(name: str, shape: tuple[int, ...], data: Any, indices: tuple[Any, ...]) -> Any:
+    if not _SPARSE_CLASS.fullmatch(name):
+        raise ValueError("malformed sparse matrix")
+    for part in (data, *indices):
+        require_type(part, importlib.import_module("numpy").ndarray)
+    cls = getattr(importlib.import_module("scipy.sparse"), name)
+    if name.startswith("coo"):
+        return cls((data, indices), shape)
+    first, pointers = indices
+    matrix = cls((data, first, pointers), shape)
+    # SciPy's compiled code trusts the indices, and checks their order only if there are entries.
+    matrix.check_format(full_check=True)
+    if (matrix.indptr[1:] < matrix.indptr[:-1]).any():
+        raise ValueError("malformed sparse matrix")
+    return matrix
+
+
+def _build_image(mode: str, size: Any, pixels: bytes, palette: Any, info: Any) -> Any:
+    width, height = (require_type(side, int) for side in size)
+    # Pillow allocates the image, with a pointer to each row, before it looks at the data.
+    if max(width, 1) * max(height, 1) > 8 * len(pixels) + 2**20:
+        raise ValueError("malformed image")
+    image = importlib.import_module("PIL.Image").frombytes(mode, size, pixels)
+    if palette is not None:
+        image.putpalette(require_type(palette[1], list), require_type(palette[0], str))
+    image.info = info
+    return image
+
+
+def register_library_results() -> None:
+    register("sparse matrix", _build_sparse, str, tuple, object, tuple)
+    register("image", _build_image, str, tuple, bytes, (tuple, NoneType), dict)
