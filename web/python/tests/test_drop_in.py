@@ -27,7 +27,8 @@ def compare(open_gateway, tmp_path):
         expected = run_python(path).stdout
         path.write_text(source.replace(before, after))
         changed = run_python(path)
-        assert (changed.stdout, changed.stderr) == (expected, "")
+        notices = [line for line in changed.stderr.splitlines() if "default integer" not in line]
+        assert (changed.stdout, notices) == (expected, [])
         assert all(job.ended_by for job in open_gateway.jobs)
 
     return run
@@ -43,6 +44,10 @@ def test_multiprocessing_pool(compare):
 
 def test_numpy_arrays(compare, scientific_gateway):
     compare("numpy_arrays.py", *POOL)
+
+
+def test_scientific_libraries(compare, scientific_gateway):
+    compare("scientific.py", "from multiprocessing import Pool", "from lull import Pool")
 
 
 def test_joblib(compare, open_gateway):

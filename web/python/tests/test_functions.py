@@ -257,19 +257,37 @@ def test_same_answer_as_a_loop(network, script, case):
 
 def test_scientific_functions(scientific, script):
     main = script("""
-        import numpy as np, pandas as pd, scipy.optimize
+        import numpy as np, pandas as pd, scipy.optimize, scipy.sparse
         from numpy import sqrt, float32
         from scipy.special import gamma
         from scipy.stats import norm, ttest_1samp
+        from sklearn import datasets, model_selection, svm
+        search = model_selection.GridSearchCV(svm.SVC(), {"C": [0.1, 10]}, cv=2)
+        iris = datasets.load_iris(return_X_y=True)
         table = pd.DataFrame({"kind": ["cat", "dog", "cat"], "x": [1.5, 2.0, 4.0]})
         limit, shifted, half = 1.7, norm(1), np.vectorize(lambda x: x / 2)
         def fn(v):
             return (table.groupby("kind").mean(), table.query("x > @limit").describe(), sqrt(v * 2),
                     float32(1), gamma(v), norm.cdf(v), shifted.cdf(v), half(v), np.fft.fft(v),
                     scipy.optimize.minimize(lambda x: (x - 1) @ (x - 1), v).x.round(4),
-                    ttest_1samp(v, 0))
+                    ttest_1samp(v, 2), search.fit(*iris).cv_results_["mean_test_score"],
+                    scipy.sparse.csr_array(np.diag(v)), scipy.sparse.coo_matrix(np.diag(v)))
     """)
     assert_like_loop(main.fn, main.np.array([[1.5, 2.5]]))
+
+
+def test_figures_follow_the_scripts_style_and_return_as_images(scientific, script):
+    main = script("""
+        import io, matplotlib.pyplot as plt, PIL.Image
+        def fn(height):
+            plt.bar([0], [height])
+            plt.savefig(png := io.BytesIO())
+            return PIL.Image.open(png), PIL.Image.open(png).quantize(4)
+    """)
+    with main.plt.style.context(["ggplot", {"figure.figsize": (2, 1)}]):
+        for remote, local in zip(lull.map(main.fn, [3])[0], main.fn(3)):
+            assert (remote.mode, remote.size) == (local.mode, (200, 100))
+            assert len({one.convert("RGB").getpixel((100, 50)) for one in (remote, local)}) == 1
 
 
 MODULES = {
