@@ -10,9 +10,12 @@ from compare import assert_like_loop, assert_same
 import lull
 from lull._values.encoder import Encoder
 
-pytestmark = pytest.mark.parametrize("seed", range(40 if "SOAK" in os.environ else 3))
+seeds = pytest.mark.parametrize("seed", range(40 if "SOAK" in os.environ else 3))
+# Each job takes seconds to load pandas.
+fewer_seeds = pytest.mark.parametrize("seed", range(40 if "SOAK" in os.environ else 1))
 
 
+@seeds
 def test_functions(network, script, seed):
     r = random.Random(seed)
     functions = script(generate.program(r, 150), generate.SETTINGS).functions
@@ -20,6 +23,7 @@ def test_functions(network, script, seed):
     assert_like_loop(r.choice(functions[100:]), [3, 2.0])
 
 
+@seeds
 def test_standard_values_as_items_results_and_variables(network, seed):
     r = random.Random(seed)
     values = [generate.value(r) for _ in range(300)]
@@ -32,6 +36,7 @@ def scientific_values(seed):
     return [r.choice([generate.ndarray, generate.labelled])(r) for _ in range(300)]
 
 
+@fewer_seeds
 def test_numpy_and_pandas_values(scientific, seed):
     values = scientific_values(seed)
     assert_like_loop(lambda pair: (pair[1], values[pair[0]]), list(enumerate(values)))
@@ -43,17 +48,20 @@ def save_and_restore(item, task):
     return task.restored
 
 
+@seeds
 def test_checkpoints(network, seed):
     r = random.Random(seed)
     values = [generate.value(r) for _ in range(200)]
     assert_same(lull.map(save_and_restore, values)[1:], values[:-1])
 
 
+@fewer_seeds
 def test_checkpoints_with_numpy_and_pandas(scientific, seed):
     values = scientific_values(seed)
     assert_same(lull.map(save_and_restore, values)[1:], values[:-1])
 
 
+@seeds
 def test_pages_can_show_every_value(pyodide, seed):
     r = random.Random(seed)
     values = [generate.value(r) for _ in range(300)] + scientific_values(seed)

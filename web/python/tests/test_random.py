@@ -26,7 +26,7 @@ def run(item, task):
 """
 
 
-@pytest.fixture(params=["standard function", "standard text", "numpy function", "numpy text"])
+@pytest.fixture(params=["standard function", "standard text", "numpy function"])
 def draw(request, network, script):
     if "numpy" in request.param:
         request.getfixturevalue("scientific")

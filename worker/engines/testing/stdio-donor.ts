@@ -19,20 +19,21 @@ interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly items: readonly (readonly [index: number, item: unknown])[];
 }
 
-/** A Worker keeps the memory of every Python that it has started. */
-const jobsPerWorker = 20;
+/** A Worker keeps the memory of every Python that it has started, and each wheel adds to that. */
+const loadPerWorker = 20;
 const startEngine = () => EngineInNode.start('engines/python.ts');
 const assets = unpacked(await pythonAssets());
 let engine = await startEngine();
-let jobs = 0;
+let load = 0;
 let openInterpreter: string | undefined;
 const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
 
 async function compute({ items, interpreter, withWheels, ...job }: Job): Promise<object[]> {
   if (interpreter === undefined || interpreter !== openInterpreter) {
     openInterpreter = undefined;
-    if (++jobs % jobsPerWorker === 0) engine = await engine.end().then(startEngine);
+    if (load >= loadPerWorker) [engine, load] = [await engine.end().then(startEngine), 0];
     const wheels = withWheels ? await wheelsImportedBy(job.code) : [];
+    load += Math.max(1, wheels.length);
     // The test gateway's site serves empty files in their place.
     const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
     await engine.open({ ...job, shared: [...wheels, ...others], assets });
