@@ -511,14 +511,14 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 8,
+  version: 9,
   hashes: {
     apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',
     blocks: '43c01e41ad68c902',
-    directory: '9eb43e45df169266',
+    directory: '88e5b17f414c6b4e',
     executor: '2481257760d17ba8',
-    frame: '8c93e7250dfad2cb',
+    frame: 'adc6ccc76cf94abc',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',

@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 8;
-export const wireVersionMin = 8;
+export const wireVersion = 9;
+export const wireVersionMin = 9;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -77,21 +77,12 @@ export const callTimeoutMsMax = 600_000;
 /** The timeout for data that may cross a slow connection. A stalled transfer fails much sooner. */
 export const slowTransferMsMax = callTimeoutMsMax;
 export const dataChunkBytes = 64 * 1024;
-/**
- * A chunk is as long as what the link sends in `dataChunkMs`, within these limits, starting with
- * `dataChunkBytesStart`.
- */
-export const dataChunkMs = 50;
+/** Only the end of a buffer is shorter. It is not acknowledged, so small calls need no further frames. */
 export const dataChunkBytesMin = 8 * 1024;
-export const dataChunkBytesStart = 16 * 1024;
-/**
- * The send window of a data channel: what it sends in `dataBufferedMs`, within these limits,
- * starting with `dataBufferedBytesStart`.
- */
-export const dataBufferedMs = 200;
-export const dataBufferedBytesMin = 256 * 1024;
-export const dataBufferedBytesStart = 1024 * 1024;
-export const dataBufferedBytesMax = 3 * 1024 * 1024;
+/** How long data may wait in queues on its way. The send window follows from it, within limits. */
+export const dataQueueMs = 60;
+export const dataWindowBytesMin = 128 * 1024;
+export const dataWindowBytesMax = 4 * 1024 * 1024;
 export const controlBufferedBytesMax = 1024 * 1024;
 export const controlBufferedBytesLow = 256 * 1024;
 

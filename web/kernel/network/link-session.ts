@@ -11,6 +11,7 @@ import { TokenBucket } from '../lib/async/token-bucket.ts';
 import {
   bufferBytesMax,
   byeGraceMs,
+  dataChunkBytesMin,
   framesPerLinkBurstMax,
   framesPerLinkPerSecondMax,
   heardLinkStalledMsMax,
@@ -88,6 +89,7 @@ export class LinkSession implements FrameCarrier {
   bytesIn = 0;
   bytesOut = 0;
   #dataIn = 0;
+  #dataInAcknowledged = 0;
   #dataOut = 0;
   /** When the last control message and the last data arrived, on this tab's clock. */
   #heardAt: number;
@@ -164,7 +166,12 @@ export class LinkSession implements FrameCarrier {
         this.#dataIn += message.length;
         this.#dataAt = clock.now();
         this.host.rate.add(message.length);
-        if (this.#state !== 'closed') this.#inbound.receive(message);
+        if (this.#state === 'closed') return;
+        if (message.length >= dataChunkBytesMin) {
+          this.#dataInAcknowledged += message.length;
+          this.send({ t: 'ack', bytes: this.#dataInAcknowledged });
+        }
+        this.#inbound.receive(message);
       },
     );
   }
@@ -203,8 +210,10 @@ export class LinkSession implements FrameCarrier {
   sampleIsStalled(): boolean {
     const now = this.host.platform.clock.now();
     const buffered = this.link.control.bufferedBytes() + this.link.data.bufferedBytes();
-    const bytes = this.#control.writtenBytes + this.#dataOut - buffered;
-    if (buffered === 0) this.#drained = undefined;
+    // That stack buffers more than a send window, so only acknowledgements show that data moves.
+    const acknowledged = this.#outboundData?.awaitsAckAfter;
+    const bytes = acknowledged ?? this.#control.writtenBytes + this.#dataOut - buffered;
+    if (buffered === 0 && acknowledged === undefined) this.#drained = undefined;
     else if (bytes !== this.#drained?.bytes) this.#drained = { bytes, at: now };
     const isHeard = now - this.#heardAt <= dataProvesLivenessMs;
     this.#heardSince = isHeard ? Math.min(this.#heardSince, now) : Infinity;
@@ -383,6 +392,8 @@ export class LinkSession implements FrameCarrier {
         if (frame.go) this.#outboundData?.admitted(frame.transfer);
         else this.#outboundData?.stop(frame.transfer);
         return;
+      case 'ack':
+        return this.#outboundData?.acknowledged(frame.bytes);
       case 'abort':
         return this.#aborted(frame.transfer);
       case 'neighbours':

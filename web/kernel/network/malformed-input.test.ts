@@ -57,6 +57,7 @@ const tag = fc.constantFrom(
   'fault',
   'cancel',
   'admit',
+  'ack',
   'abort',
   'neighbours',
   'relay',

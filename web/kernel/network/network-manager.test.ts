@@ -411,6 +411,21 @@ test.each([
   expect(isOpen.indexOf(false)).toBe(seconds);
 });
 
+test('a link whose data leaves its channel but never arrives is closed', async () => {
+  const { clock, kernels, net, link, linksOf } = await tabs(['ada', 'bob'], { noticeMs: 600_000 });
+  const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
+  await link('ada', 'bob');
+  net.linksOf(ada.self.peer)[0]!.muted = true;
+  const options = { peer: bob.self.peer, buffers: [pattern(100_000)] };
+  void ada.bus.ask(shelfContract, 'things', 'insert', { data: [0] }, options);
+  for (let second = 0; second <= 30; second++) {
+    expect(await linksOf('ada')).toHaveLength(1);
+    await clock.advance(1_000);
+    await ada.bus.ask(networkContract, 'links', 'drop', {});
+  }
+  expect(await linksOf('ada')).toEqual([]);
+});
+
 test('a trickling transfer counts as stalled', async () => {
   const { clock, kernels } = await tabs(['ada', 'bob'], {
     bytesPerMs: 0.5,

@@ -1,13 +1,10 @@
 // Chunk scheduling, observed on a fake channel that the test drains.
 import { expect, test } from 'vitest';
 import {
-  dataBufferedBytesMax,
-  dataBufferedBytesMin,
-  dataBufferedBytesStart,
   dataChunkBytes,
   dataChunkBytesMin,
-  dataChunkBytesStart,
-  dataChunkMs,
+  dataWindowBytesMax,
+  dataWindowBytesMin,
   eagerBytesMax,
 } from '../limits.ts';
 import type { Channel } from '../platform.ts';
@@ -21,13 +18,20 @@ class Sink implements Channel {
   /** The transfer of each chunk in send order, and the bytes received. */
   readonly order: number[] = [];
   readonly payloads: Uint8Array[] = [];
+  sent = 0;
   buffered = 0;
   now = 0;
+  readonly data = new OutboundData(
+    this,
+    () => this.now,
+    () => undefined,
+  );
   #low: (() => void)[] = [];
   send(message: Uint8Array): void {
     const { transfer, payload } = decodeChunk(message)!;
     this.order.push(transfer);
     this.payloads.push(payload.slice());
+    if (message.length >= dataChunkBytesMin) this.sent += message.length;
     this.buffered += message.length;
   }
   bufferedBytes(): number {
@@ -37,14 +41,15 @@ class Sink implements Channel {
     this.#low.push(run);
   }
   onMessage(): void {}
-  /** Drains the channel, which takes the given time. */
-  empty(ms = 10): void {
-    this.now += ms;
+  /** Drains the channel, and acknowledges everything. */
+  empty(): void {
+    this.now += 10;
     this.buffered = 0;
+    this.data.acknowledged(this.sent);
     for (const run of this.#low.splice(0)) run();
   }
   emptyAll(): void {
-    while (this.#low.length > 0) this.empty();
+    while (this.buffered > 0) this.empty();
   }
 }
 
@@ -52,14 +57,7 @@ const full = (chunks: number, fill = 0) => new Uint8Array(chunks * chunkPayload)
 
 function begun() {
   const sink = new Sink();
-  return {
-    sink,
-    data: new OutboundData(
-      sink,
-      () => sink.now,
-      () => undefined,
-    ),
-  };
+  return { sink, data: sink.data };
 }
 
 test('the oldest of equal transfers finishes first, so that requests can be pipelined', () => {
@@ -104,46 +102,36 @@ test('no transfer starves, however large the oldest is', () => {
 test('chunks queued in the channel are not overwritten by later ones', () => {
   const { sink, data } = begun();
   data.stream(1, [full(2, 7), full(1, 8)], () => undefined);
+  sink.emptyAll();
   const bytes = sink.payloads.flatMap((payload) => [...payload]);
   expect(bytes.indexOf(8)).toBe(2 * chunkPayload);
   expect(bytes.lastIndexOf(7)).toBe(2 * chunkPayload - 1);
 });
 
-test('respects the eager limit before admission, and the send window', () => {
+test('respects the eager limit before admission', () => {
   const { sink, data } = begun();
   data.stream(1, [full(1_000)], () => undefined);
   sink.emptyAll();
   const eager = sink.payloads.reduce((sum, payload) => sum + payload.length, 0);
   expect(eager).toBeLessThanOrEqual(eagerBytesMax);
   expect(eager).toBeGreaterThan(eagerBytesMax - 2 * dataChunkBytes);
-  data.admitted(1);
-  expect(sink.buffered).toBeLessThanOrEqual(dataBufferedBytesMax + dataChunkBytes);
 });
 
-test('a fast link gets a larger send window than a slow one', () => {
+test('waits for acknowledgements, even if the channel hides its buffer', () => {
   const { sink, data } = begun();
-  data.stream(1, [full(10_000)], () => undefined);
+  sink.bufferedBytes = () => 0;
+  data.stream(1, [full(1_000)], () => undefined);
   data.admitted(1);
-  const inBounds = (bytes: number, least: number) =>
-    bytes >= least && bytes <= least + dataChunkBytes;
-  expect(inBounds(sink.buffered, dataBufferedBytesStart)).toBe(true);
-  sink.empty(10);
-  expect(inBounds(sink.buffered, dataBufferedBytesMax)).toBe(true);
-  sink.empty(20_000);
-  expect(inBounds(sink.buffered, dataBufferedBytesMin)).toBe(true);
+  expect(sink.sent).toBeLessThan(dataWindowBytesMin + dataChunkBytes);
 });
 
-test('a slow link gets small chunks, so that control messages wait less', () => {
+test('acknowledgements of data that is still in the channel do not fill it without limit', () => {
   const { sink, data } = begun();
-  data.stream(1, [full(10_000)], () => undefined);
+  data.stream(1, [full(1_000)], () => undefined);
   data.admitted(1);
-  const lastOf = () => sink.payloads.at(-1)!.length;
-  expect(lastOf()).toBe(dataChunkBytesStart);
-  sink.empty(1);
-  expect(lastOf()).toBe(chunkPayload);
-  sink.empty(dataBufferedBytesMax / 50);
-  expect(lastOf()).toBe(dataChunkBytesMin);
-  const bytesPerMs = 400;
-  sink.empty(sink.buffered / bytesPerMs);
-  expect(lastOf()).toBeCloseTo(dataChunkMs * bytesPerMs, -1);
+  for (let n = 0; n < 20; n++) data.acknowledged(Number.MAX_SAFE_INTEGER);
+  expect(sink.buffered).toBeLessThan(dataWindowBytesMax + dataChunkBytes);
+  const { sent } = sink;
+  sink.empty();
+  expect(sink.sent).toBeGreaterThan(sent);
 });

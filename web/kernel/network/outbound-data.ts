@@ -1,9 +1,9 @@
-// The sending half of a link's data plane. It sends buffers in chunks, within the channel's send
+// The sending half of a link's data plane. It sends buffers in chunks, within the link's send
 // window (send-window.ts). Every other chunk goes to the oldest transfer, and the rest round robin.
 // So a small transfer is not stuck behind a large one, and equal ones finish one by one, which lets
 // the receiver pipeline its requests. Up to `eagerBytesMax` are sent before the receiver has
 // admitted a transfer.
-import { dataChunkBytes, dataChunkMs, eagerBytesMax } from '../limits.ts';
+import { dataChunkBytes, dataChunkBytesMin, dataWindowBytesMax, eagerBytesMax } from '../limits.ts';
 import type { Channel } from '../platform.ts';
 import { chunkHeaderBytes, encodeChunk } from '../protocol/transport/frame.ts';
 import { SendWindow } from './send-window.ts';
@@ -35,7 +35,6 @@ export class OutboundData {
   readonly #unconfirmed = new Map<number, OutboundTransfer>();
   #eagerBytes = 0;
   #pausing = false;
-  #sentAt = -Infinity;
   readonly #window = new SendWindow();
   #open = true;
   readonly #payloadBytesMax: number;
@@ -61,6 +60,18 @@ export class OutboundData {
     this.#confirm(number);
     sent?.done();
     this.#pump();
+  }
+
+  /** The receiver has this many bytes, in chunks of at least `dataChunkBytesMin`. */
+  acknowledged(totalBytes: number): void {
+    this.#window.onAcknowledged(this.now(), totalBytes);
+    this.#pump();
+  }
+
+  /** How much the receiver has acknowledged; undefined unless it owes an acknowledgement. */
+  get awaitsAckAfter(): number | undefined {
+    const { inFlightBytes, acknowledgedBytes } = this.#window;
+    return inFlightBytes > 0 ? acknowledgedBytes : undefined;
   }
 
   /** Stops a transfer. Returns true if it had unsent data. */
@@ -91,16 +102,12 @@ export class OutboundData {
   }
 
   #pump(): void {
-    while (this.#open && !this.#pausing) {
-      if (this.#transfers.size === 0) return;
-      const bufferedBytes = this.channel.bufferedBytes();
-      if (bufferedBytes === 0 && this.now() - this.#sentAt <= dataChunkMs) this.#window.onDrained();
-      if (bufferedBytes >= this.#window.bytesMax) {
+    while (this.#open && !this.#pausing && !this.#window.isFull) {
+      // A receiver may acknowledge data that it does not read.
+      if (this.channel.bufferedBytes() >= dataWindowBytesMax) {
         this.#pausing = true;
-        this.#window.pause(this.now(), bufferedBytes);
-        this.channel.whenBelow(this.#window.bytesLow, () => {
+        this.channel.whenBelow(dataWindowBytesMax / 2, () => {
           this.#pausing = false;
-          this.#window.resume(this.now(), this.channel.bufferedBytes());
           this.#pump();
         });
         return;
@@ -157,7 +164,7 @@ export class OutboundData {
       if (!transfer.admitted) this.#unconfirmed.set(number, transfer);
     }
     this.sent(chunk.length);
-    this.#sentAt = this.now();
+    if (chunk.length >= dataChunkBytesMin) this.#window.onSent(this.now(), chunk.length);
     this.channel.send(chunk);
     if (!more && transfer.admitted) transfer.done();
   }

@@ -1,25 +1,44 @@
-// Adapts how much is buffered in a channel: enough that a fast link does not run dry while this
-// thread is busy, but little on a slow link, where the next message has to wait behind it.
+// Limits the data that a link has in flight to what it delivers in a round trip and `dataQueueMs`.
+// SCTP alone would overflow the slowest router's queue, and takes seconds to recover from that. And
+// in Node all channels share one buffer, so control messages wait behind whatever was sent before.
 import {
-  dataBufferedBytesMax,
-  dataBufferedBytesMin,
-  dataBufferedBytesStart,
-  dataBufferedMs,
   dataChunkBytes,
   dataChunkBytesMin,
-  dataChunkBytesStart,
-  dataChunkMs,
+  dataQueueMs,
+  dataWindowBytesMax,
+  dataWindowBytesMin,
 } from '../limits.ts';
 
-export class SendWindow {
-  #bytesMax = dataBufferedBytesStart;
-  #chunkBytes = dataChunkBytesStart;
-  #pausedAt = 0;
-  #pausedBytes = 0;
+const chunksPerWindow = 8;
+/** The window shrinks by at most this share in a round trip, because a peer may just be busy. */
+const shrinkShareMax = 1 / 32;
 
-  /** While this much is in the channel, no more is sent. */
-  get bytesMax(): number {
-    return this.#bytesMax;
+interface SentChunk {
+  /** The bytes sent up to its end. */
+  readonly end: number;
+  readonly at: number;
+  /** The bytes that were acknowledged by then. */
+  readonly acknowledged: number;
+}
+
+export class SendWindow {
+  /** What the link needs. The window is at least `dataWindowBytesMin`. */
+  #neededBytes = dataWindowBytesMin;
+  #sentBytes = 0;
+  #acknowledgedBytes = 0;
+  #roundTripMsMin = Infinity;
+  readonly #inFlight: SentChunk[] = [];
+
+  get acknowledgedBytes(): number {
+    return this.#acknowledgedBytes;
+  }
+
+  get inFlightBytes(): number {
+    return this.#sentBytes - this.#acknowledgedBytes;
+  }
+
+  get isFull(): boolean {
+    return this.inFlightBytes >= Math.max(dataWindowBytesMin, this.#neededBytes);
   }
 
   /**
@@ -27,35 +46,27 @@ export class SendWindow {
    * it has been sent.
    */
   get chunkBytes(): number {
-    return this.#chunkBytes;
+    const bytes = Math.floor(this.#neededBytes / chunksPerWindow);
+    return Math.min(dataChunkBytes, Math.max(dataChunkBytesMin, bytes));
   }
 
-  /** The low-water mark, at which sending resumes. */
-  get bytesLow(): number {
-    return this.#bytesMax / 2;
+  /** Times are in ms. */
+  onSent(now: number, bytes: number): void {
+    this.#sentBytes += bytes;
+    this.#inFlight.push({ end: this.#sentBytes, at: now, acknowledged: this.#acknowledgedBytes });
   }
 
-  /** Call when sending pauses with this much buffered. Times are in ms. */
-  pause(now: number, bufferedBytes: number): void {
-    this.#pausedAt = now;
-    this.#pausedBytes = bufferedBytes;
-  }
-
-  /** Call when the channel has drained right after a send: the link can take larger chunks. */
-  onDrained(): void {
-    this.#chunkBytes = Math.min(dataChunkBytes, 2 * this.#chunkBytes);
-  }
-
-  /** Call when sending resumes. The length of the pause gives the link's speed. */
-  resume(now: number, bufferedBytes: number): void {
-    const bytesPerMs = (this.#pausedBytes - bufferedBytes) / Math.max(1, now - this.#pausedAt);
-    this.#bytesMax = Math.min(
-      dataBufferedBytesMax,
-      Math.max(dataBufferedBytesMin, bytesPerMs * dataBufferedMs),
-    );
-    this.#chunkBytes = Math.min(
-      dataChunkBytes,
-      Math.max(dataChunkBytesMin, Math.floor(bytesPerMs * dataChunkMs)),
-    );
+  /** The receiver has `totalBytes` since the link opened. What was never sent does not count. */
+  onAcknowledged(now: number, totalBytes: number): void {
+    const count = this.#inFlight.findLastIndex(({ end }) => end <= totalBytes) + 1;
+    const chunk = this.#inFlight.splice(0, count).at(-1);
+    if (chunk === undefined) return;
+    const roundTripMs = Math.max(1, now - chunk.at);
+    this.#roundTripMsMin = Math.min(this.#roundTripMsMin, roundTripMs);
+    const bytesPerMs = (chunk.end - chunk.acknowledged) / roundTripMs;
+    const wanted = bytesPerMs * (this.#roundTripMsMin + dataQueueMs);
+    const shrunk = this.#neededBytes - shrinkShareMax * (chunk.end - this.#acknowledgedBytes);
+    this.#neededBytes = Math.min(dataWindowBytesMax, Math.max(wanted, shrunk));
+    this.#acknowledgedBytes = chunk.end;
   }
 }

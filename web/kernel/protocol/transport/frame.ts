@@ -98,6 +98,8 @@ export const admitFrameSchema = v.strictObject({
   transfer: positive,
   go: v.boolean(),
 });
+/** The total length of the link's chunks so far, omitting those below `dataChunkBytesMin`. */
+export const ackFrameSchema = v.strictObject({ t: v.literal('ack'), bytes: natural });
 /** The sender has given up a transfer that it had announced. */
 export const abortFrameSchema = v.strictObject({ t: v.literal('abort'), transfer: positive });
 /**
@@ -152,6 +154,7 @@ export const frameSchema = v.variant('t', [
   faultFrameSchema,
   cancelFrameSchema,
   admitFrameSchema,
+  ackFrameSchema,
   abortFrameSchema,
   neighboursFrameSchema,
   relayFrameSchema,
