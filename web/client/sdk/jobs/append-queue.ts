@@ -3,7 +3,7 @@
 // identity append concurrently, only one append counts (services/ledger/fold/append-chain.ts); the
 // other tab detects this and appends its input again.
 import type { EventId, JobId } from '../../../kernel/lib/ids.ts';
-import type { FaultCode } from '../../../kernel/lib/outcome.ts';
+import type { FaultCode, Outcome } from '../../../kernel/lib/outcome.ts';
 import { appendsPerJobMax } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
@@ -23,6 +23,7 @@ import { listOf } from '../inputs/input-forms.ts';
 const triesMax = 32;
 /** The limit on items in a batch that combines several lists. */
 const batchItemsMax = 65_536;
+const storedWaitMs = 1_000;
 
 interface OwnAppend {
   readonly input: JobInput;
@@ -126,7 +127,6 @@ export class AppendQueue {
       throw error;
     }
     if (copies === 0) this.onUnreplicated();
-    await this.#queueParts();
     return one.first;
   }
 
@@ -155,28 +155,26 @@ export class AppendQueue {
 
   async #repair(): Promise<void> {
     this.#isCheckQueued = false;
-    if (await this.#writePending()) await this.#queueParts();
+    await this.#writePending();
     if (this.#wantsClosed) await this.#close();
   }
 
-  /**
-   * Writes all unwritten or displaced appends, in their original order. Returns whether there were
-   * any.
-   */
-  async #writePending(): Promise<boolean> {
-    let hasWritten = false;
+  /** Writes and queues all unwritten or displaced appends, in their original order. */
+  async #writePending(): Promise<void> {
     for (let lostRaces = 0; lostRaces < triesMax;) {
       // Read the tail first, so that the append is refused if the tail changes in between.
       const { open, tail, items } = await this.#detail();
       const next = (await this.#pendingAppends())[0];
-      if (next === undefined) return hasWritten;
+      if (next === undefined) return;
       if (!open) {
         await this.#dropPending();
         throw new LullError('job-ended', 'The job is closed.');
       }
-      const written = await writeSetting(this.bus(), this.job(), {
+      const writing = writeSetting(this.bus(), this.job(), {
         append: { after: tail, first: items, input: next.input },
       });
+      const queued = this.#queueParts(items + next.input.items, writing);
+      const written = await writing;
       if (!written.ok) {
         lostRaces++;
         if (await this.#lostRace(written.fault.code, tail)) continue;
@@ -186,7 +184,7 @@ export class AppendQueue {
       if (next.event !== null) lostRaces++;
       next.event = written.value.body.event;
       next.first = items;
-      hasWritten = true;
+      await queued;
     }
     throw new LullError(
       'conflict',
@@ -241,9 +239,17 @@ export class AppendQueue {
     return now.tail !== tail || !now.open;
   }
 
-  /** Queues the first parts immediately, so that donors need not wait for the steward to do it. */
-  async #queueParts(): Promise<void> {
-    await schedulerClient.queueFirstParts(this.bus(), { job: this.job() }, { timeoutMs: 30_000 });
+  /**
+   * Queues the first parts once this tab's ledger has `end` items. Donors then wait neither for the
+   * steward, nor for the append to be acknowledged.
+   */
+  async #queueParts(end: number, writing: Promise<Outcome<unknown>>): Promise<void> {
+    const [bus, job] = [this.bus(), this.job()];
+    const request = { job, from: end, end, waitMs: storedWaitMs };
+    const reply = await ledgerClient.listBatches(bus, request);
+    const isStored = reply.ok && reply.value.body.items >= end;
+    if (!isStored && !(await writing).ok) return;
+    await schedulerClient.queueFirstParts(bus, { job }, { timeoutMs: 30_000 });
   }
 
   async #detail() {

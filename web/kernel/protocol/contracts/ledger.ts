@@ -493,10 +493,18 @@ export const ledgerContract = contract({
     },
     /** Where the values of a job's items are. */
     batches: {
-      /** The batches that touch [from, end), in ascending order, at most `batchesPerReplyMax`. */
+      /**
+       * The batches that touch [from, end), in ascending order, at most `batchesPerReplyMax`.
+       * `waitMs`: how long to wait for an open job to have `end` items.
+       */
       query: operation(
         'local',
-        v.strictObject({ job: jobIdSchema, from: natural, end: natural }),
+        v.strictObject({
+          job: jobIdSchema,
+          from: natural,
+          end: natural,
+          waitMs: v.optional(amount),
+        }),
         v.strictObject({ batches: listOf(inputBatchSchema, batchesPerReplyMax), items: natural }),
       ),
       /**

@@ -1,5 +1,6 @@
 // Publishes ledger changes to subscribers: decisions immediately, new and ended jobs after a short
 // delay, and progress at most every `jobsPublishEveryMs`.
+import { waitAtMost } from '../../lib/async/wait-at-most.ts';
 import type { JobId } from '../../lib/ids.ts';
 import { jobsPublishEveryMs } from '../../limits.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
@@ -28,6 +29,7 @@ const rateEveryMs = 1_000;
 export class JobPublisher {
   readonly #summaries = new Map<JobId, JobSummary>();
   readonly #changed = new Set<JobId>();
+  readonly #waiters = new Set<() => void>();
   #order: JobId[] | undefined;
   readonly #timer: Timer;
   #lastMs = Number.NEGATIVE_INFINITY;
@@ -45,6 +47,7 @@ export class JobPublisher {
   changed(log: JobLog, decided: readonly Range[], endedNow: boolean): void {
     if (this.context.scope.isClosed) return;
     this.#changed.add(log.id);
+    for (const check of this.#waiters) check();
     const isNew = !this.#summaries.has(log.id);
     if (isNew) this.#order = undefined;
     const { ended } = log;
@@ -55,6 +58,16 @@ export class JobPublisher {
       this.context.publish('decided', { job: log.id, ranges, ended });
     }
     this.#schedule(isNew || endedNow ? urgentEveryMs(this.#summaries.size) : jobsPublishEveryMs);
+  }
+
+  /** For callers that cannot wait for a publication: `condition` is checked at every change. */
+  async waitUntil(condition: () => boolean, msMax: number): Promise<void> {
+    if (condition()) return;
+    let check = () => {};
+    const met = new Promise<void>((resolve) => (check = () => void (condition() && resolve())));
+    this.#waiters.add(check);
+    await waitAtMost(this.platform.clock, msMax, met);
+    this.#waiters.delete(check);
   }
 
   removed(job: HeldJob): void {

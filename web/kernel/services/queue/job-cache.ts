@@ -12,8 +12,6 @@ const appendWaitMs = 1_000;
 
 export class JobSummaryCache {
   readonly #jobs = new Map<JobId, JobSummary>();
-  /** Calls that wait for the ledger's next publication. */
-  readonly #waiters = new Set<() => void>();
   #isLoaded = false;
 
   constructor(private readonly context: ServiceContext<typeof queueContract>) {}
@@ -41,8 +39,6 @@ export class JobSummaryCache {
       this.#jobs.set(job.id, job);
       if (hasEnded(job) && before !== undefined && !hasEnded(before)) onEnded(job.id);
     }
-    for (const wake of this.#waiters) wake();
-    this.#waiters.clear();
   }
 
   /**
@@ -50,22 +46,12 @@ export class JobSummaryCache {
    * them, or receive them in a moment.
    */
   async awaitInput(job: JobId, end: number): Promise<void> {
-    const { scope } = this.context;
-    const until = scope.now() + appendWaitMs;
-    for (;;) {
-      const summary = this.#jobs.get(job);
-      if (summary === undefined || !summary.open || end <= summary.items) return;
-      const reply = await ledgerClient.listBatches(this.context, {
-        job,
-        from: end - 1,
-        end,
-      });
-      if (!reply.ok) return;
-      const { items } = reply.value.body;
-      if (items > summary.items) this.#jobs.set(job, { ...summary, items });
-      if (end <= items || scope.now() >= until) return;
-      const published = new Promise<true>((resolve) => this.#waiters.add(() => resolve(true)));
-      if (!(await Promise.race([published, scope.sleep(until - scope.now())]))) return;
-    }
+    const known = this.#jobs.get(job);
+    if (known === undefined || !known.open || end <= known.items) return;
+    const request = { job, from: end - 1, end, waitMs: appendWaitMs };
+    const reply = await ledgerClient.listBatches(this.context, request);
+    const summary = this.#jobs.get(job);
+    if (reply.ok && summary !== undefined && reply.value.body.items > summary.items)
+      this.#jobs.set(job, { ...summary, items: reply.value.body.items });
   }
 }

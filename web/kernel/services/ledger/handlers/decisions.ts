@@ -16,7 +16,7 @@ const contributorsMax = 1_000;
 export function decisionHandlers(
   deps: LedgerHandlerDeps,
 ): LedgerHandlers<'decisions' | 'batches' | 'teams'> {
-  const { store, router, bundles, locator, whenLoaded, logOf } = deps;
+  const { store, router, bundles, locator, publisher, whenLoaded, logOf } = deps;
   return {
     decisions: {
       query: async ({ job, from, end = Infinity, max: requestedMax, view }) => {
@@ -63,8 +63,10 @@ export function decisionHandlers(
       },
     },
     batches: {
-      query: async ({ job, from, end }) => {
+      query: async ({ job, from, end, waitMs }) => {
         const log = await logOf(job);
+        if (waitMs !== undefined)
+          await publisher.waitUntil(() => log.fold.items >= end || !log.fold.open, waitMs);
         const { batches, items } = log.fold;
         const touching = batches.filter((batch) => batch.first < end && batchEnd(batch) > from);
         await locator.hintObjects(
