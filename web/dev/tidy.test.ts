@@ -515,7 +515,7 @@ const recorded = {
   hashes: {
     apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',
-    blocks: '43c01e41ad68c902',
+    blocks: '3aa373bd8115c779',
     directory: '88e5b17f414c6b4e',
     executor: '2481257760d17ba8',
     frame: 'adc6ccc76cf94abc',

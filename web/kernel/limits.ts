@@ -144,6 +144,8 @@ export const codingsPerObjectMax = 3;
  * Objects up to this size are replicated instead of coded: for them, messages cost more than bytes.
  */
 export const smallBytesMax = 64 * 1024;
+/** A transient object up to this size takes less time to send than to ask for. */
+export const tinyBytesMax = 4 * 1024;
 /** Bytes are hashed in leaves of this length. */
 export const leafBytes = 256 * 1024;
 /** How many segments of one put are sent to their stores at the same time. */

@@ -430,10 +430,11 @@ export const blocksContract = contract({
         v.strictObject({ manifest: bufferIndex, slot: expectedSlot }),
         empty,
       ),
+      /** `data` is the only segment of a tiny transient object, if the member has it. */
       get: operation(
         'member',
         v.strictObject({ id: objectIdSchema }),
-        v.strictObject({ manifest: bufferIndex }),
+        v.strictObject({ manifest: bufferIndex, data: v.optional(bufferIndex) }),
       ),
     },
     slices: {

@@ -1,6 +1,6 @@
 // Chooses an object's erasure coding (k of n), and locates the hashes of its slices.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
-import { smallBytesMax } from '../../../limits.ts';
+import { smallBytesMax, tinyBytesMax } from '../../../limits.ts';
 import type { ObjectManifest, Recoding } from '../../../protocol/objects/object-manifest.ts';
 import { kFor, nMaxOf, smallCopiesFor } from './redundancy-policy.ts';
 
@@ -60,3 +60,9 @@ export function layoutOf(manifest: ObjectManifest, recoding: Recoding | undefine
 /** The indexes under which slices are held. For k = 1 every copy is slice 0. */
 export const indexesOf = ({ k, n }: Coding): readonly number[] =>
   k === 1 ? [0] : Array.from({ length: n }, (_, i) => i);
+
+/** The only segment of an object that is sent together with its manifest. */
+export const tinySegmentOf = (manifest: ObjectManifest | undefined) =>
+  manifest?.transient === true && manifest.size <= tinyBytesMax && manifest.segments.length === 1
+    ? manifest.segments[0]
+    : undefined;

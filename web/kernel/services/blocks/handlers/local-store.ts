@@ -1,10 +1,11 @@
 // Handlers that fill and query this tab's store: slices, manifests, re-codings and holdings for
 // other members, full copies, and reserved space.
 import { ignoreFault, FaultError } from '../../../lib/outcome.ts';
-import { splitBuffers } from '../../../lib/bytes/buffer-list.ts';
+import { joinBuffers, splitBuffers } from '../../../lib/bytes/buffer-list.ts';
 import { buffersPerMessageMax, dataChunkBytes, segmentBytesMax } from '../../../limits.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
+import { tinySegmentOf } from '../coding/layout.ts';
 import { parseManifest, verifyRecoding } from '../coding/manifest-codec.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
 import type { Slot } from '../holdings/slot-types.ts';
@@ -49,7 +50,11 @@ export function createStoreHandlers(
         const bytes = store.manifestBytes(id);
         if (bytes === undefined)
           throw new FaultError('not-found', 'This tab does not have the object.');
-        return new WithBuffers({ manifest: 0 }, [bytes]);
+        const segment = tinySegmentOf(store.manifest(id));
+        const chunks = segment && (await store.chunks(segment.hash));
+        return chunks === undefined
+          ? new WithBuffers({ manifest: 0 }, [bytes])
+          : new WithBuffers({ manifest: 0, data: 1 }, [bytes, joinBuffers(chunks)]);
       },
     },
     slices: {

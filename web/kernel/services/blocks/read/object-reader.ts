@@ -24,7 +24,14 @@ import type { Bus } from '../../../service.ts';
 import type { RemoteGroupReader } from './remote-group-reader.ts';
 import { objectHealthOf } from '../holdings/object-health.ts';
 import { ByteCache } from '../store/byte-cache.ts';
-import { indexesOf, isSmall, isStaged, layoutOf, type SliceLayout } from '../coding/layout.ts';
+import {
+  indexesOf,
+  isSmall,
+  isStaged,
+  layoutOf,
+  tinySegmentOf,
+  type SliceLayout,
+} from '../coding/layout.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import {
   idOfManifest,
@@ -530,10 +537,14 @@ export class ObjectReader {
         ),
       );
       const bytes = reply.ok ? reply.value.buffers[reply.value.body.manifest] : undefined;
-      if (bytes === undefined) return undefined;
+      if (!reply.ok || bytes === undefined) return undefined;
       const manifest =
         (await idOfManifest(this.platform.digest, bytes)) === id ? parseManifest(bytes) : undefined;
       if (manifest === undefined) this.#reportForger(identity, `manifest ${id}`);
+      const segment = tinySegmentOf(manifest);
+      const data = reply.value.buffers[reply.value.body.data ?? -1];
+      if (segment && data && (await this.#verify(id, identity, segment, [data])))
+        await this.store.cache(segment.hash, [data]);
       return manifest === undefined ? undefined : { manifest, bytes };
     });
   }
@@ -597,11 +608,21 @@ export class ObjectReader {
       return undefined;
     }
     const { buffers } = reply.value;
+    return (await this.#verify(id, identity, { hash, size }, buffers)) ? buffers : undefined;
+  }
+
+  /** Whether a slice is the expected one. If not, its sender is reported. */
+  async #verify(
+    id: ObjectId,
+    sender: IdentityId,
+    { hash, size }: { readonly hash: string; readonly size: number },
+    buffers: BufferList,
+  ): Promise<boolean> {
     if (totalLength(buffers) === size && (await leafHash(this.platform.digest, buffers)) === hash)
-      return buffers;
-    this.#reportForger(identity, `slice ${hash}`);
+      return true;
+    this.#reportForger(sender, `slice ${hash}`);
     evictOldest(this.#tampered.add(id), tamperedMax);
-    return undefined;
+    return false;
   }
 
   /**
