@@ -46,7 +46,7 @@ export interface UploadedInput {
   readonly notes?: readonly string[];
   /**
    * How many other stores have just acknowledged the input: 0 if it was stored earlier, null if
-   * there is nothing to store.
+   * there is nothing to store or to wait for.
    */
   readonly copies: number | null;
 }

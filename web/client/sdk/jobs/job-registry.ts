@@ -50,16 +50,20 @@ export class JobRegistry implements JobFeed {
       upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>
         kernel.retryOnRestart(() => {
           const uploads = new StagedUploads(host, track);
+          // The job of a waiting caller needs this tab anyway, so the copies of its input can follow.
+          const early = transient === true && items !== undefined;
           const put: PutSource = (source, settings) =>
             uploads.put(source, {
               ...settings,
               transient,
+              early,
               job: jobTagOf({ submitter, nonce }, items),
             });
           const context = { bus: bus(), put, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
-            return { ...uploaded, copies: (await uploads.finish()) ?? uploaded.copies };
+            const copies = (await uploads.finish()) ?? (early ? null : uploaded.copies);
+            return { ...uploaded, copies };
           });
         }),
       changed: (job) => this.#subscribers.forEach((listener) => listener(job)),

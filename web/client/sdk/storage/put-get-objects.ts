@@ -53,6 +53,8 @@ export interface PutSettings {
   readonly job?: JobTag | undefined;
   /** A small object may be acknowledged before it is on disk. */
   readonly transient?: true | undefined;
+  /** A tiny object is returned before other stores have acknowledged it. */
+  readonly early?: boolean;
 }
 
 export type SegmentSource = () => AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -75,7 +77,7 @@ export async function putSegments(
   throwIfAborted(signal);
   if (isAll && head.length === 1) {
     const size = head[0]!.length;
-    const request = { ...described, segments: [0], coded: true };
+    const request = { ...described, segments: [0], coded: true, early: settings.early };
     const placing = blocksClient.putObject(bus, request, { buffers: head, ...slow });
     const placed = await unlessAborted(placing, signal);
     const { id, copies } = valueOf(placed, 'The upload could not be completed').body;

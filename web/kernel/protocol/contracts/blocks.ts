@@ -130,7 +130,8 @@ export const blocksContract = contract({
       /**
        * Stores an object in one call; the buffers are its segments, in order. Resolves when every
        * chosen store that can be reached has acknowledged. A small object is replicated, as results
-       * are, unless `coded` requests erasure coding.
+       * are, unless `coded` requests erasure coding. With `early`, a tiny one resolves as soon as this
+       * tab's store retains it, while its copies are on their way.
        */
       insert: operation(
         'local',
@@ -138,6 +139,7 @@ export const blocksContract = contract({
           ...putSettings,
           segments: listOf(bufferIndex, 64),
           coded: v.optional(v.boolean()),
+          early: v.optional(v.boolean()),
         }),
         objectRefSchema,
       ),

@@ -3,7 +3,7 @@ import { concatBytes } from '../../../lib/bytes/bytes.ts';
 import { rendezvousRank } from '../../../lib/distributed/rendezvous-hashing.ts';
 import type { ObjectId } from '../../../lib/ids.ts';
 import { unwrap } from '../../../lib/outcome.ts';
-import { segmentBytesMax, smallBytesMax } from '../../../limits.ts';
+import { segmentBytesMax, smallBytesMax, tinyBytesMax } from '../../../limits.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { WithBuffers } from '../../../service.ts';
 import { bufferOf } from '../store/admission.ts';
@@ -42,20 +42,24 @@ export function createObjectHandlers(
 
   return {
     objects: {
-      insert: async ({ segments, coded = false, ...settings }, call) => {
+      insert: async ({ segments, coded = false, early = false, ...settings }, call) => {
         await state.loaded;
         admission.checkExpiry(settings.expires);
         const buffers = segments.map((index) => bufferOf(call, index, segmentBytesMax));
-        if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax)
-          return uploads.onPlaced(
-            unwrap(
-              await placer.placeSmall(
-                buffers[0]!.slice(),
-                settings,
-                coded ? platform.coder : undefined,
-              ),
-            ),
-          );
+        if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax) {
+          const segment = buffers[0]!.slice();
+          const size = segment.length;
+          return new Promise((resolve, reject) => {
+            const onRetained = (id: ObjectId) => resolve({ id, size, copies: 0 });
+            placer
+              .placeSmall(segment, settings, {
+                ...(coded && { coder: platform.coder }),
+                ...(early && size <= tinyBytesMax && { onRetained }),
+              })
+              .then((placed) => uploads.onPlaced(unwrap(placed)))
+              .then(resolve, reject);
+          });
+        }
         const put = uploads.create(settings);
         const added = await Promise.all(buffers.map((buffer) => put.add(buffer)));
         const refused = added.find(({ ok }) => !ok);

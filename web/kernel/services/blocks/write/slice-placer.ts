@@ -82,6 +82,13 @@ export interface PlacementPlan {
   readonly order: StoreMember[];
 }
 
+interface SmallPutOptions {
+  /** Erasure-codes the segment, which is otherwise replicated. */
+  readonly coder?: Coder;
+  /** Makes the local copy non-evictable, and is called once it is stored. */
+  readonly onRetained?: (id: ObjectId) => void;
+}
+
 export class SlicePlacer {
   constructor(
     private readonly platform: Platform,
@@ -168,14 +175,13 @@ export class SlicePlacer {
 
   /**
    * Stores an object of one segment. Each holder gets its slice and the manifest in one message, so
-   * a copy of a result costs one round trip. A failed holder is replaced by the next in order. With
-   * a `coder` the segment is erasure-coded, otherwise replicated. Faults: 'storage' if no store
+   * a copy of a result costs one round trip. A failed holder is replaced by the next in order. Faults: 'storage' if no store
    * took it, not even the local one.
    */
   async placeSmall(
     segment: Uint8Array,
     settings: PutSettings,
-    coder?: Coder,
+    { coder, onRetained }: SmallPutOptions = {},
   ): Promise<Outcome<PlacedObject>> {
     const { expires, transient } = settings;
     const urgency = urgencyOf(settings);
@@ -200,12 +206,18 @@ export class SlicePlacer {
     const written = this.store.storeSlice(
       hash,
       segment,
-      { expires, transient, urgency, pinned: k > 1 || !storesLocally },
+      {
+        expires,
+        transient,
+        urgency,
+        pinned: onRetained === undefined && (k > 1 || !storesLocally),
+      },
       [id, bytes],
     );
     const ownSlot = written.then((whole) => {
       // Even if the segment does not fit, its manifest may.
       if (!whole.ok) return this.store.storeManifest(id, bytes, manifest);
+      onRetained?.(id);
       return storesLocally && k > 1 ? this.#storeOwnSlot(slices[0]!, settings, id) : whole;
     });
     const stragglers = this.stragglers(named.length, segment.length);
