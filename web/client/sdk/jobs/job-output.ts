@@ -48,6 +48,12 @@ export class JobOutput {
     ));
   }
 
+  /** Call when these items have been decided. */
+  decided(ranges: readonly Range[]): void {
+    this.streams.decided(ranges);
+    if (this.streams.isActive) void this.#reader?.readAhead(ranges);
+  }
+
   async *stream(
     handle: Pick<Job, 'state' | 'reason'>,
     { order, encoded, ...others }: StreamOptions = {},

@@ -138,7 +138,7 @@ export abstract class JobView extends JobResults {
 
   /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
-    this.output.streams.decided(ranges);
+    this.output.decided(ranges);
   }
 
   /** Called periodically. */

@@ -1,6 +1,8 @@
 // Fetches a job's result blobs ahead of its readers, within a bounded amount of memory.
 import { decodeResultBlob } from '../../../kernel/formats/result-blob-codec.ts';
 import { resultBlobBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
+import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
+import { totalLength } from '../../../kernel/lib/bytes/buffer-list.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
@@ -15,9 +17,16 @@ import { fetchObjectManifest } from '../storage/put-get-objects.ts';
 import { untracked } from '../storage/transfers.ts';
 import type { TrackDownload } from './result-download.ts';
 
+/**
+ * How many result objects are fetched at the same time when results are read in order. Each takes a
+ * round trip or two.
+ */
+export const blobsAhead = 8;
 const bytesAhead = 24 * 1024 * 1024;
 const cachedBytesMax = 2 * bytesAhead;
 const cachedBlobsMax = 32;
+/** The next segment of a blob is requested while one arrives. */
+const segmentsInFlight = 2;
 
 interface Entry {
   readonly id: ObjectId;
@@ -25,6 +34,7 @@ interface Entry {
   blob?: Promise<ResultBlob | undefined>;
   /** 0 until the blob is being fetched. */
   bytes: number;
+  wasRead?: true;
 }
 
 export class ResultBlobCache {
@@ -40,7 +50,19 @@ export class ResultBlobCache {
 
   /** Undefined if the object is not a result blob. @throws LullError */
   get(id: ObjectId): Promise<ResultBlob | undefined> {
-    return this.#blobOf(this.#entryOf(id));
+    const entry = this.#entryOf(id);
+    entry.wasRead = true;
+    return this.#blobOf(entry);
+  }
+
+  /** Starts to fetch these blobs, as long as few others wait for a reader. Never rejects. */
+  async prefetchIfIdle(ids: readonly ObjectId[]): Promise<void> {
+    for (const id of ids) {
+      const unread = [...this.#entries.values()].filter(({ wasRead }) => !wasRead);
+      const bytes = unread.reduce((sum, entry) => sum + entry.bytes, 0);
+      if (unread.length >= blobsAhead || bytes >= bytesAhead) return;
+      await this.prefetch([id]);
+    }
   }
 
   /** Starts to fetch the first `bytesAhead` of these blobs. Never rejects. */
@@ -82,15 +104,15 @@ export class ResultBlobCache {
     entry.bytes = size;
     const track = this.#downloaded.has(entry.id) ? untracked : this.track;
     return track(async (report) => {
-      const chunks: Uint8Array[] = [];
+      const chunks: (readonly Uint8Array[])[] = [];
+      let doneBytes = 0;
       report(0, size);
-      for (const segment of segments.keys()) {
-        chunks.push(...(await this.#fetchSegment(entry.id, segment)));
-        const doneBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-        report(doneBytes, size);
-      }
+      await forEachConcurrently([...segments.keys()], segmentsInFlight, async (segment) => {
+        chunks[segment] = await this.#fetchSegment(entry.id, segment);
+        report((doneBytes += totalLength(chunks[segment])), size);
+      });
       this.#downloaded.add(entry.id);
-      return decodeResultBlob(concatBytes(chunks));
+      return decodeResultBlob(concatBytes(chunks.flat()));
     });
   }
 

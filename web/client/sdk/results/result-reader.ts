@@ -17,7 +17,7 @@ import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, messageOf, valueOf } from '../errors.ts';
 import { readItemInput, type ValueDecoder } from '../inputs/read-item-input.ts';
-import { ResultBlobCache } from './result-blob-cache.ts';
+import { blobsAhead, ResultBlobCache } from './result-blob-cache.ts';
 import type { Result } from '../../api/types.ts';
 import { votesByItem } from '../../../kernel/formats/job-rules.ts';
 import type { TrackDownload } from './result-download.ts';
@@ -32,11 +32,6 @@ const spansPerBatch = 24;
 const bytesPerBatch = 1024 * 1024;
 /** Once a result is missing, a batch reads this much in search of others. */
 const bytesPerSearch = 16 * 1024 * 1024;
-/**
- * How many result objects are fetched at the same time when results are read in order. Each takes a
- * round trip or two.
- */
-const blobsAhead = 8;
 
 const invalidMessage = 'The donor that ran this item stored an invalid result.';
 
@@ -139,6 +134,22 @@ export class ResultReader {
     return batch.missing === null || batch.end === end
       ? batch
       : this.#read(await this.#spans(from, end), [from, end], 'final', decode, bytesPerSearch);
+  }
+
+  /**
+   * Starts to fetch newly decided results during a read, so that the link does not idle between
+   * two reads. Never rejects.
+   */
+  async readAhead(ranges: readonly Range[]): Promise<void> {
+    for (const range of ranges.slice(0, blobsAhead)) {
+      if (this.#activeReads === 0) return;
+      const page = await this.#page(...range, blobsAhead, 'root').catch(() => undefined);
+      const unread = (page?.spans ?? []).filter(
+        ({ range: items, accepted, checked, shard }) =>
+          !accepted && !checked && !shard && [...this.#showing.entries(...items)].length === 0,
+      );
+      await this.#blobs.prefetchIfIdle(unread.map(({ result }) => result));
+    }
   }
 
   async #read(
