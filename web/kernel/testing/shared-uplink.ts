@@ -10,6 +10,8 @@ export class SharedUplink {
   constructor(
     private readonly clock: Clock,
     private readonly bytesPerMs: number,
+    /** The limit of each channel by itself. */
+    private readonly linkBytesPerMs = Infinity,
   ) {}
 
   /** The links that exist now stay open and receive, but never send again. */
@@ -71,7 +73,8 @@ export class SharedUplink {
     };
     const transmit = (message: Uint8Array) => {
       this.#freeAt = Math.max(this.#freeAt, this.clock.now()) + message.length / this.bytesPerMs;
-      this.clock.after(this.#freeAt - this.clock.now(), () => {
+      const ms = Math.max(this.#freeAt - this.clock.now(), message.length / this.linkBytesPerMs);
+      this.clock.after(ms, () => {
         channel.send(queue.shift()!);
         this.sentBytes += message.length;
         buffered -= message.length;

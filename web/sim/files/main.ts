@@ -18,6 +18,7 @@ const { values } = parseArgs({
     bytes: option(100_000),
     item: option(5),
     seed: option(1),
+    lossy: { type: 'boolean', default: false },
   },
 });
 const [donors, itemMs] = [Number(values.donors), 1_000 * Number(values.item)];
@@ -25,7 +26,11 @@ const files = fileItems(Number(values.files), Number(values.bytes));
 const inputBytes = files.length * Number(values.bytes);
 const idealMs = Math.max((files.length * itemMs) / donors, inputBytes / uplinkBytesPerMs);
 
-const cluster = new Cluster({ seed: values.seed, groupSize: Number(values.group) });
+const cluster = new Cluster({
+  seed: values.seed,
+  groupSize: Number(values.group),
+  isLossy: values.lossy,
+});
 const { clock } = cluster;
 const sandbox = (own: Clock) => scriptedSandbox(own, checksumIn(itemMs));
 const open = (donating: boolean) => cluster.open({ donating, limits: { cores: 1 }, sandbox });

@@ -14,7 +14,7 @@ import { ObjectBinding } from '../large-network/network/object-binding.ts';
 import { TrafficMeter } from '../large-network/network/traffic-meter.ts';
 import { WheelClock } from '../large-network/wheel-clock.ts';
 import { scaleBootDocument } from '../large-network/world.ts';
-import { roundTripMs, uplinkBytesPerMs } from './scenario.ts';
+import { lossyLinkBytesPerMs, roundTripMs, uplinkBytesPerMs } from './scenario.ts';
 import { TabClock } from '../../kernel/testing/tab-clock.ts';
 import { networkName } from '../world/checked-world.ts';
 import { configureDonor, World } from '../../kernel/testing/world.ts';
@@ -25,6 +25,8 @@ const dialFailsAfterMs = 8_000;
 export interface ClusterOptions {
   readonly seed: string;
   readonly groupSize: number;
+  /** Whether packet loss limits each link, and not only the uplink. */
+  readonly isLossy?: boolean;
   /** Whether no connection comes up between these profiles. */
   readonly isBlocked?: (a: string, b: string) => boolean;
 }
@@ -90,7 +92,9 @@ export class Cluster extends World {
 
   async open({ donating, limits, sandbox, ...options }: TabOptions): Promise<Tab> {
     const clock = new TabClock(this.clock);
-    const [uplink, control] = [new SharedUplink(clock, uplinkBytesPerMs), new TrafficMeter()];
+    const linkBytesPerMs = this.options.isLossy ? lossyLinkBytesPerMs : Infinity;
+    const uplink = new SharedUplink(clock, uplinkBytesPerMs, linkBytesPerMs);
+    const control = new TrafficMeter();
     const rank = this.#senders.push({ uplink, control });
     const name = `${this.options.seed} tab ${rank}`;
     const { profile = name } = options;

@@ -1,7 +1,10 @@
 // The inputs and measurements of the scaling benchmark, for both full kernels and the model of
 // groups.
 export const roundTripMs = 80;
-export const uplinkBytesPerMs = 1_250;
+/** What a data channel with a send window was measured to carry over a line of 10 Mbit/s. */
+export const uplinkBytesPerMs = 1_060;
+/** What one connection carries at that round trip if 0.5 % of the packets are lost. */
+export const lossyLinkBytesPerMs = 250;
 
 export interface ScalingScenario {
   /** Each offers one core. */
