@@ -14,6 +14,7 @@ import { dask } from './dask.ts';
 import { foreign } from './competing-load.ts';
 import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
+import { longLine } from './long-line.ts';
 import { million } from './million-items.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
@@ -48,6 +49,7 @@ const figures = [
   'terminal',
   'results',
   'dask',
+  'line',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
 const unknown = [...wanted].filter((name) => !(figures as readonly string[]).includes(name));
@@ -67,7 +69,8 @@ const open = async () => {
   return { profile, page: await profile.tab(server.url) };
 };
 const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
-  if (wanted.size > 0 && !wanted.has(name)) return;
+  // The long line needs root, so it runs only on request.
+  if (!wanted.has(name) && (wanted.size > 0 || name === 'line')) return;
   try {
     await run();
   } finally {
@@ -102,6 +105,7 @@ try {
     await terminal(server.url);
   });
   await measure('results', results);
+  await measure('line', longLine);
   await measure('dask', async () => {
     await donate((await open()).page);
     await dask(server.url);
