@@ -42,5 +42,5 @@ test('results keep the line busy', async () => {
   }));
   const job = await net.map(items);
   const tookMs = await timeMs(() => job.values());
-  expect((items * itemBytes) / bytesPerMs / tookMs).toBeGreaterThan(0.88);
+  expect((items * itemBytes) / bytesPerMs / tookMs).toBeGreaterThan(0.95);
 });
