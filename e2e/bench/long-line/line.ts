@@ -24,7 +24,13 @@ export class Line {
   readonly #children: ChildProcess[] = [];
 
   async open({ mbitPerSecond, roundTripMs, lossShare }: LineSettings): Promise<void> {
-    const wire = ['python3', scriptPath('wire.py'), ...ends, roundTripMs / 2, lossShare];
+    const wire = [
+      'python3',
+      scriptPath('../../harness/wire.py'),
+      ...ends,
+      roundTripMs / 2,
+      lossShare,
+    ];
     for (const end of ends) {
       run('ip', 'netns', 'add', namespaceOf(end));
       // A link-local address appears late, which Chromium takes for a change of network.
