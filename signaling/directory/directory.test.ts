@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { wireVersion } from '../../web/kernel/limits.ts';
 import { groupId } from '../../web/kernel/lib/ids.ts';
 import { sendJoin, join, testPeer, until, TestSocket } from '../testing/client.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
@@ -141,7 +142,7 @@ describe('the group directory', () => {
   });
 
   test('reports a version mismatch', async () => {
-    const client = await sendJoin(server.wsUrl, testPeer(), { more: { v: 9 } });
+    const client = await sendJoin(server.wsUrl, testPeer(), { more: { v: wireVersion + 1 } });
     expect((await client.next('refused')).code).toBe('version');
   });
 
