@@ -78,8 +78,8 @@ test.each([
 });
 
 test.each([
-  [['lull.test'], 'an address such as https://'],
-  [['http://lull.test'], 'an address such as https://'],
+  [['lull.test'], 'an https address such as https://'],
+  [['http://lull.test'], 'an https address such as https://'],
   [['https://lab.test/lull'], 'a host name of its own'],
   [['https://lull.test', '--lan'], 'either --lan or --public'],
 ])('refuses --public %j', (args, message) => {
