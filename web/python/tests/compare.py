@@ -21,7 +21,7 @@ def assert_same(got, expected):
     elif isinstance(expected, np.ndarray):
         assert (got.dtype, got.shape) == (expected.dtype, expected.shape)
         assert_same(got.tolist(), expected.tolist())
-    elif hasattr(expected, "toarray"):
+    elif hasattr(type(expected), "toarray"):
         assert_same(got.toarray(), expected.toarray())
     elif isinstance(expected, dict):
         assert_same(list(got.items()), list(expected.items()))
