@@ -3,15 +3,18 @@
 import csv
 import fractions
 import hashlib
+import random
 import statistics
 import string
 import sys
+import types
 from unittest import mock
 
 import dask
 import pytest
 
 import lull
+from lull._diagnostics.library_state import _digest_variables
 from lull._shipping.bundle import Bundle
 
 
@@ -169,6 +172,17 @@ def test_any_change_to_a_librarys_variables_is_reported(using_gauge, line, varia
 def test_one_change_does_not_hide_another(using_gauge):
     with pytest.warns(match="`gauge.options.limit = 'a'` and .*ALIASES and .*_unit"):
         using_gauge("gauge.options.limit = 'a'\ngauge.alias('metre')\ngauge.imperial()")
+
+
+def test_each_order_of_a_tuple_has_its_own_digest(monkeypatch):
+    module, shuffler = types.ModuleType("ordered"), random.Random(1)
+    monkeypatch.setitem(sys.modules, "ordered", module)
+    names = [f"name {n}" for n in range(55)]
+    digests = set()
+    for _ in range(300):
+        module.names = tuple(shuffler.sample(names, len(names)))
+        digests.add(_digest_variables(("ordered",))["ordered.names"])
+    assert len(digests) == 300
 
 
 def test_caches_and_repeated_settings_are_not_reported(using_gauge, recwarn):

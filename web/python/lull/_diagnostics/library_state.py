@@ -175,7 +175,9 @@ def _digest_variables(modules: tuple[str, ...]) -> dict[str, int]:
         return seen[id(value), depth][0]
 
     def combine(pairs: list[tuple[Any, Any]], depth: int) -> int:
-        return sum(hash((digest(key, depth), digest(held, depth))) for key, held in pairs)
+        # A tuple's hash is nearly linear, so sums of those often miss a change of order.
+        texts = (b"%d %d" % (digest(key, depth), digest(held, depth)) for key, held in pairs)
+        return sum(map(zlib.crc32, texts))
 
     digests = {}
     for module in modules:
