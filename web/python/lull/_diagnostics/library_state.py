@@ -177,7 +177,7 @@ def _digest_variables(modules: tuple[str, ...]) -> dict[str, int]:
     def combine(pairs: list[tuple[Any, Any]], depth: int) -> int:
         # A tuple's hash is nearly linear, so sums of those often miss a change of order.
         texts = (b"%d %d" % (digest(key, depth), digest(held, depth)) for key, held in pairs)
-        return sum(map(zlib.crc32, texts))
+        return sum(zlib.crc32(text) for text in texts)
 
     digests = {}
     for module in modules:
