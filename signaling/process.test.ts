@@ -75,8 +75,11 @@ describe('the process', () => {
     expect(await (await fetch(`${url}/sdk.d.ts`)).text()).toContain('connect');
   });
 
-  test('starts with the settings of the systemd unit in docs/operating.md', async () => {
-    const manual = await readFile(new URL('../docs/operating.md', import.meta.url), 'utf8');
+  test('starts with the settings of the systemd unit in docs/operating/deploying.md', async () => {
+    const manual = await readFile(
+      new URL('../docs/operating/deploying.md', import.meta.url),
+      'utf8',
+    );
     const settings = /^Environment=(.*)$/m.exec(manual)![1]!.replace('%i', '0').split(' ');
     const env = Object.fromEntries(
       settings.map((setting) => setting.split('=') as [string, string]),

@@ -18,7 +18,7 @@ test('a slip that would drop the access list aborts the start', async () => {
 });
 
 test('the names are those in the manual, except for the standard proxy variables', () => {
-  const manual = readFileSync(new URL('../docs/operating.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../docs/operating/deploying.md', import.meta.url), 'utf8');
   const listed = manual.match(/(?<=^\| (?:`\w+`, )?`)(?!HTTP|NO_)[A-Z_]+(?=`)/gm);
   expect(settingNames.toSorted()).toEqual(listed?.toSorted());
 });

@@ -1,6 +1,6 @@
-// npm run bench: the figures of docs/benchmarks.md, as ratios of alternating pairs in one run. `--
-// efficiency noop calls return killed coding transfer million foreign frames idle faults sockets`
-// picks some.
+// npm run bench: the figures of docs/reference/benchmarks.md, as ratios of alternating pairs in one
+// run. `-- efficiency noop calls return killed coding transfer million foreign frames idle faults
+// sockets` picks some.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';

@@ -1,5 +1,5 @@
-// A multi-server site as in docs/operating.md: Redis between the servers, and nginx in front with
-// the documented configuration.
+// A multi-server site as in docs/operating/deploying.md: Redis between the servers, and nginx in
+// front with the documented configuration.
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { installOnDebian } from '../../web/client/node/chromium/browser.mjs';
 import { ownAddress } from './own-address.ts';
 import { startServer, type Server } from './server.ts';
 
-const manual = new URL('../../docs/operating.md', import.meta.url);
+const manual = new URL('../../docs/operating/deploying.md', import.meta.url);
 const redisPort = 16_379;
 const proxyPort = 18_080;
 

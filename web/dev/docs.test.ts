@@ -6,9 +6,9 @@ import { expect, test } from 'vitest';
 const root = path.resolve(import.meta.dirname, '../..');
 const texts = [
   'README.md',
-  ...readdirSync(path.join(root, 'docs'))
+  ...readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`),
 ];
 const read = (file: string) => readFileSync(path.join(root, file), 'utf8');
 
@@ -39,7 +39,7 @@ test.each(texts)('every link in %s resolves', (file) => {
 });
 
 test('every rule and invariant cited in the code is defined in architecture.md', () => {
-  const architecture = read('docs/architecture.md');
+  const architecture = read('docs/internals/architecture.md');
   const stands = (name: string) =>
     name.startsWith('S')
       ? architecture.includes(`| ${name} `)

@@ -1,4 +1,5 @@
-// Checks the source against the conventions in docs/architecture.md and docs/contributing.md.
+// Checks the source against the conventions in docs/internals/architecture.md and
+// docs/internals/contributing.md.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -361,7 +362,7 @@ test('the architecture page draws the dependencies of the services, without thos
       .map((need) => `${service} --> ${need}`),
   );
   expect(
-    read('docs/architecture.md')
+    read('docs/internals/architecture.md')
       .match(/(?<=^ {2})\w+ --> \w+$/gm)
       ?.toSorted(),
   ).toEqual(edges.toSorted());
@@ -590,7 +591,7 @@ test('the wire schemas match their recorded hashes', () => {
 test('the protocol page lists the requests that other tabs may send', () => {
   // The requests of apps have a section of their own.
   const listed = /^- `membership`: [^]*?\n\n/m
-    .exec(read('docs/protocol.md'))![0]
+    .exec(read('docs/internals/protocol.md'))![0]
     .replaceAll(/\([^)]*\)/g, '')
     .split(/^- /m)
     .flatMap((entry) => {

@@ -17,7 +17,9 @@ const units: Record<string, number> = {
 };
 
 test("the manual's table of limits agrees with the code", () => {
-  const rows = read('../../docs/limits.md').matchAll(/^\| (.+?) +\| +(\d[\d ]*)(\w*) \|/gm);
+  const rows = read('../../docs/reference/limits.md').matchAll(
+    /^\| (.+?) +\| +(\d[\d ]*)(\w*) \|/gm,
+  );
   const documented = [...rows].map(([, subject, digits, unit]) => [
     subject,
     Number(digits!.replaceAll(' ', '')) * units[unit!]!,

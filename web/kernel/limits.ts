@@ -11,7 +11,7 @@ export const manifestVersion = 4;
  */
 export const protocolVersion = `${wireVersion}.${manifestVersion}`;
 
-// Group and membership (rule 15 of docs/architecture.md, as every "rule N" in the code)
+// Group and membership (rule 15 of docs/internals/architecture.md, as every "rule N" in the code)
 export const groupPeersMax = 24;
 export const linksMin = 3;
 export const probeEveryMs = 500;

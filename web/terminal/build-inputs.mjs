@@ -10,11 +10,11 @@ const singleFiles = [
   'package-lock.json',
   'tsconfig.json',
   'vite.config.ts',
-  'docs/sdk.md',
-  'docs/python-jobs.md',
-  'docs/programs.md',
-  'docs/cli.md',
-  'docs/http.md',
+  'docs/reference/sdk.md',
+  'docs/reference/python-jobs.md',
+  'docs/reference/programs.md',
+  'docs/reference/cli.md',
+  'docs/reference/http.md',
   'web/python/pyproject.toml',
 ];
 const sourceFolders = ['web', 'worker', 'signaling'];

@@ -24,7 +24,7 @@ test.each([
   'web/results.csv',
   'web/a.test.ts',
   'public/lull.py',
-  'docs/guide.md',
+  'docs/start/first-job.md',
 ])('%s causes no build', (path) => expect(changesHash(path, 'new')).toBe(false));
 
 test.each([
@@ -33,7 +33,7 @@ test.each([
   'signaling/main.ts',
   'public/samples/a.csv',
   'package-lock.json',
-  'docs/sdk.md',
+  'docs/reference/sdk.md',
 ])('%s causes a build when its content changes', (path) => {
   expect(changesHash(path, 'new')).toBe(true);
   expect(changesHash(path, 'new')).toBe(false);

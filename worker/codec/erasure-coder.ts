@@ -2,7 +2,7 @@
 // matrix; without SIMD it runs in plain JavaScript.
 //
 // Pages are not allowed to compile, hence the Worker. Lull has its own erasure code because the npm
-// packages are about twenty times slower (docs/benchmarks.md).
+// packages are about twenty times slower (docs/reference/benchmarks.md).
 import {
   kernelFor,
   kernelMemoryPages,

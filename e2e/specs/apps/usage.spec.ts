@@ -31,7 +31,7 @@ const usageAt = (page: Page, options: UsageOptions): Promise<Usage> =>
   page.evaluate((arg) => globalThis.lull.usage(arg), options);
 
 test("the manual's examples print the documented output", async () => {
-  const code = examplesOf(new URL('../../../docs/usage.md', import.meta.url))
+  const code = examplesOf(new URL('../../../docs/reference/usage.md', import.meta.url))
     .flatMap((example) => (example.language === 'js' ? example.code : []))
     .join('\n');
   const lines = await submitterPage.evaluate(

@@ -27,13 +27,13 @@ import {
 } from '../../harness/profile.ts';
 
 const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
-  examplesOf(new URL(`../../../docs/${page}.md`, import.meta.url)).map((example) => ({
+  examplesOf(new URL(`../../../docs/reference/${page}.md`, import.meta.url)).map((example) => ({
     ...example,
     page,
   })),
 );
 /** Shell commands, and the files that they use. */
-const guide = examplesOf(new URL('../../../docs/guide.md', import.meta.url));
+const guide = examplesOf(new URL('../../../docs/start/first-job.md', import.meta.url));
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
 /** The site's address in the manual. */
 const named = 'https://lull.example';
@@ -71,7 +71,7 @@ const here = (text: string) => text.replaceAll(named, cluster.server.url);
 const told = (lines: readonly string[]) =>
   lines.map((line) => line.replaceAll(cluster.server.url, named));
 const where = ({ page, line }: MarkdownExample & { page: string }) =>
-  `docs/${page}.md, line ${line}`;
+  `docs/reference/${page}.md, line ${line}`;
 
 /**
  * From here on, `printed` collects the page's console output: strings verbatim, other values as

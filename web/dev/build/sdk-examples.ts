@@ -6,7 +6,9 @@ import type { SdkExample } from 'virtual:sdk-examples';
 
 export const sdkExamples = (): SdkExample[] =>
   ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
-    examplesIn(readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8')),
+    examplesIn(
+      readFileSync(new URL(`../../../docs/reference/${page}.md`, import.meta.url), 'utf8'),
+    ),
   );
 
 /**

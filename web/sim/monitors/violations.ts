@@ -1,7 +1,7 @@
 // Collects invariant violations. The run continues after one; the first is the one to investigate.
 import type { SimEventHash } from './event-hash.ts';
 
-/** Defined in docs/architecture.md, "Invariants". */
+/** Defined in docs/internals/architecture.md, "Invariants". */
 export type Invariant =
   | 'S1'
   | 'S2'

@@ -25,7 +25,7 @@ test.each([
   ['args {1/.} {2}', '::: ~/s1.tar.gz ::: 1', 'args s1.tar 1'],
   ['args < {} > {/.}.out', '::: ~/s1.tar.gz', 'args < s1.tar.gz > out/s1.tar.out'],
   ['args >> "{//}/{.} {#}"', '::: a.b', "args >> 'out/a 1'"],
-  ['args {} ./docs . /tmp', '--shared docs/cli.md ::: LICENSE', 'args LICENSE ./docs . /tmp'],
+  ['args {} ./docs . /tmp', '--shared docs/changelog.md ::: LICENSE', 'args LICENSE ./docs . /tmp'],
   ['args > out/{.}', '::: a.b', 'args > out/a'],
   ['args {.} > /dev/null', '::: a.b', 'args a > /dev/null'],
   ['args {#} {.} {no.} {path/.}', '--table ~/table.csv --header 1', 'args 7 8 0.50 a'],
@@ -40,7 +40,7 @@ test.each([
   ['args {}', '::: a ::: b', `args '{"1":"a","2":"b"}'`, '{0} is all arguments'],
   ["args '{}' {} '{.}'", '::: a :::+ b', "args '{}' a b '{.}'", 'braces are literal'],
   ['args --db=LICENSE {}', '--range 0..1', "args '--db=LICENSE' 0", 'do not get LICENSE'],
-  ['args {}/cli.md', '::: docs', 'args docs/cli.md', 'do not get docs/cli.md'],
+  ['args {}/changelog.md', '::: docs', 'args docs/changelog.md', 'do not get docs/changelog.md'],
   ['args {.}.idx', '::: ~/other/s1.tar.gz', 'args s1.tar.idx', 'after :::+'],
   [
     'args {0}',

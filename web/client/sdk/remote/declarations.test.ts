@@ -1,4 +1,5 @@
-// /sdk.d.ts is self-contained and matches the sources, and docs/sdk.md names everything in it.
+// /sdk.d.ts is self-contained and matches the sources, and docs/reference/sdk.md names everything
+// in it.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,7 +14,7 @@ const folder = mkdtempSync(path.join(cache, 'sdk-types-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const types = await sdkTypes();
-const documented = readFileSync(path.join(root, 'docs/sdk.md'), 'utf8');
+const documented = readFileSync(path.join(root, 'docs/reference/sdk.md'), 'utf8');
 const source = (file: string) =>
   JSON.stringify(
     path.relative(folder, path.join(root, 'web/client/sdk', file)).replaceAll('\\', '/'),
@@ -154,7 +155,7 @@ it.each([
   'PutOptions',
   'GetOptions',
   'ReduceOptions',
-])('docs/sdk.md names all of %s', (name) => {
+])('docs/reference/sdk.md names all of %s', (name) => {
   const body = new RegExp(`^(?:interface|type) ${name}\\b[^{]*\\{\\n([\\s\\S]*?)^\\}`, 'm').exec(
     types,
   )?.[1];
@@ -169,7 +170,7 @@ it.each([
   ).toEqual([]);
 });
 
-it('docs/sdk.md names every error code', () => {
+it('docs/reference/sdk.md names every error code', () => {
   const codes = [...types.matchAll(/^type (?:FaultCode|LullErrorCode) =([\s\S]*?);/gm)].flatMap(
     ([, union]) => [...union!.matchAll(/'([a-z-]+)'/g)].map(([, code]) => code!),
   );

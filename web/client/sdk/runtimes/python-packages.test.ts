@@ -116,7 +116,7 @@ describe('packages of a script', () => {
       `The code imports numpy, and this site does not have it. Download ${address} and add it to the job's packages.`,
     ]);
     expect(
-      readFileSync(new URL('../../../../docs/operating.md', import.meta.url), 'utf8'),
+      readFileSync(new URL('../../../../docs/operating/deploying.md', import.meta.url), 'utf8'),
     ).toContain(address);
   });
 

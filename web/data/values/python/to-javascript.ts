@@ -1,5 +1,5 @@
-// Converts an encoded Python value (docs/protocol.md) to the closest JavaScript value, for pages,
-// CSV and the SDK.
+// Converts an encoded Python value (docs/internals/protocol.md) to the closest JavaScript value,
+// for pages, CSV and the SDK.
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { makeFile } from '../../../kernel/lib/encoding/file-values.ts';
 import {

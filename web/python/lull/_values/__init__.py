@@ -1,1 +1,1 @@
-"""The exact encoding of Python values (docs/protocol.md)."""
+"""The exact encoding of Python values (docs/internals/protocol.md)."""
