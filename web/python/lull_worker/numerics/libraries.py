@@ -59,8 +59,12 @@ def _widen_in_sparse(numpy: Any, sparse: Any) -> None:
     base = sparse._base._spbase
     original = base._matmul_dispatch
 
-    def multiply(matrix: Any, other: Any) -> Any:
-        is_default = matrix.dtype.char == "l"
-        return original(matrix.astype(numpy.int64) if is_default else matrix, other)
+    def widened(values: Any) -> Any:
+        is_default = isinstance(values, numpy.ndarray) and values.dtype.char == "l"
+        return values.astype(numpy.int64) if is_default else values
 
-    base._matmul_dispatch = multiply
+    def set_attribute(matrix: Any, name: str, value: Any) -> None:
+        object.__setattr__(matrix, name, widened(value) if name == "data" else value)
+
+    sparse._data._data_matrix.__setattr__ = set_attribute
+    base._matmul_dispatch = lambda matrix, other: original(matrix, widened(other))
