@@ -64,6 +64,7 @@ _CHECKPOINT_NOTICE = (
 
 _loader = Loader()
 _call_files: CallFiles | None = None
+_overflows: OverflowReports | None = None
 
 
 def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
@@ -89,7 +90,8 @@ def call_runner(
     """The `run` of a job whose items are calls. `initializer` is the number of a loaded object."""
     _loader.uses_getstate = recorder is not None
     start = None if initializer is None else _loader.objects[initializer]
-    runner = CallRunner(_loader, start, recorder or EffectRecorder(None), watches_arguments)
+    recorder = recorder or EffectRecorder(None)
+    runner = CallRunner(_loader, start, recorder, _overflows, watches_arguments)
     return lambda call, _task: runner.run(call)
 
 
@@ -135,7 +137,7 @@ class Worker:
         checked: bool,
         open_file_journal: Callable[[], Any] | None = None,
     ) -> None:
-        global _call_files
+        global _call_files, _overflows
         _call_files = CallFiles(open_file_journal()) if open_file_journal else None
         self._seeded, self._checked = seeded, checked
         self._files = InputFiles(_call_files)
@@ -155,7 +157,7 @@ class Worker:
         random.seed()
         if "numpy.random" in sys.modules:
             sys.modules["numpy.random"].seed()
-        self._overflows = import_numpy() if is_installed("numpy") else None
+        _overflows = import_numpy() if is_installed("numpy") else None
         self._seedings = Seedings()
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()
@@ -183,6 +185,8 @@ class Worker:
         if _call_files is not None and _call_files.has_written_outputs:
             log_once(_CHECKPOINT_NOTICE)
             return None
+        if _overflows is not None and _overflows.awaits_mask:
+            return None
         if not self._local_generators.can_resume_from(encoded, callers):
             return None
         return [encoded, self._encode_checkpoint(self.streams.snapshot())]
@@ -193,7 +197,7 @@ class Worker:
         self.streams.begin_item(index)
         self._one_time_seeds.begin_item()
         self._local_generators = LocalGenerators(self.streams.generator_ids)
-        if index == 0 and "numpy" in sys.modules and self._overflows is None:
+        if index == 0 and "numpy" in sys.modules and _overflows is None:
             print(_UNKNOWN_NUMPY_NOTICE, file=sys.stderr)
         if index == 0 and self.streams.replaces_captured:
             print(_STREAMS_NOTICE, file=sys.stderr)
@@ -203,12 +207,14 @@ class Worker:
         return state
 
     def abandon_item(self) -> None:
+        if _overflows is not None:
+            _overflows.abandon_call()
         self._recorder.abandon_call()
 
     def end_item(self, index: int, value: Any) -> Any:
         """Returns the item's result."""
-        if self._overflows is not None:
-            self._overflows.log_caught_refusal()
+        if _overflows is not None:
+            _overflows.end_call()
         self._local_generators.report_draws()
         self.streams.end_item(index)
         self._one_time_seeds.end_item()

@@ -19,6 +19,7 @@ from lull_worker.diagnostics.error_notes import add_error_notes
 from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.loader import Loader
 from lull_worker.notices import log_once
+from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.streams import same_state
 
 _TRACEBACK_FRAMES_MAX = 50
@@ -41,10 +42,11 @@ class CallRunner:
         loader: Loader,
         initializer: Callable[[], Any] | None,
         recorder: EffectRecorder,
+        overflows: OverflowReports | None,
         watches_arguments: bool,
     ) -> None:
         self._watches_arguments = watches_arguments
-        self._loader, self._recorder = loader, recorder
+        self._loader, self._recorder, self._overflows = loader, recorder, overflows
         self._failure: dict[str, Any] | None = None
         self._has_lost_seed = False
         if initializer is not None:
@@ -72,12 +74,17 @@ class CallRunner:
             return self._failure
         try:
             if kwargs is None:
-                return [function(*row) for row in args]
+                return [self._checked(function(*row)) for row in args]
             if self._watches_arguments:
-                return self._call_watching_arguments(function, args, kwargs)
-            return function(*args, **kwargs)
+                return self._checked(self._call_watching_arguments(function, args, kwargs))
+            return self._checked(function(*args, **kwargs))
         except Exception as error:
             return self._report(error, in_initializer=False)
+
+    def _checked(self, value: Any) -> Any:
+        if self._overflows is not None:
+            self._overflows.end_call()
+        return value
 
     def _call_watching_arguments(
         self, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]
@@ -92,12 +99,14 @@ class CallRunner:
     def _initialize(self, initializer: Callable[[], Any]) -> None:
         before = [(one, generator_state(one)) for one in default_generators().values()]
         try:
-            initializer()
+            self._checked(initializer())
         except Exception as error:
             self._failure = self._report(error, in_initializer=True)
         self._has_lost_seed = not all(same_state(generator_state(one), was) for one, was in before)
 
     def _report(self, error: Exception, in_initializer: bool) -> dict[str, Any]:
+        if self._overflows is not None:
+            self._overflows.abandon_call()
         add_error_notes(error)
         assert error.__traceback__ is not None
         frames = error.__traceback__.tb_next

@@ -1,5 +1,7 @@
 """Pyodide's 32-bit NumPy, with lull_worker/numerics, against the NumPy of this machine."""
 
+import re
+
 import numpy as np
 import pytest
 from compare import assert_same
@@ -100,28 +102,55 @@ def test_other_integers_are_as_here_without_a_notice(donor, script, capsys):
     assert capsys.readouterr().err == ""
 
 
-def test_what_cannot_be_widened_is_reported(donor, script, capsys):
-    main = script("""
-        import numpy as np
-        def fn(case):
-            counts = np.full(2, 2**30)
-            if case == 0: counts *= 4
-            if case == 1: counts[[0]] = counts[:1] * 4
-            if case == 2: np.add.at(counts, [0, 0], counts)
-            if case == 3: np.repeat([1], np.int64([2**32 + 1]))
-            if case == 4: counts[0] = 2**40
-            if case == 5: return np.frombuffer(bytes(8), int)
-            try: counts += counts
+IN_PLACE = """
+    import numpy as np
+    def overflow(case):
+        counts = np.full(2, 2**30)
+        if case == 0: counts *= 4
+        if case == 1: counts[[0]] = counts[:1] * 4
+        if case == 2: np.add.at(counts, [0, 0], counts)
+        if case == 3: counts *= 4; counts %= 1000; counts[0] %= 1000; (counts > 0) & (counts < 9)
+        if case == 4: np.repeat([1], np.int64([2**32 + 1]))
+        if case == 5: counts[0] = 2**40
+        if case == 6: return np.frombuffer(bytes(8), int)
+        if case == 7:
+            try: counts[:] = np.full(2, 1e12)
             except Exception: return "caught"
-    """)
-    *errors, _, caught = lull.map(main.fn, range(7), return_exceptions=True)
-    for case, error in enumerate(errors):
+    def wrap(case):
+        x = np.arange(5, 9)
+        for _ in range(3):
+            if case < 4: x *= 1103515245; x += 12345
+            if case == 0: x &= 0x7FFFFFFF
+            if case == 1: x %= 2**20
+            if case == 2: x = x & 0xFFFFFFFF
+            if case == 3: x = x.astype(np.uint16).astype(int)
+            if case == 4: x[0] *= 1103515245; x[0] &= 0xFFFF
+            if case == 5: x[1:] = x[1:] * 1103515245; x[1:] &= 0xFFFF
+        return x.tolist()
+"""
+
+
+def test_what_cannot_be_widened_is_reported_unless_it_is_masked(donor, script, capsys):
+    main = script(IN_PLACE)
+    calls = [(main.overflow, case) for case in range(8)] + [(main.wrap, case) for case in range(6)]
+    results = lull.map(lambda call: call[0](call[1]), calls, return_exceptions=True)
+    for case, error in enumerate(results[:6]):
         assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
-        assert f'main.py", line {case + 5}' in str(error.__cause__)
+        assert re.search(rf'main.py"?, line {case + 5}\b', f"{error} {error.__cause__}")
+    assert results[7:] == ["caught", *map(main.wrap, range(6))]
     logged = capsys.readouterr().err
     assert "in frombuffer(), NumPy's default integer takes 4 bytes" in logged
-    assert caught == "caught"
-    assert logged.count("does not fit") == logged.count("line 11: a value does not fit") == 1
+    for line in (13, 18):
+        assert logged.count(f"line {line}: a value does not fit") == 1
+
+
+def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
+    main = script(IN_PLACE)
+    with lull.Executor() as pool:
+        wrapped, masked = pool.submit(main.overflow, 0), pool.submit(main.wrap, 0)
+        with pytest.raises(OverflowError, match="line 5: a value does not fit"):
+            wrapped.result()
+        assert masked.result() == main.wrap(0)
 
 
 def products(dtype):
@@ -167,6 +196,9 @@ pd.to_numeric(pd.Series([2**40, 1]), downcast="integer"), pd.util.hash_array(np.
 pd.Series(np.int32([2**30])).astype(int) * 4, pd.to_datetime(["2024"]).year.astype(int) * 10**8
 pd.Series(np.array([-(2**30), 2**30])).diff(), pd.Series(np.array([10**5])).convert_dtypes() ** 2
 sparse.csr_array(np.full((2, 2), 10**5)) @ np.full(2, 10**5)
+(m := sparse.csr_array(np.full((3, 3), 2**30))).sum(0), (m * m).toarray(), (m + m).toarray()
+sparse.coo_array((np.full(2, 2**30), ([0, 0], [0, 0]))).toarray()
+sparse.csr_array(np.int32([[10**5]])) @ np.full(1, 10**5), sparse.eye_array(2, dtype=int).toarray()
 np.repeat([7, 8], pd.Series([1, 2])), pd.cut(np.arange(6), 2, labels=False)
 round(float(stats.kendalltau(np.arange(70_000) % 9, np.arange(70_000) % 8).pvalue), 6)
 sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2).toarray()

@@ -16,9 +16,11 @@ from typing import Any, Callable
 # As in `Slot` of memory.ts.
 _SLOTS = (
     "Overflowed",
+    "AwaitsMask",
     "OverflowError",
     "RecoverUfunc",
     "RecoverScalars",
+    "RecoverAssignment",
     "RefuseCast",
     "AssignItems",
     "UfuncVectorcall",

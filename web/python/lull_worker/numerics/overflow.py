@@ -51,7 +51,7 @@ def watch_overflows(native: Native, widening: Widening) -> None:
     _watch_ufunc_calls(native, widening)
     _watch_scalars(native, widening)
     _watch_casts(native, widening)
-    _watch_assignments(native)
+    _watch_assignments(native, widening)
 
 
 def _watch_indexed_loops(native: Native) -> None:
@@ -110,7 +110,8 @@ def _watch_casts(native: Native, widening: Widening) -> None:
             method[field] = native.function("checkedCast")
 
 
-def _watch_assignments(native: Native) -> None:
+def _watch_assignments(native: Native, widening: Widening) -> None:
+    native.slot("RecoverAssignment").value = native.keep(widening.recover_assignment)
     mapping = native.words(native.words(id(native.numpy.ndarray))[_TYPE_MAPPING_METHODS])
     native.slot("AssignItems").value = mapping[_MAPPING_ASSIGN]
     # Subclasses take the function from the descriptor.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 from types import FrameType
+from typing import Any
 
 from lull_worker.notices import is_user_frame, log_once
 
@@ -19,23 +20,52 @@ _WIDENING = (
 
 
 class OverflowReports:
-    def __init__(self) -> None:
+    def __init__(self, awaits_mask: Any) -> None:
+        """`awaits_mask` is a slot that is shared with the compiled library."""
+        self._awaits_mask = awaits_mask
+        self._wrap_message = ""
         self._last_refusal: OverflowError | None = None
         self._has_noted_widening = False
 
     def refuse(self) -> None:
         """For a value that cannot be widened, because it is written to an existing array."""
-        self.log_caught_refusal()
-        frame: FrameType | None = sys._getframe()
-        while frame is not None and not is_user_frame(frame):
-            frame = frame.f_back
-        self._last_refusal = OverflowError(_located(frame, _REFUSAL))
+        self._log_caught_refusal()
+        self._last_refusal = OverflowError(_located(_user_frame(), _REFUSAL))
         raise self._last_refusal
+
+    def note_wrap(self) -> None:
+        """For an array that wrapped in place. Its low bits are right, and `x *= a; x &= m` wants
+        no others, so the error waits for the end of the call.
+        """
+        if _is_called_by_numpy():
+            self.refuse()
+        if not self._awaits_mask.value:
+            self._awaits_mask.value = 1
+            self._wrap_message = _located(_user_frame(), _REFUSAL)
+            # Nothing proves that a later mask is meant for this array.
+            log_once(f"Lull: {self._wrap_message}")
+
+    def note_mask(self) -> None:
+        self._awaits_mask.value = 0
+
+    @property
+    def awaits_mask(self) -> bool:
+        return bool(self._awaits_mask.value)
+
+    def end_call(self) -> None:
+        """Raises if the call's result may hold a wrapped value."""
+        self._log_caught_refusal()
+        if self.awaits_mask:
+            self.abandon_call()
+            raise OverflowError(self._wrap_message)
+
+    def abandon_call(self) -> None:
+        self._awaits_mask.value = 0
 
     def is_refusal(self, error: BaseException) -> bool:
         return error is self._last_refusal
 
-    def log_caught_refusal(self) -> None:
+    def _log_caught_refusal(self) -> None:
         """The code may have taken it for an error in its own data, and carried on."""
         error, self._last_refusal = self._last_refusal, None
         if error and error.__traceback__ and is_user_frame(error.__traceback__.tb_frame):
@@ -54,6 +84,20 @@ def user_calling_numpy() -> FrameType | None:
     while frame.f_back and _package_of(frame) in ("numpy", "lull_worker"):
         frame = frame.f_back
     return frame if is_user_frame(frame) else None
+
+
+def _is_called_by_numpy() -> bool:
+    frame = sys._getframe()
+    while frame.f_back and _package_of(frame) == "lull_worker":
+        frame = frame.f_back
+    return _package_of(frame) == "numpy"
+
+
+def _user_frame() -> FrameType | None:
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and not is_user_frame(frame):
+        frame = frame.f_back
+    return frame
 
 
 def _package_of(frame: FrameType) -> str:

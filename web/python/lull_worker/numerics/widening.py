@@ -1,7 +1,7 @@
 """Repeats an operation in 64 bits when NumPy's default integer has overflowed in it.
 
 Results that fit stay as they are, since compiled libraries expect the default to be the type of
-indexes. An existing array cannot be widened, so writing too large a value to it raises.
+indexes. An existing array cannot be widened, so writing too large a value to it is reported.
 """
 
 from __future__ import annotations
@@ -18,12 +18,13 @@ _PRODUCTS = ("dot", "inner", "vdot", "convolve", "correlate", "cross")
 _REDUCTIONS = {"reduce": 1, "accumulate": 1, "reduceat": 2}
 # What `sum` and `prod` compute in on other machines. NumPy chooses the rest correctly.
 _ACCUMULATORS = {"i": "l", "B": "Q", "H": "Q", "I": "Q", "L": "Q"}
+_TRUNCATING_TYPES = "bBhHiI"
 _RANDOM_DTYPE = Parameter(3, "dtype")
 
 
 class Widening:
     def __init__(self, native: Native) -> None:
-        self.reports = OverflowReports()
+        self.reports = OverflowReports(native.slot("AwaitsMask"))
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")
 
@@ -46,8 +47,21 @@ class Widening:
         native.wrap_method(numpy.random.Generator, "integers", self._random_integers(numpy.int64))
 
     def recover_ufunc(self, ufunc: Any, outcome: Any, /, *args: Any, **kwargs: Any) -> Any:
-        """`outcome` is the wrapped result, or an OverflowError."""
-        return self._recover(ufunc, ufunc.nin, outcome, args, kwargs)
+        """`outcome` is the wrapped result, an OverflowError, or any result while a mask is due."""
+        if self._overflowed.value or isinstance(outcome, OverflowError):
+            outcome = self._recover(ufunc, ufunc.nin, outcome, args, kwargs)
+        if self.reports.awaits_mask and self._is_mask(ufunc, args):
+            self.reports.note_mask()
+        return outcome
+
+    def recover_assignment(self, error: OverflowError, array: Any, key: Any, values: Any) -> None:
+        """`x[i] *= a` assigns a product that has been widened."""
+        numpy = self._numpy
+        is_wide = isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q"
+        if not (is_wide and self._is_default(array.dtype)):
+            raise error
+        self.reports.note_wrap()
+        numpy.ndarray.__setitem__(array, key, values.astype(numpy.intc))
 
     def on_scalars(self, operate: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         default, int64 = self._numpy.long, self._numpy.int64
@@ -60,6 +74,15 @@ class Widening:
 
     def _is_default(self, dtype: Any) -> bool:
         return dtype is not None and self._numpy.dtype(dtype).char == "l"
+
+    def _is_mask(self, ufunc: Any, args: tuple[Any, ...]) -> bool:
+        """Whether it keeps only the low bits of default integers."""
+        numpy = self._numpy
+        if not any(self._is_default(getattr(operand, "dtype", None)) for operand in args[:2]):
+            return False
+        if ufunc is numpy.remainder:
+            return bool(numpy.all(numpy.bitwise_count(args[1]) == 1))
+        return ufunc is numpy.bitwise_and
 
     def _take_overflow(self) -> bool:
         """Clears it, because the call may be inside another, as a ufunc on a Series is."""
@@ -79,7 +102,8 @@ class Widening:
             if has_written or not self._computes_in_default(args[:inputs], kwargs.get("dtype")):
                 raise outcome
         elif any(map(self._is_default, dtypes)):
-            self.reports.refuse()
+            self.reports.note_wrap()
+            return outcome
         elif any(dtype.kind in "iu" and dtype.itemsize <= 4 for dtype in dtypes):
             # Other machines would cut the exact result to the same bits.
             return outcome
@@ -110,7 +134,7 @@ class Widening:
             result = original(ufunc, array, *args)
             # An explicit int32 wraps on every machine.
             if self._take_overflow() and array.dtype.char != "i":
-                self.reports.refuse()
+                self.reports.note_wrap()
             return result
 
         return at
@@ -204,6 +228,8 @@ class Widening:
                 if not self._is_default(dtype):
                     raise
                 return original(array, self._numpy.int64, *args, **kwargs)
+            if self._is_default(array.dtype) and result.dtype.char in _TRUNCATING_TYPES:
+                self.reports.note_mask()
             # With `copy=False`, NumPy sees no difference between int32 and the default.
             if result is array and array.dtype.char in "il":
                 return self._numpy.asanyarray(array, dtype)

@@ -1,7 +1,16 @@
 // Checks a conversion to the default integer before NumPy's own loop performs it.
 import { fits } from './arithmetic';
-import { PyErr_Occurred, PyGILState_Ensure, PyGILState_Release, PyObject_CallNoArgs } from './env';
-import { getSlot, Slot, TypeNumber, typeNumberOf, word } from './memory';
+import {
+  Py_DecRef,
+  PyErr_ExceptionMatches,
+  PyErr_GetRaisedException,
+  PyObject_Vectorcall,
+  PyErr_Occurred,
+  PyGILState_Ensure,
+  PyGILState_Release,
+  PyObject_CallNoArgs,
+} from './env';
+import { getSlot, scratch, Slot, TypeNumber, typeNumberOf, word } from './memory';
 
 /** Where overflow.py keeps the original loop, in a `PyArrayMethodObject`. */
 const staticData = 7;
@@ -30,10 +39,21 @@ export function checkedCast(
   return -1;
 }
 
-/** CPython's `objobjargproc`. NumPy overlooks a failed cast in `array[indexes] = values`. */
+/** CPython's `objobjargproc`. It may call `RecoverAssignment(error, array, key, values)`. */
 export function assignItems(array: usize, key: usize, values: usize): i32 {
   const status = call_indirect<i32>(getSlot(Slot.AssignItems) as u32, array, key, values);
-  return PyErr_Occurred() === 0 ? status : -1;
+  // The status overlooks a failed cast in `array[indexes] = values`.
+  if (PyErr_Occurred() === 0) return status;
+  if (values === 0 || !PyErr_ExceptionMatches(getSlot(Slot.OverflowError))) return -1;
+  const error = PyErr_GetRaisedException();
+  store<usize>(scratch(), error);
+  store<usize>(scratch(), array, 4);
+  store<usize>(scratch(), key, 8);
+  store<usize>(scratch(), values, 12);
+  const result = PyObject_Vectorcall(getSlot(Slot.RecoverAssignment), scratch(), 4, 0);
+  Py_DecRef(error);
+  Py_DecRef(result);
+  return result === 0 ? -1 : 0;
 }
 
 function anyOverflows(type: TypeNumber, at: usize, step: usize, count: usize): bool {

@@ -5,9 +5,12 @@ import { __memory_base } from './env';
 export enum Slot {
   /** Set by a loop in which a default integer has wrapped. */
   Overflowed,
+  /** Set while an array that wrapped in place waits for a mask, which makes its bits right. */
+  AwaitsMask,
   OverflowError,
   RecoverUfunc,
   RecoverScalars,
+  RecoverAssignment,
   RefuseCast,
   AssignItems,
   UfuncVectorcall,

@@ -7,7 +7,7 @@ import {
   PyObject_Vectorcall,
   PyType_IsSubtype,
 } from './env';
-import { getSlot, scratch, Slot, typeOf, word } from './memory';
+import { getSlot, scratch, Slot, slotAddress, typeOf, word } from './memory';
 
 // The numbers are positions in CPython's `PyNumberMethods`, as in `_SCALAR_OPERATORS` of overflow.py.
 
@@ -24,6 +24,7 @@ export function scalarMultiply(a: usize, b: usize): usize {
 }
 
 export function scalarRemainder(a: usize, b: usize): usize {
+  if (getSlot(Slot.AwaitsMask) !== 0 && isInteger(b) && popcnt(valueOf(b)) === 1) noteMask();
   return binary(3, Operation.Bounded, a, b);
 }
 
@@ -32,6 +33,7 @@ export function scalarLeftShift(a: usize, b: usize): usize {
 }
 
 export function scalarAnd(a: usize, b: usize): usize {
+  noteMask();
   return binary(13, Operation.Bounded, a, b);
 }
 
@@ -50,6 +52,10 @@ export function scalarFloorDivide(a: usize, b: usize): usize {
 export function scalarPower(a: usize, b: usize, modulus: usize): usize {
   if (overflows(Operation.Power, a, b)) return recover(5, a, b);
   return call_indirect<usize>(original(5, a, b), a, b, modulus);
+}
+
+function noteMask(): void {
+  store<usize>(slotAddress(Slot.AwaitsMask), 0);
 }
 
 function binary(position: i32, operation: Operation, a: usize, b: usize): usize {
