@@ -24,6 +24,7 @@ const ObjectPage = lazyPage(async () => (await import('./data/object-page.tsx'))
 const ExamplesPage = lazyPage(
   async () => (await import('./examples/examples-page.tsx')).ExamplesPage,
 );
+const HelpPage = lazyPage(async () => (await import('./guide/help-page.tsx')).HelpPage);
 const JobPage = lazyPage(async () => (await import('./job/job-page.tsx')).JobPage);
 const JobsPage = lazyPage(async () => (await import('./jobs/jobs-page.tsx')).JobsPage);
 const NetworkPage = lazyPage(async () => (await import('./network/network-page.tsx')).NetworkPage);
@@ -105,6 +106,8 @@ function Page({ route }: { route: Route }) {
       return <SamplesPage />;
     case 'examples':
       return <ExamplesPage />;
+    case 'help':
+      return <HelpPage />;
     case 'job':
       return <JobPage key={route.id} id={route.id} />;
     case 'apps':

@@ -16,6 +16,7 @@ export type Route =
         | 'new-job'
         | 'samples'
         | 'examples'
+        | 'help'
         | 'usage'
         | 'network'
         | 'data'
@@ -32,6 +33,7 @@ export function routeOf(path: string): Route {
   if (parts[0] === 'usage' && parts.length === 1) return { page: 'usage' };
   if (parts[0] === 'samples' && parts.length === 1) return { page: 'samples' };
   if (parts[0] === 'examples' && parts.length === 1) return { page: 'examples' };
+  if (parts[0] === 'help' && parts.length === 1) return { page: 'help' };
   if (parts[0] === 'settings' && parts.length === 1) return { page: 'settings' };
   if (parts[0] === 'data' && parts.length <= 2)
     return parts.length === 1 ? { page: 'data' } : { page: 'object', id: parts[1]! };

@@ -92,6 +92,13 @@ export function Shell({ route, children }: { route: Route; children: ReactNode }
             </Link>
           ))}
         </nav>
+        <Link
+          to="/help"
+          className="help-link sm"
+          aria-current={route.page === 'help' ? 'page' : undefined}
+        >
+          Help
+        </Link>
         <ConnectionStatus />
       </header>
       <main id="main">
