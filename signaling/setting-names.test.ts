@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { serve } from './serve.ts';
-import { checkSettingNames, settingNames } from './setting-names.ts';
+import { checkSettingNames } from './setting-names.ts';
 
 test("a misspelt setting gets a warning, but other programs' variables do not", () => {
   const warn = vi.fn<(message: string) => void>();
@@ -15,10 +14,4 @@ test("a misspelt setting gets a warning, but other programs' variables do not", 
 test('a slip that would drop the access list aborts the start', async () => {
   const environment = { PORT: '0', OPERATOR_DIR: 'lists' };
   await expect(serve({ environment, lan: false }, 'dist')).rejects.toThrow('"OPERATOR_DIRECTORY"?');
-});
-
-test('the names are those in the manual, except for the standard proxy variables', () => {
-  const manual = readFileSync(new URL('../docs/operating/deploying.md', import.meta.url), 'utf8');
-  const listed = manual.match(/(?<=^\| (?:`\w+`, )?`)(?!HTTP|NO_)[A-Z_]+(?=`)/gm);
-  expect(settingNames.toSorted()).toEqual(listed?.toSorted());
 });

@@ -1,5 +1,5 @@
 // `node web/dev/runners/run.mjs e2e/tools/screenshots.ts`: takes the screenshots for README.md and
-// docs/start/first-job.md on a real site with working donors, into docs/images/.
+// the manual on a real site with working donors, into docs/images/.
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright';

@@ -10,6 +10,7 @@ const singleFiles = [
   'package-lock.json',
   'tsconfig.json',
   'vite.config.ts',
+  'docs/guides/javascript.md',
   'docs/reference/sdk.md',
   'docs/reference/python-jobs.md',
   'docs/reference/programs.md',

@@ -26,7 +26,7 @@ const sections = {
   Apps: appCommands,
   Services: [start, doctor, store, donors, gateway, operator, checkPackages],
 };
-const definitions = Object.values(sections).flat();
+export const definitions = Object.values(sections).flat();
 
 /** Help or the version, for standard output. */
 interface PrintCommand {

@@ -29,7 +29,7 @@ const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]')
 
 /** Runs the manual's examples as one script, and checks their documented output. */
 async function runExamples(page: Page, compiled: boolean): Promise<void> {
-  const manual = readFileSync(new URL('../../../docs/reference/apps.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/guides/apps.md', import.meta.url), 'utf8');
   const examples = [...manual.matchAll(/^```javascript\n([\s\S]*?)^```$/gm)].map(
     ([, code]) => code!,
   );

@@ -26,14 +26,23 @@ import {
   type Profile,
 } from '../../harness/profile.ts';
 
-const examples = ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
-  examplesOf(new URL(`../../../docs/reference/${page}.md`, import.meta.url)).map((example) => ({
+const examples = [
+  'guides/javascript',
+  'reference/sdk',
+  'reference/python-jobs',
+  'reference/programs',
+  'reference/cli',
+  'reference/http',
+].flatMap((page) =>
+  examplesOf(new URL(`../../../docs/${page}.md`, import.meta.url)).map((example) => ({
     ...example,
     page,
   })),
 );
 /** Shell commands, and the files that they use. */
-const guide = examplesOf(new URL('../../../docs/start/first-job.md', import.meta.url));
+const guides = ['terminal', 'programs', 'python', 'apps'].flatMap((page) =>
+  examplesOf(new URL(`../../../docs/guides/${page}.md`, import.meta.url)),
+);
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
 /** The site's address in the manual. */
 const named = 'https://lull.example';
@@ -71,7 +80,7 @@ const here = (text: string) => text.replaceAll(named, cluster.server.url);
 const told = (lines: readonly string[]) =>
   lines.map((line) => line.replaceAll(cluster.server.url, named));
 const where = ({ page, line }: MarkdownExample & { page: string }) =>
-  `docs/reference/${page}.md, line ${line}`;
+  `docs/${page}.md, line ${line}`;
 
 /**
  * From here on, `printed` collects the page's console output: strings verbatim, other values as
@@ -171,7 +180,7 @@ test('the shell examples run', async () => {
       LULL_URL: cluster.server.url,
       LULL_IDENTITY: join(folder, 'identity'),
     };
-    const all = [...examples, ...guide];
+    const all = [...examples, ...guides];
     for (const { info, code } of all)
       if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
     const gateway = spawn(process.execPath, [program, 'gateway'], {

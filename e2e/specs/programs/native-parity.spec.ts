@@ -39,7 +39,7 @@ const lullRun = (...args: string[]) =>
 async function build(compiler: string, source: string): Promise<void> {
   const name = `tool${extname(source)}`;
   await copyFile(pathOf(`../../fixtures/programs/${source}`), join(cwd, name));
-  const manual = await readFile(pathOf('../../../docs/reference/programs.md'), 'utf8');
+  const manual = await readFile(pathOf('../../../docs/guides/programs.md'), 'utf8');
   await exec(
     'sh',
     '-c',

@@ -5,10 +5,15 @@ import { readFileSync } from 'node:fs';
 import type { SdkExample } from 'virtual:sdk-examples';
 
 export const sdkExamples = (): SdkExample[] =>
-  ['sdk', 'python-jobs', 'programs', 'cli', 'http'].flatMap((page) =>
-    examplesIn(
-      readFileSync(new URL(`../../../docs/reference/${page}.md`, import.meta.url), 'utf8'),
-    ),
+  [
+    'guides/javascript',
+    'reference/sdk',
+    'reference/python-jobs',
+    'reference/programs',
+    'reference/cli',
+    'reference/http',
+  ].flatMap((page) =>
+    examplesIn(readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), 'utf8')),
   );
 
 /**

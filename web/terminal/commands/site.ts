@@ -1,4 +1,5 @@
 // Defines `lull start` and `lull operator`.
+import { settingNames } from '../../../signaling/setting-names.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
@@ -15,9 +16,7 @@ export const start: CommandDefinition<ServeCommand> = {
   name: 'start',
   usage: '',
   summary: 'Serve a site, by default at http://localhost:8787',
-  details: `Other settings are environment variables: HOST, TLS_CERT, TLS_KEY, ICE_SERVERS, STUN_PORT, STUN_PUBLIC_PORT, RELAY_GIB_PER_DAY, TURN_SERVERS, TURN_SECRET, \
-TRUST_PROXY, ORIGINS, OPERATOR_DIRECTORY, PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY, SITE_DIRECTORY, REDIS_URL, REGION, RATES, \
-SITE_NAME, SITE_PURPOSE, SITE_CONTACT, GROUP_PEERS_MAX, SOCKETS_MAX and SOCKETS_PER_ADDRESS_MAX.`,
+  details: `Other settings are environment variables: ${settingNames.join(', ')}.`,
   examples: [
     'lull start --port 8080',
     'lull start --lan',
