@@ -43,7 +43,7 @@ test('every rule and invariant cited in the code is defined in architecture.md',
   const architecture = read('docs/internals/architecture.md');
   const stands = (name: string) =>
     name.startsWith('S')
-      ? architecture.includes(`| ${name} `)
+      ? architecture.includes(`- **${name}**`)
       : architecture.includes(`\n${name}. **`);
   const code = ['web', 'worker', 'signaling', 'e2e'].flatMap((folder) =>
     readdirSync(path.join(root, folder), { recursive: true, encoding: 'utf8' })
