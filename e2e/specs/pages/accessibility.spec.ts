@@ -46,6 +46,7 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
     '/jobs',
     '/samples',
     '/examples',
+    '/help',
     '/network',
     '/data',
     '/usage',
