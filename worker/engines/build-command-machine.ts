@@ -1,7 +1,9 @@
 // Builds the machine that runs a command line on one item: its files, processes, pipes and
 // redirections.
 import type { CommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
-import { errors } from '../machine/syscall-types.ts';
+import type { Interceptors } from '../machine/interceptor-types.ts';
+import { layered } from '../machine/syscall-layers.ts';
+import { errors, type Syscall, type SyscallHandler } from '../machine/syscall-types.ts';
 import { entryAt, absolutePath } from '../machine/file-system.ts';
 import { openAt } from '../machine/directory-syscalls.ts';
 import {
@@ -16,6 +18,7 @@ import {
   type Machine,
   type MachineOptions,
   type OpenFile,
+  type Process,
 } from '../machine/machine-state.ts';
 import { mountLowerLayer, type LowerLayer } from '../machine/overlay-entries.ts';
 import type { CommandInput } from './command-input.ts';
@@ -29,6 +32,11 @@ export interface SharedData {
   readonly bytes: number;
 }
 
+interface CommandMachineOptions extends MachineOptions {
+  readonly lower?: LowerLayer | undefined;
+  readonly interceptors?: Interceptors | undefined;
+}
+
 /** The capacity of a pipe between programs that run concurrently. */
 const pipeBytes = 64 * 1024;
 
@@ -37,7 +45,7 @@ export function machineFor(
   line: CommandLine,
   { commands, stdin, files, from, to }: CommandInput,
   shared: readonly SharedData[],
-  { lower, ...options }: MachineOptions & { readonly lower?: LowerLayer | undefined },
+  { lower, interceptors, ...options }: CommandMachineOptions,
 ): Machine {
   const machine = makeMachine(options);
   addFolder(machine, resultFolder);
@@ -60,7 +68,7 @@ export function machineFor(
     const isStream = machine.posix && typeof entry === 'object' && entry.kind === 'device';
     return isStream
       ? [standardInput, standardOutput, standardError][entry.fd]!()
-      : openedAt(machine, name, how);
+      : openedAt(machine, interceptors, name, how);
   };
   let input = from === undefined ? standardInput() : redirect(from, null);
   const target = to === undefined ? standardOutput() : redirect(to.file, to);
@@ -81,9 +89,13 @@ export function machineFor(
   return machine;
 }
 
-/** Opens the target of `<`, or with `to` that of `>` or `>>`. @throws ProgramError */
+/**
+ * Opens the target of `<`, or with `to` that of `>` or `>>`, through the layers.
+ * @throws ProgramError
+ */
 function openedAt(
   machine: Machine,
+  interceptors: Interceptors | undefined,
   name: string,
   to: { readonly append: boolean } | null,
 ): OpenFile {
@@ -96,13 +108,32 @@ function openedAt(
     truncate: write && !append,
     append,
   };
-  const file = openAt(machine, [], { path: absolutePath(name), ...how });
-  if (typeof file === 'number')
+  const fd = write ? 1 : 0;
+  const shell: Process = {
+    id: 0,
+    program: '',
+    args: [],
+    environment: [],
+    open: [],
+    ended: undefined,
+  };
+  let problem = 'is denied by a layer.';
+  const open = (call: Syscall<'open'>) => {
+    const file = openAt(machine, [], call);
+    if (typeof file === 'number') {
+      problem = messages[file] ?? 'cannot be opened.';
+      return file;
+    }
+    shell.open[fd] = file;
+    return { fd };
+  };
+  const host = layered(machine, shell, open as SyscallHandler, interceptors);
+  if (typeof host({ op: 'open', path: absolutePath(name), ...how }) === 'number')
     throw new ProgramError(
       'Error',
-      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${messages[file] ?? 'cannot be opened.'}`,
+      `"${name}" after "${append ? '>>' : write ? '>' : '<'}" ${problem}`,
     );
-  return file;
+  return shell.open[fd]!;
 }
 const messages: Readonly<Partial<Record<number, string>>> = {
   [errors.noEntry]: 'does not exist, or its folder does not.',

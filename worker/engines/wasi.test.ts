@@ -272,7 +272,7 @@ print(tried(lambda: open("/etc/table").read()), tried(lambda: open("secret/key")
   expect((await run(await opened(line, files, { layers }), '')).stdout).toBe(
     'rows Permission denied Permission denied\n',
   );
-  expect(logs.at(-1)).toBe('/dev/stdout: 41 bytes written; /data/table: 4 bytes read');
+  expect(logs.at(-1)).toBe('/dev/stdout: 41 bytes written; /etc/table: 4 bytes read');
   expect((await run(await opened(line, files), '')).stdout).toBe(
     'No such file or directory key 3\n',
   );

@@ -21,7 +21,7 @@ import {
 } from '../../web/data/values/wasi/program-check.ts';
 import { LoadError } from '../item/describe-error.ts';
 import { absolutePath } from '../machine/file-system.ts';
-import { formatFileUsage } from '../machine/syscall-layers.ts';
+import { changeLayers, formatFileUsage } from '../machine/syscall-layers.ts';
 import { filesBelow, type Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
@@ -125,7 +125,7 @@ class CommandProgram implements Program {
         const run = await this.#begin(item, task, from, log.nextAttempt());
         this.#currentRun = run;
         // The layers may have changed since the state was saved.
-        run.machine.layers = this.#layers;
+        changeLayers(run.machine, this.#layers);
         const began = context.elapsed();
         const failed = await run.runToEnd();
         if (run.missed === undefined) {
@@ -172,7 +172,7 @@ class CommandProgram implements Program {
 
   setLayers(layers: readonly Layer[]): void {
     this.#layers = layers;
-    if (this.#currentRun !== undefined) this.#currentRun.machine.layers = layers;
+    if (this.#currentRun !== undefined) changeLayers(this.#currentRun.machine, layers);
   }
 
   /** Numbers and empty items are exempt, because they often only count repetitions. */
@@ -203,15 +203,17 @@ class CommandProgram implements Program {
     // A program that is not stoppable cannot wait for a fetch.
     if (!this.#concurrent) await this.#bytes.prefetch(this.shared.map(({ file }) => file));
     const fresh = async () => {
-      const recording = await this.#recording();
+      const layers = this.#layers;
+      const recording = await this.#recording(layers);
       const input = await commandInputOf(line, item, context.version, (task as ItemTask).index);
       return machineFor(line, input, this.shared, {
         ...{
           outputMax,
           filesMax: context.memoryMiB * 2 ** 20,
           sideBySide: this.#concurrent,
-          layers: this.#layers,
+          layers,
         },
+        interceptors: this.interceptors,
         lower: this.#bytes.lowerLayer,
         posix: context.version !== undefined,
         ...(recording && { recording }),
@@ -230,8 +232,8 @@ class CommandProgram implements Program {
   }
 
   /** The input of the `replay` layer. */
-  async #recording(): Promise<Uint8Array | undefined> {
-    const replay = this.#layers.find((layer) => layer.kind === 'replay');
+  async #recording(layers: readonly Layer[]): Promise<Uint8Array | undefined> {
+    const replay = layers.find((layer) => layer.kind === 'replay');
     if (replay === undefined) return undefined;
     const { packed } = this.context;
     const packedFile = packed?.find(absolutePath(replay.recording).slice(1));

@@ -216,6 +216,8 @@ export function directoryOperations(
 /** Paths are resolved relative to open directories, which must follow a rename. */
 function moveOpenFolders({ processes }: Machine, from: string, to: string): void {
   for (const file of processes.flatMap(({ open }) => open))
-    if (file?.entry.kind === 'folder' && isBelow(file.path, from))
+    if (file?.entry.kind === 'folder' && isBelow(file.path, from)) {
       file.path = to + file.path.slice(from.length);
+      delete file.aliases;
+    }
 }

@@ -6,7 +6,7 @@ export type Next = (call: Syscall) => SyscallResult<Operation>;
 
 export interface LayerContext {
   readonly options: LayerOptions;
-  /** The file that the call is about, by name or by descriptor. */
+  /** The file that the call is about, by name or by descriptor, as this layer knows it. */
   readonly path: string | undefined;
   /** Starts as `{}` with each item. */
   readonly state: Record<string, unknown>;

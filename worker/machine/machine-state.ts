@@ -18,8 +18,10 @@ import type { Meter } from '../item/usage-meter.ts';
 
 export interface OpenFile {
   readonly entry: Entry;
-  /** The path that was opened. Names inside a folder are resolved against it. */
+  /** The path that was opened, below all layers. */
   path: string;
+  /** Its path as each layer knows it, outermost first. Absent if no layer has redirected it. */
+  aliases?: string[];
   /** For a pipe: whether this is the write end. */
   readonly writes: boolean;
   position: number;
@@ -35,6 +37,9 @@ export interface OpenFile {
   rights?: { readonly base: number; readonly inheriting: number };
   flags?: number;
 }
+
+/** An open file's path as the layer at this depth knows it; by default, as the program does. */
+export const pathAt = ({ aliases, path }: OpenFile, depth = 0): string => aliases?.[depth] ?? path;
 
 export interface Process {
   readonly id: number;
@@ -104,6 +109,16 @@ export interface Machine {
   layers: readonly Layer[];
   readonly memory: LayerState;
   nextId: number;
+}
+
+/** What a layer knows of its place between a process and the machine. */
+export interface LayerPlace {
+  readonly machine: Machine;
+  readonly process: Process;
+  readonly interceptors: Interceptors;
+  /** How many layers of the same kind and path are above it. */
+  readonly occurrence: number;
+  readonly pathOf: (fd: number) => string | undefined;
 }
 
 /** What the host provides to a machine. All of it is synchronous. */

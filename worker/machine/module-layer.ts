@@ -13,8 +13,8 @@ import {
   type Syscall,
   type Operation,
 } from './syscall-types.ts';
-import type { Machine, Process } from './machine-state.ts';
-import type { Next, LayerContext, Interceptors } from './interceptor-types.ts';
+import type { LayerPlace } from './machine-state.ts';
+import type { Next, LayerContext } from './interceptor-types.ts';
 
 /** It is decoded and encoded in every call that uses it. */
 const stateBytesMax = 64 * 1024;
@@ -28,10 +28,9 @@ export const messageOf = (thrown: unknown): string =>
 export function moduleLayer(
   { path: name, options = {} }: Extract<Layer, { kind: 'module' }>,
   next: Next,
-  { memory }: Machine,
-  { open }: Process,
-  interceptors: Interceptors,
+  { machine: { memory }, interceptors, occurrence, pathOf }: LayerPlace,
 ): Next {
+  const stateKey = occurrence === 0 ? name : `${name}\n${occurrence}`;
   const fail = (error: string) => new Stopped(`The layer "${name}" ${error}`);
   const intercept = interceptors.get(name);
   if (intercept === undefined) throw fail('was not preloaded with the job.');
@@ -53,9 +52,9 @@ export function moduleLayer(
     const context: LayerContext = {
       options: { ...options },
       errors,
-      path: 'path' in call ? call.path : 'fd' in call ? open[call.fd]?.path : undefined,
+      path: 'path' in call ? call.path : 'fd' in call ? pathOf(call.fd) : undefined,
       get state() {
-        const saved = memory.moduleStates?.get(name);
+        const saved = memory.moduleStates?.get(stateKey);
         return (state ??=
           saved === undefined ? {} : (decodeValue(saved.slice()) as LayerContext['state']));
       },
@@ -76,7 +75,7 @@ export function moduleLayer(
         `gave no valid answer to ${call.op}. Return next(call), an error number, or an answer of the same shape.`,
       );
     if (state !== undefined)
-      (memory.moduleStates ??= new Map()).set(name, encodeState(state, fail));
+      (memory.moduleStates ??= new Map()).set(stateKey, encodeState(state, fail));
     return answer as SyscallResult<Operation>;
   };
 }

@@ -12,19 +12,13 @@ import {
   type Operation,
 } from './syscall-types.ts';
 import { absolutePath, isBelow } from './file-system.ts';
-import type { Machine, Process } from './machine-state.ts';
+import { pathAt, type LayerPlace, type Machine, type Process } from './machine-state.ts';
 import { moduleLayer } from './module-layer.ts';
 import type { Interceptors } from './interceptor-types.ts';
 import type { FileUsage } from './layer-state.ts';
 
 type AnyHost = (call: Syscall) => SyscallResult<Operation>;
-type Wrap<L> = (
-  layer: L,
-  next: AnyHost,
-  machine: Machine,
-  process: Process,
-  interceptors: Interceptors,
-) => AnyHost;
+type Wrap<L> = (layer: L, next: AnyHost, place: LayerPlace) => AnyHost;
 
 /** Routes a process's calls through the layers that the machine has at the time of each call. */
 export function layered(
@@ -35,23 +29,69 @@ export function layered(
 ): SyscallHandler {
   let layers: readonly Layer[] = [];
   let outer = inner as AnyHost;
+  const wrap = (next: AnyHost, layer: Layer, depth: number): AnyHost => {
+    const handle = (wraps[layer.kind] as Wrap<Layer>)(layer, next, {
+      machine,
+      process,
+      interceptors,
+      occurrence: occurrenceOf(layers, depth),
+      pathOf: (fd) => process.open[fd] && pathAt(process.open[fd], depth),
+    });
+    return (call) => {
+      const result = handle(call);
+      if (call.op !== 'open' || isErrnoOrBlocked(result)) return result;
+      const file = process.open[(result as Success<'open'>).fd];
+      if (file !== undefined && file.path !== call.path)
+        (file.aliases ??= layers.map(() => file.path))[depth] = call.path;
+      return result;
+    };
+  };
   return (<Op extends Operation>(call: Syscall<Op>) => {
     if (machine.layers !== layers) {
       layers = machine.layers;
-      outer = layers.reduceRight(
-        (next, layer) =>
-          (wraps[layer.kind] as Wrap<Layer>)(layer, next, machine, process, interceptors),
-        inner as AnyHost,
-      );
+      outer = layers.reduceRight(wrap, inner as AnyHost);
     }
     return outer(call as Syscall);
   }) as SyscallHandler;
 }
 
+/**
+ * Replaces the layers of a running machine. An open file keeps the names that the remaining layers
+ * have given it. A recording covers a whole run, so none starts to be made or replayed now.
+ */
+export function changeLayers(machine: Machine, requested: readonly Layer[]): void {
+  const before = machine.layers;
+  const layers = requested.filter(
+    ({ kind }) =>
+      (kind !== 'record' && kind !== 'replay') || before.some((layer) => layer.kind === kind),
+  );
+  // Only these kinds rename files.
+  const formerDepths = layers.map((layer, depth) =>
+    layer.kind === 'map' || layer.kind === 'module'
+      ? depthsOf(before, layer)[occurrenceOf(layers, depth)]
+      : undefined,
+  );
+  for (const file of machine.processes.flatMap(({ open }) => open)) {
+    if (file?.aliases === undefined) continue;
+    file.aliases = layers.map((_, depth) => {
+      const former = formerDepths.slice(depth).find((one) => one !== undefined);
+      return former === undefined ? file.path : pathAt(file, former);
+    });
+  }
+  machine.layers = layers;
+}
+
+const identityOf = (layer: Layer) => `${layer.kind} ${'path' in layer ? layer.path : ''}`;
+/** Where `layers` has this layer, however it is configured. */
+const depthsOf = (layers: readonly Layer[], layer: Layer): number[] =>
+  [...layers.keys()].filter((depth) => identityOf(layers[depth]!) === identityOf(layer));
+const occurrenceOf = (layers: readonly Layer[], depth: number): number =>
+  depthsOf(layers, layers[depth]!).indexOf(depth);
+
 /** The files that a call is about: by name, or open. */
-function pathsOf(call: Syscall, { open }: Process): string[] {
+function pathsOf(call: Syscall, { pathOf }: LayerPlace): string[] {
   if ('path' in call) return 'to' in call ? [call.path, call.to] : [call.path];
-  const path = 'fd' in call ? open[call.fd]?.path : undefined;
+  const path = 'fd' in call ? pathOf(call.fd) : undefined;
   return path === undefined ? [] : [path];
 }
 
@@ -67,18 +107,24 @@ const writing: ReadonlySet<Operation> = new Set([
 ]);
 const writes = (call: Syscall) =>
   writing.has(call.op) || (call.op === 'open' && (call.write || call.truncate));
+const standardStreams: ReadonlySet<string | undefined> = new Set([
+  '/dev/stdin',
+  '/dev/stdout',
+  '/dev/stderr',
+]);
 /** Closing, and calls on the standard streams, are never denied. */
-const isOwn = (call: Syscall) => call.op === 'close' || ('fd' in call && call.fd < 3);
+const isOwn = (call: Syscall, { open }: Process) =>
+  call.op === 'close' || ('fd' in call && call.fd < 3 && standardStreams.has(open[call.fd]?.path));
 
 const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly kind: Kind }>> } = {
   module: moduleLayer,
-  deny: ({ path, only }, next, _, process) => {
+  deny: ({ path, only }, next, place) => {
     const denied = absolutePath(path);
     return (call) => {
       const refuses =
         (only === undefined || writes(call)) &&
-        !isOwn(call) &&
-        pathsOf(call, process).some((one) => isBelow(one, denied));
+        !isOwn(call, place.process) &&
+        pathsOf(call, place).some((one) => isBelow(one, denied));
       return refuses ? errors.access : next(call);
     };
   },
@@ -99,7 +145,10 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
       });
     };
   },
-  meter: (_, next, { memory: { used } }, process) => {
+  meter: (_, next, place) => {
+    // An item has one summary, in which a second meter would count everything twice.
+    if (place.occurrence > 0) return next;
+    const { used } = place.machine.memory;
     const usedAt = (path: string) => {
       const usage = used.get(path) ?? { opened: 0, read: 0, written: 0 };
       used.set(path, usage);
@@ -108,10 +157,7 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
     return (call) => {
       const result = next(call);
       if (isErrnoOrBlocked(result as object)) return result;
-      const [path] =
-        call.op === 'open'
-          ? [process.open[(result as Success<'open'>).fd]!.path]
-          : pathsOf(call, process);
+      const [path] = pathsOf(call, place);
       if (path === undefined) return result;
       if (call.op === 'open') usedAt(path).opened++;
       if (call.op === 'read') usedAt(path).read += (result as Success<'read'>).data.length;
@@ -119,7 +165,8 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
       return result;
     };
   },
-  record: (_, next, machine, process) => {
+  record: (_, next, { machine, process, occurrence }) => {
+    if (occurrence > 0) return next;
     const position = machine.processes.indexOf(process);
     return (call) => {
       const result = next(call);
@@ -132,9 +179,9 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
       return result;
     };
   },
-  replay: (_, next, { memory: { replays }, processes }, process) => {
-    const position = processes.indexOf(process);
-    const { recording, at } = replays!;
+  replay: (_, next, { machine, process }) => {
+    const position = machine.processes.indexOf(process);
+    const { recording, at } = machine.memory.replays!;
     return (call) => {
       if (call.op !== 'clock' && call.op !== 'random') return next(call);
       const recorded = recording[position]?.[(at[position] = (at[position] ?? -1) + 1)];

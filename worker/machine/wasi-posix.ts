@@ -12,7 +12,7 @@ import {
 } from './syscall-types.ts';
 import { entryAt, absolutePath } from './file-system.ts';
 import { GuestMemory, type Pointer } from './guest-memory.ts';
-import type { Machine, OpenFile, Process, Thread } from './machine-state.ts';
+import { pathAt, type Machine, type OpenFile, type Process, type Thread } from './machine-state.ts';
 import { typeOf } from './file-stat.ts';
 import { escapes, pathBytesMax, resolve, type Resolved } from './path-resolution.ts';
 import { denial, initialRights, rights, rightsOf, writeRights } from './wasi-rights.ts';
@@ -91,7 +91,7 @@ export function posixFunctions(
     if (entryAt(machine.root, folder.path) !== folder.entry) fail(errors.noEntry);
     const follow =
       lookupFlags !== undefined && ((lookupFlags & followSymlinks) !== 0 || path.endsWith('/'));
-    const resolved = resolve(lookup, folder.path, path, follow);
+    const resolved = resolve(lookup, pathAt(folder), path, follow);
     return typeof resolved === 'number' ? fail(resolved) : resolved;
   };
 

@@ -16,7 +16,7 @@ import {
 } from './syscall-types.ts';
 import { absolutePath } from './file-system.ts';
 import { GuestMemory, type Pointer } from './guest-memory.ts';
-import type { Process, Thread } from './machine-state.ts';
+import { pathAt, type Process, type Thread } from './machine-state.ts';
 import { allRights, rights } from './wasi-rights.ts';
 
 /** By WASI's clock id. Threads share one CPU clock. */
@@ -79,7 +79,7 @@ export function wasiFunctions(
   const guest = new GuestMemory(memory);
 
   const pathIn = (folder: number, at: Pointer, length: number) =>
-    absolutePath(`${open[folder]?.path ?? ''}/${guest.text(at, length)}`);
+    absolutePath(`${open[folder] ? pathAt(open[folder]) : ''}/${guest.text(at, length)}`);
 
   const sizesOf = (texts: readonly string[], count: Pointer, size: Pointer): number => {
     guest.putU32(count, texts.length);

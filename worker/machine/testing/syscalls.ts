@@ -1,6 +1,7 @@
 // Calls a machine's WASI functions directly, as a program would.
 import type { WasiFunction } from '../../../web/data/values/wasi/program-check.ts';
 import { ItemClock } from '../../item/clock.ts';
+import type { Interceptors } from '../interceptor-types.ts';
 import { kernel } from '../syscall-kernel.ts';
 import { layered } from '../syscall-layers.ts';
 import {
@@ -25,7 +26,10 @@ export class Syscalls {
   readonly bytes = Buffer.from(this.#memory.buffer);
   #functions: Record<WasiFunction, unknown>;
 
-  constructor(options: Partial<MachineOptions> = {}) {
+  constructor(
+    options: Partial<MachineOptions> = {},
+    private readonly interceptors?: Interceptors,
+  ) {
     const machine = makeMachine({
       posix: true,
       outputMax: 2 ** 20,
@@ -90,7 +94,7 @@ export class Syscalls {
       machine,
       process,
       thread,
-      layered(machine, process, kernel(machine, process, thread, outside)),
+      layered(machine, process, kernel(machine, process, thread, outside), this.interceptors),
       () => this.#memory,
     );
   }
