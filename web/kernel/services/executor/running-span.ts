@@ -87,8 +87,10 @@ export class RunningSpan {
 
   saveStandalone = () => this.sandbox.save(false, true);
 
+  /** Other programs receive no message while they run, so their item starts again. */
   setLayers(layers: readonly Layer[]): void {
     if (this.isStoppable) this.sandbox.setLayers(layers);
+    else this.owner.kill('The job’s layers have changed.');
   }
 
   end(): void {
