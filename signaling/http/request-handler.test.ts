@@ -240,7 +240,7 @@ describe('the status endpoints', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
-      protocol: '9.4',
+      protocol: '10.4',
       operator: null,
       stunPort: null,
       turn: false,

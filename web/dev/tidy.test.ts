@@ -512,18 +512,18 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 9,
+  version: 10,
   hashes: {
     apps: 'c9d7aa123910b619',
     abuse: '832e4f19e6a30049',
     blocks: '3aa373bd8115c779',
-    directory: '88e5b17f414c6b4e',
+    directory: 'b374a069651f8ac7',
     executor: '2481257760d17ba8',
     frame: 'adc6ccc76cf94abc',
     gossip: 'f323161034d9294f',
     groups: '89aa4b3e49d2ee44',
     hello: '6a5894b741da523d',
-    ledger: '367e7acf1575ec8e',
+    ledger: '102f53fdfb92a2e9',
     shards: 'fdad735982e5a5c6',
     membership: '3b99bcf55cd34bd1',
     names: '8d30799f801779e3',
@@ -532,7 +532,7 @@ const recorded = {
     tracker: '20558fa1aa140248',
     resources: 'fc37d774d92a0869',
     scheduler: '75ac165b3d86d642',
-    signed: '4e2856e67b8d7979',
+    signed: '5c14b39079ad1c02',
     usage: '10470af9394ff89e',
   },
 };

@@ -62,5 +62,16 @@ export interface Overview {
     }[];
     /** What `compare.module` has thrown, or ''. */
     readonly problem: string;
+    /** Only in audited jobs: the totals of all samples so far. */
+    readonly audit?: {
+      /** How many items the submitter's machine has recomputed. */
+      readonly sampled: number;
+      /** How many of them differed from the donor's result. */
+      readonly mismatches: number;
+      /** How many results were discarded as a consequence, and computed again. */
+      readonly voided: number;
+      /** Whose results differed. They are not `caught`, because the function may be flaky. */
+      readonly donors: readonly { readonly identity: IdentityId; readonly name: string }[];
+    };
   };
 }

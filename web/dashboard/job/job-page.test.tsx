@@ -107,8 +107,11 @@ test('an open job accepts input on its page, and finishes when it is closed ther
   expect(await net.settle(job.inputs(0, 5))).toEqual(['a', 'b', 'c', 'd', 'e']);
 });
 
-test("an audit is pending until the submitter's machine donates", async () => {
-  const net = await openGroup('audit', { script: tripleIn(20) });
+test("an audit is pending until the submitter's machine donates, and keeps its findings", async () => {
+  const net = await openGroup('audit', {
+    size: 3,
+    script: (index, tab) => ({ ms: 200, value: tab === 'tab 2' ? -1 : index }),
+  });
   const submitter = net.tabs[0]!;
   const job = await net.map(100, { redundancy: 'audited', wrongMax: 0.1 });
   const page = openPage(net, submitter, `/jobs/${job.id}`);
@@ -116,6 +119,8 @@ test("an audit is pending until the submitter's machine donates", async () => {
   await page.part('region', 'Progress').shows('the job ends only once you are back');
   await page.click('Compute it in this tab');
   await page.part('region', 'Audit').shows('Passed: 100 results');
+  await page.part('region', 'Audit').shows('Recomputed: 81 items');
+  await page.part('region', 'Audit').shows('different results, from');
 });
 
 test('a slow donor is named', async () => {

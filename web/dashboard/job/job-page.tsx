@@ -197,7 +197,9 @@ function FoundJob({ job }: { job: Job }) {
       {overview === null || manifest === undefined ? null : (
         <ChecksCard job={job} manifest={manifest} overview={overview} own={own} />
       )}
-      {summary === undefined ? null : <AuditCard summary={summary} />}
+      {summary === undefined ? null : (
+        <AuditCard summary={summary} checks={overview?.checks} own={own} />
+      )}
       {mine && job.open && job.state !== 'uploading' ? <AppendInputCard job={job} /> : null}
       {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
       {tiles === null && isDone ? null : (

@@ -63,13 +63,22 @@ test('while the submitter is away, others see that the job waits for its audit',
   expect(await net.settle(lull.find(id).then((job) => job.values()))).toEqual(tripled(300));
 });
 
-test("a mismatch voids its author's results and accuses nobody", async () => {
+test("a mismatch voids its author's results, accuses nobody, and stays in the totals", async () => {
   const net = await open(lying('tab 2'));
   const job = await net.map(1_000, audited);
   await net.eventually(() => isWaitingFor(job, 'audit'));
   await net.donate(net.tabs[0]!);
   expect(await net.settle(job.values())).toEqual(tripled(1_000));
-  expect((await net.settle(job.overview())).caught ?? []).toEqual([]);
+  const { caught = [], checks } = await net.settle(job.overview());
+  expect(caught).toEqual([]);
+  const liar = net.tabs[2]!;
+  const { sampled, mismatches, voided, donors } = checks!.audit!;
+  expect(donors).toMatchObject([{ identity: liar.kernel.self.identity }]);
+  expect(sampled).toBe(74 + 88);
+  expect(mismatches).toBeGreaterThan(0);
+  expect(voided).toBeGreaterThan(mismatches);
+  expect(voided).toBeLessThanOrEqual(liar.started.length);
+  expect(checks!.price).toBeCloseTo((1_000 + sampled + voided) / 1_000);
 });
 
 test('liars who keep returning under new identities fail the job, and none of their results is returned', async () => {

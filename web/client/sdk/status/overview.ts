@@ -77,6 +77,7 @@ export async function overviewOf(
       })),
     }),
     ...(checks && checkFields(checks)),
+    ...(summary.audit && { checks: auditChecks(summary, summary.audit) }),
     ...(unread > 0 && { unattributed: unread }),
     spans: mergeAdjacentSpans(overlaySpans(overlaySpans(decided, claimed), leased)),
     contributors: contributors
@@ -92,6 +93,27 @@ const checkFields = ({
   checks,
   ...(nearly > 0 && { nearlyEqual: nearly }),
 });
+
+function auditChecks(
+  { committed, failed }: JobSummary,
+  { sampled, found }: NonNullable<JobSummary['audit']>,
+): NonNullable<Overview['checks']> {
+  const { mismatches = 0, voided = 0, donors = [] } = found ?? {};
+  const decided = committed + failed;
+  return {
+    price: sampled === 0 || decided === 0 ? 0 : (decided + sampled + voided) / decided,
+    disputed: 0,
+    intervals: 0,
+    faults: [],
+    problem: '',
+    audit: {
+      sampled,
+      mismatches,
+      voided,
+      donors: donors.map((identity) => ({ identity, name: nameOf(identity) })),
+    },
+  };
+}
 
 /**
  * Returns `upper` plus the parts of `lower` that it does not cover. Both are in ascending order,

@@ -21,7 +21,7 @@ export function ChecksCard({
   overview: { checks, caught = [], nearlyEqual = 0 },
   own,
 }: Props) {
-  if (checks === undefined) return null;
+  if (checks === undefined || checks.audit !== undefined) return null;
   const isDone = job.state === 'done';
   const name = (identity: string) => <PeerName identity={identity} self={own} />;
   const resubmitLink = <Link to={`/jobs/new?from=${job.id}`}>Submit it again</Link>;

@@ -131,8 +131,13 @@ const jobSummarySchema = v.strictObject({
    * be decoded. They get no more of its parts.
    */
   caught: v.optional(listOf(identityIdSchema, votersMax)),
-  /** Only for an audited job. `pending` counts the decided items that have not passed yet. */
-  audit: v.optional(v.strictObject({ ...auditStateSchema.entries, pending: natural })),
+  /**
+   * Only for an audited job. `pending` counts the decided items that have not passed yet, and
+   * `sampled` the items of all samples so far.
+   */
+  audit: v.optional(
+    v.strictObject({ ...auditStateSchema.entries, pending: natural, sampled: natural }),
+  ),
 });
 export type JobSummary = v.InferOutput<typeof jobSummarySchema>;
 

@@ -71,6 +71,16 @@ export const auditStateSchema = v.strictObject({
   mismatch: v.optional(natural),
   /** The job has failed its audit. */
   abandoned: v.optional(v.literal(true)),
+  /** The sum of all samples with a mismatch. Unlike the other fields, it is never reset. */
+  found: v.optional(
+    v.strictObject({
+      sampled: natural,
+      mismatches: natural,
+      /** The results that were computed again as a consequence. */
+      voided: natural,
+      donors: listOf(identityIdSchema, auditExcludedMax),
+    }),
+  ),
 });
 export type AuditState = v.InferOutput<typeof auditStateSchema>;
 
@@ -208,6 +218,8 @@ export const eventBodySchema = v.variant('kind', [
       }),
       acceptedSpansMax,
     ),
+    /** The size of the audit's sample, on the first acceptance of one without a mismatch. */
+    sampled: v.optional(natural),
   }),
   /** The home group leases a shard, or takes items of it back (rule 13). */
   v.strictObject({ kind: v.literal('leased'), ...leaseFields }),

@@ -82,6 +82,7 @@ export class JobFold {
   readonly votes: Votes | undefined;
   #closing: ClosingCheck[] | undefined;
   #okEvents = 0;
+  #sampled = 0;
   /** Undefined in a shard, whose items are only some of the job's. */
   readonly #nondeterministic: NondeterministicItems | undefined;
 
@@ -128,6 +129,7 @@ export class JobFold {
         this.#applyVerdictChanges(this.votes?.addVoteEvent(id, event as VoteEvent) ?? [], changes);
         break;
       case 'accepted':
+        this.#sampled += body.sampled ?? 0;
         for (const { event: of, ...span } of body.spans)
           this.#addAcceptance(of, row, { by: id, ...span }, changes);
         break;
@@ -185,6 +187,11 @@ export class JobFold {
    */
   get unaccepted(): number {
     return this.#live.reduce((sum, batch) => sum + batch.decided.size - batch.accepted, 0);
+  }
+
+  /** The items that an audit has recomputed, in all its samples. */
+  get sampled(): number {
+    return this.#sampled + (this.settings.audit.found?.sampled ?? 0);
   }
 
   /** Items of [from, end) that donors have repeatedly interrupted. */

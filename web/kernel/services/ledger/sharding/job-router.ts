@@ -178,7 +178,11 @@ export class JobRouter {
       }),
       ...(excluded.length > 0 && !isAudited(root.manifest) && { caught: excluded }),
       ...(isAudited(root.manifest) && {
-        audit: { ...root.fold.settings.audit, pending: root.fold.unaccepted },
+        audit: {
+          ...root.fold.settings.audit,
+          pending: root.fold.unaccepted,
+          sampled: root.fold.sampled,
+        },
       }),
     };
   }

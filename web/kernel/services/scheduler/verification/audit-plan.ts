@@ -101,29 +101,46 @@ export function concludeAudit(
   const isLast = failedSamples >= auditSamplesMax;
   const isVerified = wrong.length === 0 || isExhaustive(sample);
   const passed = isVerified ? acceptances(pending, (range) => subtract([range], wrong)) : [];
-  if (wrong.length === 0 || (isVerified && isLast)) {
-    const reset =
-      before.failedSamples === 0 ? [] : [setting({ audit: { failedSamples: 0, excluded: [] } })];
+  const reset = { failedSamples: 0, excluded: [] };
+  if (wrong.length === 0) {
+    const { found } = before;
     return [
-      ...reset,
-      ...passed,
-      ...acceptances(pending, (range) => intersect([range], wrong), true),
+      ...(before.failedSamples === 0
+        ? []
+        : [setting({ audit: { ...reset, ...(found && { found }) } })]),
+      ...passed.map((body, i) => (i === 0 ? { ...body, sampled: sample.drawn.length } : body)),
     ];
   }
   const otherAuthors = authorsOf(mismatches).filter((author) => author !== submitter);
-  const excluded = [...new Set([...before.excluded, ...otherAuthors])].slice(0, auditExcludedMax);
-  const audit = { failedSamples, excluded, mismatch: wrong[0]![0] };
+  const voided = isLast ? [] : isVerified ? wrong : union([...wrong, ...suspect]);
+  const found = {
+    sampled: (before.found?.sampled ?? 0) + sample.drawn.length,
+    mismatches: (before.found?.mismatches ?? 0) + mismatches.length,
+    voided: (before.found?.voided ?? 0) + countItems(voided),
+    donors: withDonors(before.found?.donors ?? [], otherAuthors),
+  };
+  if (isVerified && isLast)
+    return [
+      setting({ audit: { ...reset, found } }),
+      ...passed,
+      ...acceptances(pending, (range) => intersect([range], wrong), true),
+    ];
+  const excluded = withDonors(before.excluded, otherAuthors);
+  const audit = { failedSamples, excluded, mismatch: wrong[0]![0], found };
   if (isLast) return [setting({ audit: { ...audit, abandoned: true } })];
   // The ledger chooses the round.
-  const voided = chunks(isVerified ? wrong : union([...wrong, ...suspect]), failedRangesMax);
-  return [...voided.map((ranges) => setting({ audit, round: { round: 1, ranges } })), ...passed];
+  const rounds = chunks(voided, failedRangesMax).map((ranges) => ({ round: 1, ranges }));
+  return [...rounds.map((round) => setting({ audit, round })), ...passed];
 }
+
+const withDonors = (before: readonly IdentityId[], more: readonly IdentityId[]): IdentityId[] =>
+  [...new Set([...before, ...more])].slice(0, auditExcludedMax);
 
 function acceptances(
   pending: readonly DecidedSpan[],
   select: (range: Range) => [number, number][],
   nondeterministic?: true,
-): EventBody[] {
+): Extract<EventBody, { kind: 'accepted' }>[] {
   const spans = pending.flatMap(({ range, event }) =>
     select(range).map((subset) => ({
       range: subset,
