@@ -13,6 +13,7 @@ import { hostCommandApp } from '../../harness/test-apps.ts';
 import { expect, sharedGroup, test } from '../../harness/cluster.ts';
 import { builtProgram, preparedProgram } from '../../harness/compiled-programs.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
+import { openThrottledTab } from '../../harness/throttled-tab.ts';
 import { sized } from '../../harness/soak-size.ts';
 
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
@@ -177,33 +178,28 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
       send.call(this, line.tampers && data.byteLength > 8000 ? new Uint8Array(data).with(-1, 255) : data);
     };
   }`);
-  const page = await profile.tab(cluster.server.url);
-  // The app's log reserves all of this storage before the file is added, so the keeper has only the
-  // data that it requests.
-  await donate((await cluster.join()).page, { storageMiB: 2 });
+  const page = await openThrottledTab(
+    profile,
+    { latencyMs: 5, bytesPerSecond: 2e6 },
+    cluster.server.url,
+  );
+  await donate((await cluster.join()).page);
   await waitForMembers(page, 2);
   const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
-  const id = await page.evaluate(async (text) => (await globalThis.lull.host(text)).id, code);
-  await page.waitForFunction(() =>
-    globalThis.lull.peers().every(({ offer }) => offer?.storage.keeps !== true),
-  );
-  await page.evaluate(
-    ([app, text]) =>
-      globalThis.lull
-        .app(app)
-        .upgrade(text, { shared: { atlas: new Uint8Array(20 << 20).map((_, at) => at >> 20) } }),
-    [id, code] as const,
-  );
+  const id = await page.evaluate(async (text) => {
+    const atlas = new Uint8Array(20 << 20).map((_, at) => at >> 20);
+    return (await globalThis.lull.host(text, { shared: { atlas } })).id;
+  }, code);
   expect(await callApp(page, id, 7)).toBe(7);
   const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
   console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
-  expect(sentMiB).toBeLessThan(3);
+  expect(sentMiB).toBeLessThan(10);
   await page.evaluate('line.tampers = true');
-  await expect(callApp(page, id, 13)).rejects.toThrow(
+  await expect(callApp(page, id, 19)).rejects.toThrow(
     /atlas cannot be read.*did not match its hash/,
   );
   await page.evaluate('line.tampers = false');
-  expect(await callApp(page, id, 13)).toBe(13);
+  expect(await callApp(page, id, 19)).toBe(19);
 });
 
 test(

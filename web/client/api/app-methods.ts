@@ -13,6 +13,11 @@ export interface AppMethods {
    * error, or with the reason why it does not respond.
    */
   call(value: unknown): Promise<unknown>;
+  /**
+   * Resolves when this page has sent the files of the app that it has hosted, and may be closed. The
+   * app responds before that.
+   */
+  uploaded(): Promise<void>;
   /** Anomalies among the calls that this page has observed. */
   findings(): Promise<Finding[]>;
   /**
@@ -52,6 +57,7 @@ const callerName = { type: 'string', description: "The caller's name." };
 export const appMethods: Readonly<Record<AppMethod, MethodDescriptor>> = {
   find: { costly: true },
   call: { arity: 1 },
+  uploaded: {},
   findings: { costly: true },
   upgrade: { arity: 2, costly: true },
   configure: {

@@ -18,7 +18,10 @@ export interface App extends AppMethods {
 }
 
 export interface Apps {
-  /** Runs an app, replicated in the tabs of several donors. Resolves when a donor keeps it. */
+  /**
+   * Runs an app, replicated in the tabs of several donors. Resolves when a donor keeps it. On the
+   * site's own pages, large files may still be on their way: see `App.uploaded`.
+   */
   host(code: AppSource, options?: HostOptions): Promise<App>;
   app(id: string, options?: { readonly credential?: string | undefined }): App;
   /** The apps known so far: this group's, your own, and those that this page has opened. */

@@ -250,8 +250,16 @@ export class EmbedHost {
         return void (await this.#lull.findJobs());
       case 'host': {
         const [code, options] = argsOf(method, args);
-        return (await this.#lull.host(code as AppSource, { ...(options as HostOptions), onStatus }))
-          .id;
+        const app = await this.#lull.host(code as AppSource, {
+          ...(options as HostOptions),
+          onStatus,
+        });
+        // Programs exit as soon as they have the id, and one that gets an error has no id to end.
+        await app.uploaded().catch(async (error: unknown) => {
+          await app.end();
+          throw error;
+        });
+        return app.id;
       }
       case 'app':
         return this.#callApp(argsOf(method, args), onStatus);

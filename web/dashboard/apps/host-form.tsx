@@ -45,6 +45,7 @@ export function HostForm({
         ...(programs && { programs }),
         onStatus: setStatus,
       });
+      await app.uploaded();
       onHosted(app.id);
     });
   };

@@ -31,7 +31,8 @@ import {
   storeAppVersion,
 } from './create-app-manifest.ts';
 import { pipelineCalls } from './pipeline-calls.ts';
-import type { App, AppInfo, Apps } from '../../api/app-types.ts';
+import { StagedUploads } from '../storage/staged-uploads.ts';
+import type { App, AppInfo, Apps, HostOptions } from '../../api/app-types.ts';
 import { badInput, cannotSend, LullError, valueOf } from '../errors.ts';
 import { appFindings } from '../status/anomaly-findings.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -50,6 +51,8 @@ const credentialPrefix = 'lullkey_';
 export function createApps(host: KernelHost, preflight: Preflight): Apps {
   let infoById = new Map<string, AppInfo>();
   const listeners = new Set<(apps: AppInfo[]) => void>();
+  /** The uploads of the apps that this page has hosted, by app. */
+  const uploads = new Map<string, Promise<void>>();
   const apps = () => [...infoById.values()].filter(({ ended }) => !ended);
   /**
    * Calls use the current kernel directly: `host.bus()` resends after a restart, which would run a
@@ -110,6 +113,7 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
       },
       call,
       stream: (calls) => pipelineCalls(call, calls),
+      uploaded: async () => uploads.get(id),
       findings: () => host.started.then(() => appFindings(host.bus(), id)),
       ...ownerMethods(host, preflight, id),
     };
@@ -117,14 +121,23 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
 
   return {
     async host(code, options = {}) {
-      const manifest = await createAppManifest(host, preflight, code, options);
-      const created = await ask(
-        host,
-        appsClient.createApp,
-        { manifest },
-        'The app could not start',
+      const staged = new StagedUploads(host);
+      const { app } = await staged.abandonOnError(async () => {
+        const manifest = await createAppManifest(host, preflight, code, options, staged);
+        return ask(host, appsClient.createApp, { manifest }, 'The app could not start');
+      });
+      const upload = finishUpload(
+        staged,
+        options.onStatus,
+        () => infoById.get(app)?.ended === true,
       );
-      return appOf(created.app);
+      uploads.set(app, upload);
+      // A failure stays in the map, for `uploaded` to report.
+      upload.then(
+        () => uploads.delete(app),
+        () => undefined,
+      );
+      return appOf(app);
     },
     app(id, options) {
       noticeUnknown(options, optionNames.app);
@@ -144,6 +157,19 @@ export function createApps(host: KernelHost, preflight: Preflight): Apps {
   };
 }
 
+/** Reports its progress, and gives up once the files are no longer needed. @throws LullError */
+async function finishUpload(
+  staged: StagedUploads,
+  onStatus: HostOptions['onStatus'],
+  hasEnded = () => false,
+): Promise<void> {
+  await staged.finish(undefined, async (sentBytes, totalBytes) => {
+    if (hasEnded()) await staged.abandon();
+    else if (sentBytes < totalBytes)
+      onStatus?.(`Uploading the app’s files: ${Math.floor((100 * sentBytes) / totalBytes)} %.`);
+  });
+}
+
 /** Calls the apps service once the kernel runs. `failed` prefixes the message of a fault. */
 async function ask<Request, Body>(
   host: KernelHost,
@@ -159,7 +185,7 @@ function ownerMethods(
   host: KernelHost,
   preflight: Preflight,
   app: string,
-): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'call' | 'stream'> {
+): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'uploaded' | 'call' | 'stream'> {
   const revise = async (change: AppChange, failed = 'The app could not be changed') =>
     (await ask(host, appsClient.reviseApp, { app, change }, failed)).manifest;
   const allow: App['allow'] = async (name, identity) => {
@@ -171,10 +197,14 @@ function ownerMethods(
       const failed = 'The app could not be upgraded';
       const settings = checkedAppSettings(options, [...Object.keys(upgradeOptions), 'onStatus']);
       const { manifest } = await ask(host, appsClient.findManifest, { app }, failed);
-      const { version = 1 } = await revise(
-        { ...settings, ...(await storeAppVersion(host, preflight, manifest, code, options)) },
-        failed,
-      );
+      const staged = new StagedUploads(host);
+      const image = await staged.abandonOnError(async () => {
+        const stored = await storeAppVersion(host, preflight, manifest, code, options, staged);
+        // The old version keeps running until the new one no longer depends on this tab.
+        await finishUpload(staged, options.onStatus);
+        return stored;
+      });
+      const { version = 1 } = await revise({ ...settings, ...image }, failed);
       return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
     },
     configure: async (settings) => void (await revise(checkedAppSettings(settings))),

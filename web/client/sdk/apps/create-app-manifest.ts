@@ -26,6 +26,7 @@ import {
 import { checkPrograms } from '../runtimes/program-check.ts';
 import { looseObjects } from '../inputs/pack-shared-files.ts';
 import { adoptObject } from '../storage/adopt-object.ts';
+import type { StagedUploads } from '../storage/staged-uploads.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
 import { checkValue } from '../spec/validate-spec.ts';
 import {
@@ -43,6 +44,7 @@ export async function createAppManifest(
   preflight: Preflight,
   code: AppSource,
   options: HostOptions,
+  uploads: StagedUploads,
 ): Promise<AppManifest> {
   const settings = checkedAppSettings(options, [...Object.keys(hostOptions), 'onStatus']);
   const runtime = options.programs === undefined ? 'js' : 'wasi';
@@ -54,7 +56,14 @@ export async function createAppManifest(
   const createdAt = host.clock.wall();
   const expires = checkedExpiry(options, createdAt);
   await host.started;
-  const image = await storeAppVersion(host, preflight, { name, runtime, expires }, code, options);
+  const image = await storeAppVersion(
+    host,
+    preflight,
+    { name, runtime, expires },
+    code,
+    options,
+    uploads,
+  );
   const { network, identity: owner } = host.bus().self;
   return {
     v: 2,
@@ -122,7 +131,7 @@ function encodedArgs(args: unknown): Uint8Array {
 
 /**
  * Stores a version's code, programs and files. Programs or files that the options omit are carried
- * over from `app`.
+ * over from `app`. Large data files are still in `uploads` when this resolves.
  */
 export async function storeAppVersion(
   host: KernelHost,
@@ -130,6 +139,7 @@ export async function storeAppVersion(
   app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared'>,
   code: AppSource,
   { programs, shared, onStatus = () => undefined }: UpgradeOptions,
+  uploads: StagedUploads,
 ): Promise<Pick<AppManifest, 'code' | 'codeHash' | 'shared'>> {
   const isCompiled = app.runtime === 'wasi';
   const retained = (app.shared ?? []).filter(
@@ -169,13 +179,26 @@ export async function storeAppVersion(
   const expiresAt = new Date(app.expires);
   const [extension, type] = isCompiled ? ['txt', 'text/plain'] : ['mjs', 'text/javascript'];
   const name = `${app.name.slice(0, 190)}.${extension}`;
-  const storage = { bus, expires: app.expires, signal };
+  const storage = { bus, expires: app.expires, signal, put: uploads.put };
   const { object } = await (isObjectRef(source)
     ? adoptObject(storage, source)
-    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }));
+    : putObject(bus, source, host.clock.wall(), { name, type, expiresAt }, uploads.put));
   const { segments } = await fetchObjectManifest(bus, object);
-  const files = await storeSharedFiles(storage, sharedObjects);
-  return { code: object, codeHash: segments[0]!.hash, shared: [...retained, ...files] };
+  const storedPrograms = await storeSharedFiles(
+    storage,
+    sharedObjects.filter(({ role }) => role !== 'data'),
+  );
+  // A keeper needs all of the code and the programs to start, but data only as it is read.
+  await uploads.finish();
+  const data = await storeSharedFiles(
+    storage,
+    sharedObjects.filter(({ role }) => role === 'data'),
+  );
+  return {
+    code: object,
+    codeHash: segments[0]!.hash,
+    shared: [...retained, ...storedPrograms, ...data],
+  };
 }
 
 async function checkCommand(
