@@ -90,7 +90,8 @@ export interface Finding {
    * its input.
    */
   readonly donor: string | null;
-  readonly measure: 'time' | 'calls' | 'memory' | 'output';
+  /** 'failures' is only for apps. `items` then counts the calls that failed. */
+  readonly measure: 'time' | 'calls' | 'memory' | 'output' | 'failures';
   readonly than: 'elsewhere' | 'before';
   /** The ratio to the baseline; below 1 for a decrease. */
   readonly factor: number;

@@ -18,6 +18,7 @@ export const appsClient = createClient(appsContract, {
   proposeRevision: ['revisions', 'submit'],
   moveApp: ['moves', 'create'],
   transferLeadership: ['moves', 'submit'],
+  stepDown: ['moves', 'delete'],
   listReplicas: ['copies', 'query'],
   awaitReplica: ['copies', 'get'],
   getStateHash: ['copies', 'lookup'],

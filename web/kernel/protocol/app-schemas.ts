@@ -181,8 +181,10 @@ const logCommandSchema = v.variant('kind', [
     chance: hashSchema,
     /** Calls that crashed the primary's sandbox, with the error. No replica runs them. */
     failed: listOf(v.strictObject({ call: natural, message: text(1_000) }), callsPerBatchMax),
-    /** Their resource usage on the primary. */
-    metered: v.optional(v.strictObject({ giver: identityIdSchema, used: usedSchema })),
+    /** Their resource usage on the primary, and how many of them ended in an error. */
+    metered: v.optional(
+      v.strictObject({ giver: identityIdSchema, used: usedSchema, failures: v.optional(positive) }),
+    ),
   }),
   v.strictObject({
     kind: v.literal('revised'),

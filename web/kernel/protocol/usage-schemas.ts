@@ -2,7 +2,7 @@
 // month.
 import * as v from 'valibot';
 import { resources } from '../lib/usage/resource-usage.ts';
-import { amount, identityIdSchema, teamMarkSchema } from './schemas.ts';
+import { amount, identityIdSchema, positive, teamMarkSchema } from './schemas.ts';
 
 export const usageLinesMax = 10_000;
 
@@ -15,5 +15,7 @@ export const usageLineSchema = v.strictObject({
   taker: identityIdSchema,
   team: v.optional(teamMarkSchema),
   used: usedSchema,
+  /** For an app: the calls that ended in an error. */
+  failures: v.optional(positive),
 });
 export type UsageLine = v.InferOutput<typeof usageLineSchema>;

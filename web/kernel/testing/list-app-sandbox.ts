@@ -4,7 +4,7 @@
 //   'all'  the list      'code'  the app's code and args      'hang'  never ends      { read: at }  one byte of the first shared file
 //   'size'  its length      'drift'  appends a number that differs between sandboxes      'count'  counts in a variable that is not saved
 //   'note'  counts there and returns nothing      'peek'  returns that count      'secret'  counts where the engine cannot see it      'spoil'  spoils the state
-//   'set'  sets the count to 2
+//   'set'  sets the count to 2      'throw'  fails
 //
 // The code 'unloadable' fails to load, 'choosy' rejects the state of another version, and
 // 'unsaveable' cannot restore what it saves.
@@ -20,11 +20,14 @@ let drifts = 0;
 
 export interface ListSandbox extends Sandbox {
   alive(): number;
+  /** How long it says that each item took. */
+  reportedMs: number;
 }
 
 export function listSandbox(clock: Clock): ListSandbox {
   const alive = new Set<SandboxHost>();
-  return {
+  const sandbox: ListSandbox = {
+    reportedMs: 1,
     alive: () => alive.size,
     warm: () => undefined,
     open(job, host) {
@@ -55,7 +58,7 @@ export function listSandbox(clock: Clock): ListSandbox {
               first: index,
               bytes,
               ends: Uint32Array.of(bytes.length),
-              tookMs: Float32Array.of(1),
+              tookMs: Float32Array.of(sandbox.reportedMs),
               errors,
             },
           });
@@ -79,6 +82,7 @@ export function listSandbox(clock: Clock): ListSandbox {
       );
     },
   };
+  return sandbox;
 }
 
 function listProgram(
@@ -103,6 +107,7 @@ function listProgram(
     if (typeof call === 'object')
       return unwrap(await host.read!({ file: 0, from: call.read, end: call.read + 1 }))[0]![0];
     if (call === 'code') return [code, decodeValue(job.args)];
+    if (call === 'throw') throw new Error('Out of order.');
     if (call === 'count') return ++count;
     if (call === 'note') return void count++;
     if (call === 'set') return void (count = 2);

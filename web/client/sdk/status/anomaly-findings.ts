@@ -8,7 +8,10 @@ import { valueOf } from '../errors.ts';
 import type { Finding } from '../../api/usage-types.ts';
 
 const phrases: Readonly<
-  Record<Finding['measure'], readonly [now: string, then: string, what: string]>
+  Record<
+    Exclude<Finding['measure'], 'failures'>,
+    readonly [now: string, then: string, what: string]
+  >
 > = {
   time: ['take', 'took', 'long'],
   calls: ['make', 'made', 'many system calls'],
@@ -32,13 +35,16 @@ function formatFinding(
   { donor, measure, than, factor, items, range, ongoing, running }: Omit<Finding, 'sentence'>,
   unit = 'items',
 ): string {
-  const [now, then, what] = phrases[measure];
   const which =
     donor === null
       ? `between #${count(range[0])} and #${count(range[1] - 1)}`
       : `with ${nameOf(donor)}`;
   if (running)
     return `An item ${which} is still running, after ${formatFactor(factor)} as long as others took.`;
+  // There may have been none before, so no factor is given.
+  if (measure === 'failures')
+    return `${count(items)} ${unit} ${which} ${ongoing ? 'fail' : 'failed'}, far more than before.`;
+  const [now, then, what] = phrases[measure];
   return `${count(items)} ${unit} ${which} ${ongoing ? now : then} ${formatFactor(factor)} as ${what} as ${than}.`;
 }
 

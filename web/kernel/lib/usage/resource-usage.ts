@@ -45,10 +45,15 @@ export const roundUsed = (used: ResourceUsage): ResourceUsage =>
     ),
   );
 
+const dayMs = 86_400_000;
 let calendar: Intl.DateTimeFormat | undefined;
+/** Formatting is slow, and an app's log has thousands of entries of the same day. */
+let latest = { day: NaN, month: '' };
 
 /** The month of a time since 1970, in UTC: '2026-03'. */
 export function monthOf(ms: number): string {
+  const day = Math.floor(ms / dayMs);
+  if (day === latest.day) return latest.month;
   calendar ??= new Intl.DateTimeFormat('en', {
     timeZone: 'UTC',
     year: 'numeric',
@@ -57,5 +62,6 @@ export function monthOf(ms: number): string {
   const { year, month } = Object.fromEntries(
     calendar.formatToParts(ms).map(({ type, value }) => [type, value]),
   );
-  return `${year}-${month}`;
+  latest = { day, month: `${year}-${month}` };
+  return latest.month;
 }

@@ -208,6 +208,8 @@ export const appsContract = contract({
         v.strictObject({ app: id, to: v.nullable(peerIdSchema) }),
         v.strictObject({ to: peerIdSchema }),
       ),
+      /** This tab has become slow: if it leads the app, another keeper takes over. */
+      delete: operation('local', named, empty),
       /** Repeated until `to` leads. */
       submit: operation('member', v.strictObject({ app: id, to: peerIdSchema }), doneOrNot),
     },

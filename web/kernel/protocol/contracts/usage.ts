@@ -58,7 +58,8 @@ export type Measure = (typeof measures)[number];
 const findingSchema = v.strictObject({
   /** Null if several donors show the anomaly: then the cause is the program or its input. */
   donor: v.nullable(identityIdSchema),
-  measure: v.picklist(measures),
+  /** 'failures': only for apps; `items` then counts the calls that failed. */
+  measure: v.picklist([...measures, 'failures']),
   /** Compared with neighbouring items on other machines, or with earlier ones on the same. */
   than: v.picklist(['elsewhere', 'before']),
   factor: amount,

@@ -4,6 +4,7 @@ import { roundUsed } from '../../lib/usage/resource-usage.ts';
 import { appsClient } from '../../clients/apps.ts';
 import type { AppView } from '../../protocol/contracts/apps.ts';
 import { measures } from '../../protocol/contracts/usage.ts';
+import type { UsageLine } from '../../protocol/usage-schemas.ts';
 import type { ScopedBus } from '../../service.ts';
 import { AnomalyDetector } from './anomalies/anomaly-detector.ts';
 import { AppSamples } from './anomalies/app-samples.ts';
@@ -37,26 +38,36 @@ export class AppStatements {
   /**
    * An app's counters are with its keepers. While they do not respond, the last statement stands.
    */
-  async refresh({ id, manifest: { name }, history, problem }: AppView): Promise<void> {
+  async refresh(app: AppView): Promise<void> {
+    const {
+      id,
+      manifest: { name },
+      history,
+    } = app;
     const archived = await this.archive();
     const ended = history.members.length === 0;
-    const reply =
-      ended || problem !== ''
-        ? undefined
-        : await appsClient.getUsage(this.bus, { app: id }, { timeoutMs: pollMsMax });
+    const lines = await this.sample(app);
     const before = archived.entries.get(id)?.statement;
-    const fresh = reply?.ok
+    const fresh = lines
       ? {
           id,
           name,
-          lines: reply.value.body.lines.map((line) => ({ ...line, used: roundUsed(line.used) })),
+          lines: lines.map((line) => ({ ...line, used: roundUsed(line.used) })),
           pending: 0,
         }
       : { id, name, lines: before?.lines ?? [], pending: ended ? (before?.pending ?? 1) : 1 };
     if (JSON.stringify(fresh) !== JSON.stringify(before)) await archived.put(fresh, 0);
-    if (!reply?.ok) return;
+  }
+
+  /** Polls the counters for the anomaly detector, and returns them; undefined without a response. */
+  async sample({ id, history, problem }: AppView): Promise<UsageLine[] | undefined> {
+    if (history.members.length === 0 || problem !== '') return undefined;
+    const reply = await appsClient.getUsage(this.bus, { app: id }, { timeoutMs: pollMsMax });
+    if (!reply.ok) return undefined;
+    const { lines } = reply.value.body;
     const samples = await this.samplesOf(id);
-    samples.add(reply.value.body.lines, this.bus.scope.wall());
+    samples.add(lines, this.bus.scope.wall());
     await this.histories.save(id, samples.detector.histories());
+    return lines;
   }
 }

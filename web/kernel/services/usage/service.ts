@@ -13,6 +13,7 @@ import type { Service, ServiceFactory } from '../../service.ts';
 import { AppStatements } from './app-statements.ts';
 import { AnomalyHistoryStore } from './history-store.ts';
 import { JobStatements, jobsInMemoryMax } from './job-statements.ts';
+import { PrimaryMonitor } from './primary-monitor.ts';
 import { StatementArchive } from './statement-archive.ts';
 
 const archiveEveryMs = 60_000;
@@ -29,6 +30,7 @@ export const usageService: ServiceFactory<typeof usageContract> = (
   const histories = new AnomalyHistoryStore(platform);
   const jobStatements = new JobStatements(context, archive, histories);
   const appStatements = new AppStatements(context, archive, histories);
+  const primaryMonitor = new PrimaryMonitor(context, appStatements);
   const usageOf = (job: JobId) => jobStatements.usageOf(job);
   const refreshApp = (app: AppView) => appStatements.refresh(app);
 
@@ -99,14 +101,18 @@ export const usageService: ServiceFactory<typeof usageContract> = (
         get: async ({ app }) => {
           if (!apps.some(({ id }) => id === app))
             unwrap(await appsClient.getUsage(context, { app }));
-          await Promise.all(apps.filter(({ id }) => id === app).map(refreshApp));
-          return { findings: (await appStatements.samplesOf(app)).detector.findings() };
+          const view = apps.find(({ id }) => id === app);
+          if (view !== undefined) await refreshApp(view);
+          return {
+            findings: (await appStatements.samplesOf(app)).findings(view?.standing?.primary),
+          };
         },
       },
     },
     start: () => {
       context.watch(appsContract, 'apps', (publication) => {
         apps = publication.apps;
+        primaryMonitor.onApps(apps);
         if (apps.length > 0) archiveTimer.start(archiveEveryMs);
       });
       context.watch(ledgerContract, 'removed', ({ last }) => {

@@ -117,6 +117,10 @@ export function createAppClientHandlers(
     },
     moves: {
       create: async ({ app, to }) => ({ to: await owner.move(app, to) }),
+      delete: ({ app }) => {
+        running.get(app)?.stepDown();
+        return {};
+      },
       submit: ({ app, to }, call) => {
         const keeper = keeperForOwner(running, app, call);
         const leads = keeper?.replica.raft.isLeader === true;

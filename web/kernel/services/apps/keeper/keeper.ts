@@ -1,6 +1,6 @@
 // One app that this tab keeps, as a member of its Raft cluster. A follower reports its condition to
 // the primary. The primary announces its leadership, replaces members, and transfers leadership
-// when the app is moved or cannot run here.
+// when the app is moved, or cannot run here, or has become slow here.
 //
 // A move is a membership change. Calls are delayed only once the new tab has caught up, so the
 // pause is independent of the state's size.
@@ -53,6 +53,10 @@ const absentAfterMs = 3_000;
 const abandonedAfterMs = 60_000;
 /** A move is cancelled unless the owner repeats the request within this time. */
 const moveTimeoutMs = 3_000;
+/** How long a slow primary looks for a successor. */
+const stepDownMs = 30_000;
+/** The calls themselves may have become slow, and the app must not keep moving. */
+const stepDownEveryMsMin = 10 * 60_000;
 export const keepRequestTimeoutMs = 2_000;
 
 const logFullMessage = `The app is refusing calls because its log cannot grow. ${storageLimitMessage} Raise the limit or add another donor.`;
@@ -78,6 +82,7 @@ export class Keeper {
   readonly #conditions = new Map<MemberId, ReplicaCondition>();
   readonly #refusedAt = new Map<PeerId, number>();
   #move: { readonly to: PeerId; readonly until: number } | undefined;
+  #steppedDown = { at: -Infinity, term: 0 };
   #lastContactAt: number;
   #isRecruiting = false;
   /** Why the last write of the log failed. */
@@ -281,6 +286,14 @@ export class Keeper {
     this.#repairMembership();
   }
 
+  /** Hands the app to a ready follower, or to a new one. It keeps serving calls until then. */
+  stepDown(): void {
+    if (!this.replica.raft.isLeader || this.#now() < this.#steppedDown.at + stepDownEveryMsMin)
+      return;
+    this.#steppedDown = { at: this.#now(), term: this.replica.raft.term };
+    this.#repairMembership();
+  }
+
   /** Called periodically, and immediately when the donor's settings change. */
   tick(): void {
     const { replica, app, deps } = this;
@@ -337,6 +350,11 @@ export class Keeper {
       !this.deps.store.quota.isFull &&
       (full.length === 0 || 2 * withCapacity > this.replica.raft.members.length)
     );
+  }
+
+  get #isSteppingDown(): boolean {
+    const { at, term } = this.#steppedDown;
+    return term === this.replica.raft.term && this.#now() < at + stepDownMs;
   }
 
   get #followers(): MemberId[] {
@@ -398,6 +416,7 @@ export class Keeper {
     const donor = this.deps.registry.groupMembers.find((one) => one.peer === peer);
     const isUnfit =
       ['busy', 'leaving', 'broken', 'full'].includes(condition ?? '') ||
+      (member === this.label.member && this.#isSteppingDown) ||
       (donor !== undefined && !isAvailableDonor(donor));
     return isUnfit ? 'unfit' : 'fit';
   }
@@ -450,9 +469,9 @@ export class Keeper {
     const staying = this.#presentFollowers.filter(
       (member) => this.#conditionOf(member) !== 'leaving',
     );
-    const cannotRun = !['ready', 'starting'].includes(this.condition);
+    const wantsOut = this.#isSteppingDown || !['ready', 'starting'].includes(this.condition);
     const transferTarget =
-      staying.find((member) => (member === to || cannotRun) && this.#isReady(member)) ??
+      staying.find((member) => (member === to || wantsOut) && this.#isReady(member)) ??
       // A store node may be far from all donors, so any tab is a better leader.
       staying.find((member) => this.condition === 'store' && this.#conditionOf(member) === 'busy');
     if (transferTarget !== undefined) return this.replica.transferLeadership(transferTarget);

@@ -29,9 +29,12 @@ export function addCallUsage(
     };
     const line =
       lines.has(keyOf(own)) || lines.size < usageLinesMax / 2 ? own : { ...own, taker: owner };
+    const sum = lines.get(keyOf(line));
+    const failures = (sum?.failures ?? 0) + (command.metered.failures ?? 0);
     lines.set(keyOf(line), {
       ...line,
-      used: addUsed(lines.get(keyOf(line))?.used ?? {}, command.metered.used),
+      used: addUsed(sum?.used ?? {}, command.metered.used),
+      ...(failures > 0 && { failures }),
     });
   }
   return [...lines.values()].slice(-usageLinesMax);

@@ -524,9 +524,11 @@ export class AppReplica {
         await instance.call(commands, { isNew: true })
       ).entries()) {
         const command = commands[position]!;
+        const failures = answers.filter(({ ok }) => !ok).length;
         const metered = {
           giver: this.deps.platform.signer.identity,
           used: { ...used, users: this.#users.count(command.calls.identity, this.#now()) },
+          ...(failures > 0 && { failures }),
         };
         if (!this.#append(instance, term, { ...command, metered })) return;
         this.#whenCommitted(() => {

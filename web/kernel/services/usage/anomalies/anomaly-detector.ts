@@ -15,7 +15,7 @@ type Part = Pick<ComputedPart, 'by' | 'at' | 'range' | 'partial' | 'tookMs'>;
 
 const donorsMax = 256;
 /** Machines differ. Only one that is this much slower than the others stands out. */
-const slowFactor = 3;
+export const slowFactor = 3;
 /** The time of a shorter part is mostly that of starting it. */
 const partMsMin = 20;
 /** A number takes 1 to 9 bytes depending on its size, which is not an anomaly. */
