@@ -514,7 +514,7 @@ test('no file contains a machine-specific path', () => {
 const recorded = {
   version: 10,
   hashes: {
-    apps: '92704165928a8994',
+    apps: '4e7378a7ab9a46ab',
     abuse: '832e4f19e6a30049',
     blocks: '3aa373bd8115c779',
     directory: 'b374a069651f8ac7',

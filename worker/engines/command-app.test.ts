@@ -6,6 +6,7 @@ import {
   stoppableSection,
 } from '../../web/data/values/wasi/stoppable-format.ts';
 import { encodeValue } from '../../web/kernel/lib/encoding/value-codec.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import { rewrite } from '../rewriter/rewrite.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
 import { CommandApp } from './command-app.ts';
@@ -27,13 +28,14 @@ beforeAll(async () => {
 
 const moment = (n: number) => ({ at: 1_000 * n, chance: String(n).padEnd(64, 'a') });
 
-function opened(line: string) {
+function opened(line: string, layers: readonly Layer[] = []) {
   const around = {
     read: () => Promise.reject(new Error('It has no files.')),
     shared: [],
     memoryMiB: 64,
   };
   const app = new CommandApp(around, parseCommandLine(line), programs, []);
+  app.setLayers(layers);
   return {
     app,
     call: (text: unknown, n = 0) =>
@@ -68,6 +70,21 @@ test('a new version gets the files of the old one', async () => {
     ...moment(1),
   });
   expect([await next.call('session'), await next.call('b')]).toEqual(['0', '2']);
+});
+
+test('layers apply to its files, and a restored state gets new ones', async () => {
+  const map: Layer = { kind: 'map', path: '/notes', to: '/tmp/kept' };
+  const first = opened('notes', [{ kind: 'deny', path: '/tmp' }, map]);
+  await first.call('a');
+  const notesAfter = async (layers: readonly Layer[]) => {
+    const { app, call } = opened('notes', layers);
+    await app.run({ kind: 'restore', state: await first.save() });
+    await call('b');
+    const files = (await app.run({ kind: 'retire', ...moment(1) })) as [string, Uint8Array][];
+    return new TextDecoder().decode(new Map(files).get('/tmp/kept'));
+  };
+  expect(await notesAfter([{ kind: 'deny', path: '/tmp' }, map])).toBe('a\nb\n');
+  expect(await notesAfter([{ kind: 'deny', path: '/notes', only: 'write' }, map])).toBe('a\n');
 });
 
 test('two processes and threads that contend for a lock are in the same state after each call, also in a copy that was restored', async () => {

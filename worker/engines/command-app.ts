@@ -5,6 +5,7 @@
 // Threads are scheduled by counting their steps, and each call supplies the clock and random
 // numbers, so replicas are identical byte for byte.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
+import type { Layer } from '../../web/kernel/lib/jobs/syscall-layer-types.ts';
 import type { CommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { decodeValue } from '../../web/data/values/decode-value.ts';
 import type { AppItem, ClockAndSeed } from '../../web/kernel/protocol/app-schemas.ts';
@@ -30,6 +31,8 @@ import {
   type MachineHost,
   type Process,
 } from '../machine/machine-state.ts';
+import type { Interceptors } from '../machine/interceptor-types.ts';
+import { changeLayers } from '../machine/syscall-layers.ts';
 import { Scheduler, type MachineProgram } from '../machine/thread-scheduler.ts';
 import { restoreSnapshot, Snapshots } from '../machine/snapshot-codec.ts';
 import { Meter } from '../item/usage-meter.ts';
@@ -59,6 +62,7 @@ export class CommandApp implements Program {
   readonly #bytes: SharedFileCache;
   readonly #host: MachineHost;
   #scheduler: Scheduler | undefined;
+  #layers: readonly Layer[] = [];
   /** Milliseconds, excluding the time that the machine has slept. */
   #clock = 0;
   #random: () => number = () => 0;
@@ -68,11 +72,13 @@ export class CommandApp implements Program {
     private readonly line: CommandLine,
     private readonly programs: ReadonlyMap<string, MachineProgram>,
     private readonly shared: readonly SharedData[],
+    interceptors?: Interceptors,
   ) {
     this.#bytes = new SharedFileCache(context.read, context.shared);
     this.#host = {
       terminal: true,
       meter: this.meter,
+      interceptors,
       now: () => this.#clock++,
       random: () => this.#random(),
       told: (_, bytes) =>
@@ -103,6 +109,11 @@ export class CommandApp implements Program {
       case 'inherit':
         return this.#boot(item.state === null ? [] : (decodeValue(item.state) as Files));
     }
+  }
+
+  /** Takes effect when the programs start, or their state is restored. */
+  setLayers(layers: readonly Layer[]): void {
+    this.#layers = layers;
   }
 
   memoryBytes(): number {
@@ -158,7 +169,12 @@ export class CommandApp implements Program {
   }
 
   async #boot(files: Files): Promise<void> {
-    const options = { outputMax, filesMax: this.context.memoryMiB * 2 ** 20, sideBySide: true };
+    const options = {
+      outputMax,
+      filesMax: this.context.memoryMiB * 2 ** 20,
+      sideBySide: true,
+      layers: this.#layers,
+    };
     const machine = machineFor(
       this.line,
       await commandInputOf(this.line, ''),
@@ -184,6 +200,7 @@ export class CommandApp implements Program {
     if (!snapshot) return;
     const { machine, memories, beside } = restoreSnapshot([snapshot]);
     const room = { ...machine.room, max: this.context.memoryMiB * 2 ** 20 };
+    changeLayers(machine, this.#layers);
     this.#clock = beside as number;
     this.#scheduler = new Scheduler({ ...machine, room }, this.programs, this.#host, memories);
   }

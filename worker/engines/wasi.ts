@@ -72,14 +72,10 @@ const engine: Engine = {
     const shared = context.shared.flatMap(({ role, path, bytes }, file) =>
       role === 'data' ? [{ path, file, bytes }] : [],
     );
-    if (context.app) return new CommandApp(context, line, new Map(compiled), shared);
-    return new CommandProgram(
-      context,
-      line,
-      new Map(compiled),
-      shared,
-      await loadInterceptors(context.moduleUrls),
-    );
+    const interceptors = await loadInterceptors(context.moduleUrls);
+    return context.app
+      ? new CommandApp(context, line, new Map(compiled), shared, interceptors)
+      : new CommandProgram(context, line, new Map(compiled), shared, interceptors);
   },
 };
 export default engine;

@@ -28,6 +28,10 @@ const keptBy = (page: Page, id: string, count: number) =>
   expect.poll(() => hashesOf(page, id), { timeout: 60_000 }).toHaveLength(count);
 const sandboxesIn = (page: Page) => page.locator('iframe[title="Lull sandbox"]');
 
+/** A layer that lower-cases what a program reads. */
+const lowerCase = `export default (call, next) =>
+  call.op === 'read' ? { data: next(call).data.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte)) } : next(call);`;
+
 /** Runs the manual's examples as one script, and checks their documented output. */
 async function runExamples(page: Page, compiled: boolean): Promise<void> {
   const manual = readFileSync(new URL('../../../docs/guides/apps.md', import.meta.url), 'utf8');
@@ -77,21 +81,23 @@ test.describe('on three donors', () => {
     });
   });
 
-  test('a compiled app keeps its memory through new settings and its files through an upgrade, and answers only those invited', async () => {
+  test('a compiled app keeps its memory through new settings and layers and its files through an upgrade, and answers only those invited', async () => {
     const { donors, submitter } = group;
     const { page } = submitter;
     const id = await hostCommandApp(
       page,
       'notes',
       { notes: await notesProgram() },
-      { replicas: 1 },
+      { replicas: 1, layers: [{ kind: 'module', path: 'lower.js', code: lowerCase }] },
     );
     expect(await callApp(page, id, 'first')).toBe('1');
+    expect(await callApp(page, id, 'SESSION')).toBe('1');
     await page.evaluate(
-      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited' }),
+      (app) => globalThis.lull.app(app).configure({ callMs: 5_000, access: 'invited', layers: [] }),
       id,
     );
     expect(await callApp(page, id, 'session')).toBe('1');
+    expect(await callApp(page, id, 'SESSION')).toBe('2');
 
     const calls = startAppLoad(page, id, (n) => `note ${n}`);
     expect(
@@ -99,7 +105,7 @@ test.describe('on three donors', () => {
     ).toEqual({ version: 2, from: 'files' });
     await calls.more(5);
     await calls.stop();
-    expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 1)));
+    expect(calls.answers).toEqual(upTo(calls.answers.length).map((n) => String(n + 2)));
 
     const guest = donors[0]!.page;
     await expect(callApp(guest, id, 'session')).rejects.toThrow(/Ask the owner for a credential/);

@@ -1,4 +1,5 @@
 // What the methods of an app take and return.
+import type { Layer } from '../../kernel/lib/jobs/syscall-layer-types.ts';
 import type { ObjectRef } from './data.ts';
 
 /** The context of a call. The clock and random numbers are the same on every replica. */
@@ -79,6 +80,8 @@ export interface AppInfo {
   readonly args: unknown;
   readonly callMs: number;
   readonly memoryMiB: number | undefined;
+  /** Absent if it never had any. */
+  readonly layers?: readonly Layer[];
   /** In ms since 1970. */
   readonly createdAt: number;
   readonly expiresAt: number;

@@ -3,6 +3,8 @@ import * as v from 'valibot';
 import { memoryMiBMax } from '../../kernel/limits.ts';
 import { appMembersMax, callMsMax } from '../../kernel/protocol/app-schemas.ts';
 import { filesByName, type SharedData } from './data.ts';
+import { jobOptions } from './job-spec.ts';
+import type { LayerSpec } from './layer-spec.ts';
 import {
   anything,
   boolean,
@@ -24,12 +26,17 @@ export interface AppSettings {
   readonly memoryMiB?: number;
   /** What a JavaScript app gets as `task.args`. Everybody in the group can read it. */
   readonly args?: unknown;
+  /**
+   * Layers that intercept a compiled app's system calls, outermost first: `deny`, `map`, `module`
+   * and `set`.
+   */
+  readonly layers?: readonly LayerSpec[];
   /** 'invited': only the owner, and those named with `grant` and `allow`. Default: 'anybody'. */
   readonly access?: 'anybody' | 'invited';
 }
 
 /** Omitted options stay unchanged. */
-export interface UpgradeOptions extends Pick<AppSettings, 'args'> {
+export interface UpgradeOptions extends Pick<AppSettings, 'args' | 'layers'> {
   /** The programs of a command line, compiled for WASI, by name. */
   readonly programs?: Readonly<Record<string, SharedData>>;
   /** Files that the app may read. */
@@ -73,6 +80,7 @@ export const appSettings = {
     flag: { usage: '--memory <MiB>', parse: parseNumber },
   },
   args: { ...anything, description: 'task.args for every call.' },
+  layers: jobOptions.layers,
   access: {
     ...oneOf(['anybody', 'invited']),
     description: 'Who may call the app.',
@@ -86,6 +94,7 @@ export const appSettings = {
 
 export const upgradeOptions = {
   args: appSettings.args,
+  layers: appSettings.layers,
   programs: {
     ...filesByName,
     description: 'The WebAssembly programs that a command line calls, by name.',

@@ -30,7 +30,10 @@ export interface JobMethods<Value = unknown> {
    */
   release(ranges: readonly (readonly [first: number, end: number])[]): Promise<void>;
   setPriority(priority: number): Promise<void>;
-  /** Replaces the job's layers, also for running items. Only for a job submitted with `layers`. */
+  /**
+   * Replaces the job's layers. A running item without checkpoints starts again. Only for a job
+   * submitted with `layers`.
+   */
   setLayers(layers: readonly LayerSpec[]): Promise<void>;
   /**
    * Moves a running item to the fastest free donor. Resolves when the move starts; false if the

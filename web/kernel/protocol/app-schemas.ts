@@ -6,6 +6,7 @@ import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { runtimes } from '../lib/jobs/runtimes.ts';
 import { buffersPerMessageMax, memoryMiBMax, sharedObjectsMax } from '../limits.ts';
 import { sharedFileSchema } from './jobs/job-manifest.ts';
+import { layerSchema, layersMax } from './jobs/layers.ts';
 import {
   amount,
   bytes,
@@ -59,6 +60,8 @@ export const appManifestSchema = v.strictObject({
   memoryMiB: v.optional(v.pipe(positive, v.maxValue(memoryMiBMax))),
   /** The encoded value of `task.args`. */
   args: v.optional(bytes(appArgsBytesMax)),
+  /** What the system calls of compiled programs pass through, outermost first. */
+  layers: v.optional(listOf(layerSchema, layersMax)),
   /** 'invited': only the owner and `callers` may call. Absent: anybody. */
   access: v.optional(v.picklist(['anybody', 'invited'])),
   callers: v.optional(listOf(appCallerSchema, appCallersMax)),

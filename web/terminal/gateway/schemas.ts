@@ -287,7 +287,7 @@ const app: PropertiesOf<AppInfo> = {
 };
 
 export const schemas = {
-  App: object(app, allBut(app, 'args', 'memoryMiB')),
+  App: object(app, allBut(app, 'args', 'memoryMiB', 'layers')),
   NewApp: object({ code: appCode, ...propertiesOf(hostOptions) }, ['code']),
   AppVersion: object({ code: appCode, ...propertiesOf(upgradeOptions) }, ['code']),
   AppSettings: object(settings, []),

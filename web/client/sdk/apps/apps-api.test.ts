@@ -8,6 +8,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedAccess } from '../../../kernel/testing/fake-operator.ts';
 import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import type { App } from '../../api/app-types.ts';
+import { resolveAppLayers } from '../spec/resolve-layers.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 import { lullOf } from '../testing/lull-of.ts';
 
@@ -286,4 +287,17 @@ test('a stream yields responses in order, up to the first failed call', async ()
   };
   await expect(done(reading())).rejects.toThrow(/too long/);
   expect(answers).toEqual(upTo(600));
+});
+
+test('layers are refused where they would have no effect', async () => {
+  const { app, done, owner } = await hostTestApp(1);
+  const layers = [{ kind: 'deny', path: '/tmp' }] as const;
+  await expect(done(app.configure({ layers }))).rejects.toThrow('only to an app of compiled');
+  const compiled = { runtime: 'wasi' } as const;
+  await expect(resolveAppLayers(owner.bus, compiled, [{ kind: 'meter' }])).rejects.toThrow(
+    'always metered',
+  );
+  await expect(
+    resolveAppLayers(owner.bus, compiled, [{ kind: 'module', path: 'new.js', code: '' }]),
+  ).rejects.toThrow('not among the shared files');
 });

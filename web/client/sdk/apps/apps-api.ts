@@ -25,6 +25,7 @@ import {
 } from '../../../kernel/protocol/contracts/apps.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import {
+  appLayers,
   createAppManifest,
   checkedRestartOptions,
   checkedAppSettings,
@@ -47,6 +48,7 @@ import type { Outcome } from '../../../kernel/lib/outcome.ts';
 const longTimeout = { timeoutMs: callTimeoutMsMax };
 /** Distinguishes a credential, which is secret, from ids of the same length. */
 const credentialPrefix = 'lullkey_';
+const notChanged = 'The app could not be changed';
 
 export function createApps(host: KernelHost, preflight: Preflight): Apps {
   let infoById = new Map<string, AppInfo>();
@@ -186,7 +188,7 @@ function ownerMethods(
   preflight: Preflight,
   app: string,
 ): Omit<App, 'id' | 'info' | 'find' | 'findings' | 'uploaded' | 'call' | 'stream'> {
-  const revise = async (change: AppChange, failed = 'The app could not be changed') =>
+  const revise = async (change: AppChange, failed = notChanged) =>
     (await ask(host, appsClient.reviseApp, { app, change }, failed)).manifest;
   const allow: App['allow'] = async (name, identity) => {
     if (!isHex64(identity)) throw badInput('An identity must be 64 hex digits.');
@@ -204,10 +206,16 @@ function ownerMethods(
         await finishUpload(staged, options.onStatus);
         return stored;
       });
-      const { version = 1 } = await revise({ ...settings, ...image }, failed);
+      const layers = await appLayers(host, { ...manifest, ...image }, options);
+      const { version = 1 } = await revise({ ...settings, ...image, ...layers }, failed);
       return { version, from: manifest.runtime === 'wasi' ? 'files' : 'state' };
     },
-    configure: async (settings) => void (await revise(checkedAppSettings(settings))),
+    async configure(settings) {
+      const change = checkedAppSettings(settings);
+      if (settings?.layers === undefined) return void (await revise(change));
+      const { manifest } = await ask(host, appsClient.findManifest, { app }, notChanged);
+      return void (await revise({ ...change, ...(await appLayers(host, manifest, settings)) }));
+    },
     async grant(name) {
       const seed = host.random.bytes(32);
       await allow(name, (await signerOf(host, seed)).identity);
@@ -298,6 +306,7 @@ const infoOf = ({ id, manifest, history, standing, here, problem, warning }: App
   args: decodeArgs(manifest.args),
   callMs: manifest.callMs,
   memoryMiB: manifest.memoryMiB,
+  ...(manifest.layers && { layers: manifest.layers }),
   createdAt: manifest.createdAt,
   expiresAt: manifest.expires,
   access: manifest.access ?? 'anybody',

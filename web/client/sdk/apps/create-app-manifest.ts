@@ -4,6 +4,7 @@ import { optionsError } from '../../api/option.ts';
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { parseCommandLine } from '../../../data/values/wasi/command-line-parser.ts';
 import { encodeValue } from '../../../kernel/lib/encoding/value-codec.ts';
+import { modulePathsOf } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
 import { appArgsBytesMax, type AppManifest } from '../../../kernel/protocol/app-schemas.ts';
 import { linkedAppCode } from './serialize-app-code.ts';
 import type {
@@ -28,6 +29,7 @@ import { looseObjects } from '../inputs/pack-shared-files.ts';
 import { adoptObject } from '../storage/adopt-object.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';
 import { storeSharedFiles } from '../inputs/store-shared-files.ts';
+import { resolveAppLayers, withResolvedLayers } from '../spec/resolve-layers.ts';
 import { checkValue } from '../spec/validate-spec.ts';
 import {
   withStoppablePrograms,
@@ -56,12 +58,13 @@ export async function createAppManifest(
   const createdAt = host.clock.wall();
   const expires = checkedExpiry(options, createdAt);
   await host.started;
+  const resolved = await withResolvedLayers(host.bus(), options);
   const image = await storeAppVersion(
     host,
     preflight,
     { name, runtime, expires },
     code,
-    options,
+    resolved,
     uploads,
   );
   const { network, identity: owner } = host.bus().self;
@@ -77,7 +80,17 @@ export async function createAppManifest(
     ...settings,
     name,
     ...image,
+    ...(await appLayers(host, { runtime, ...image }, resolved)),
   };
+}
+
+/** The manifest's `layers`, if the settings have any. `app` has the files that they may use. */
+export async function appLayers(
+  host: KernelHost,
+  app: Pick<AppManifest, 'runtime' | 'shared'>,
+  { layers }: AppSettings,
+): Promise<Pick<AppManifest, 'layers'>> {
+  return layers === undefined ? {} : { layers: await resolveAppLayers(host.bus(), app, layers) };
 }
 
 /** Validates the options of `app.restart()`. */
@@ -90,11 +103,14 @@ export function checkedRestartOptions(options: RestartOptions = {}): RestartOpti
   return options;
 }
 
-/** `others` are the options that the caller takes besides the settings. */
+/**
+ * `others` are the options that the caller takes besides the settings. Layers are validated here,
+ * and resolved by `appLayers`.
+ */
 export function checkedAppSettings(
   raw: AppSettings = {},
   others: readonly string[] = [],
-): Partial<Pick<AppManifest, keyof AppSettings>> {
+): Partial<Pick<AppManifest, Exclude<keyof AppSettings, 'layers'>>> {
   checkOptions(raw);
   // Under any name, this value asks for a restriction.
   const inviting = Object.keys(raw).filter((name) => Reflect.get(raw, name) === 'invited');
@@ -131,19 +147,20 @@ function encodedArgs(args: unknown): Uint8Array {
 
 /**
  * Stores a version's code, programs and files. Programs or files that the options omit are carried
- * over from `app`. Large data files are still in `uploads` when this resolves.
+ * over from `app`, as are its layer modules. Large data files are still in `uploads` when this resolves.
  */
 export async function storeAppVersion(
   host: KernelHost,
   preflight: Preflight,
-  app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared'>,
+  app: Pick<AppManifest, 'name' | 'runtime' | 'expires' | 'shared' | 'layers'>,
   code: AppSource,
   { programs, shared, onStatus = () => undefined }: UpgradeOptions,
   uploads: StagedUploads,
 ): Promise<Pick<AppManifest, 'code' | 'codeHash' | 'shared'>> {
   const isCompiled = app.runtime === 'wasi';
-  const retained = (app.shared ?? []).filter(
-    ({ role }) => (role === 'data' ? shared : programs) === undefined,
+  const modules = modulePathsOf(app.layers).filter((path) => shared?.[path] === undefined);
+  const retained = (app.shared ?? []).filter(({ role, path }) =>
+    role === 'data' ? shared === undefined || modules.includes(path) : programs === undefined,
   );
   const sharedFiles = listSharedFiles({ programs: programs ?? {}, shared: shared ?? {} });
   const retainedPrograms = retained

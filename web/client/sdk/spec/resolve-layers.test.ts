@@ -58,10 +58,10 @@ test.each<[LayerSpec, string]>([
   [set('extra'), 'Layer 2 has an unknown field "olny".'],
   [set('pathless'), 'Layer 1 needs "path".'],
   [set('many'), 'this one has 33'],
-  [set('audit', 'absent.json'), "not among the job's shared files"],
+  [set('audit', 'absent.json'), 'not among the shared files'],
   [set('audit', 'notes.txt'), 'must be a JSON object'],
   [{ kind: 'set', name: 'audit' }, 'needs "from"'],
-  [{ kind: 'module', path: 'absent.js' }, "not among the job's shared files"],
+  [{ kind: 'module', path: 'absent.js' }, 'not among the shared files'],
   [{ kind: 'module', path: 'notes.txt', code }, 'a different file'],
 ])('%j is refused', async (layer, message) => {
   await expect((await submitter()).resolve(layer)).rejects.toMatchObject({

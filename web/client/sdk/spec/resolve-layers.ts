@@ -4,7 +4,12 @@
 import * as v from 'valibot';
 import { explainLayers, layerSpecsSchema, type LayerSpec } from '../../api/layer-spec.ts';
 import { modulePathsOf, type Layer } from '../../../kernel/lib/jobs/syscall-layer-types.ts';
-import { sharedFilesOf, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import {
+  sharedFilesOf,
+  type JobManifest,
+  type SharedFile,
+} from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { AppManifest } from '../../../kernel/protocol/app-schemas.ts';
 import { refusalOfLayers } from '../../../kernel/protocol/jobs/validate-layer-modules.ts';
 import { layersMax, moduleBytesMax } from '../../../kernel/protocol/jobs/layers.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -13,7 +18,9 @@ import { isObjectRef } from '../inputs/list-shared-files.ts';
 import { blobOf, getObject, objectIdOf, fetchObjectManifest } from '../storage/put-get-objects.ts';
 import type { JobSpec, ObjectRef, SharedData } from '../../api/types.ts';
 
-export type ResolvedSpec = Omit<JobSpec, 'layers'> & { readonly layers?: readonly Layer[] };
+type LayeredSpec = Pick<JobSpec, 'layers' | 'shared'>;
+type Resolved<Spec> = Omit<Spec, 'layers'> & { readonly layers?: readonly Layer[] };
+export type ResolvedSpec = Resolved<JobSpec>;
 type Files = ReadonlyMap<string, SharedData>;
 
 const databaseBytesMax = 4 * 1024 * 1024;
@@ -21,10 +28,10 @@ const databaseBytesMax = 4 * 1024 * 1024;
 const setsMax = 256;
 
 /** @throws LullError 'bad-input' */
-export async function withResolvedLayers(
+export async function withResolvedLayers<Spec extends LayeredSpec>(
   bus: Bus,
-  { layers: specs, ...spec }: JobSpec,
-): Promise<ResolvedSpec> {
+  { layers: specs, ...spec }: Spec,
+): Promise<Resolved<Spec>> {
   if (specs === undefined) return spec;
   const files: Files = new Map(Object.entries(spec.shared ?? {}));
   const { layers, inline } = await resolve(bus, specs, files);
@@ -43,13 +50,41 @@ export async function resolveLayersFor(
   manifest: JobManifest,
   specs: readonly LayerSpec[],
 ): Promise<Layer[]> {
-  const data = sharedFilesOf(manifest).filter(({ role }) => role === 'data');
-  const files: Files = new Map(data.map(({ path, object }) => [path, { object } as ObjectRef]));
-  const { layers } = await resolve(bus, specs, files);
+  const { layers } = await resolve(bus, specs, storedFiles(sharedFilesOf(manifest)));
   const refusal = refusalOfLayers(manifest, layers);
   if (refusal !== undefined) throw badInput(refusal);
   return layers;
 }
+
+/**
+ * For an app, whose layers can use only its stored files.
+ * @throws LullError 'bad-input'
+ */
+export async function resolveAppLayers(
+  bus: Bus,
+  { runtime, shared = [] }: Pick<AppManifest, 'runtime' | 'shared'>,
+  specs: readonly LayerSpec[],
+): Promise<Layer[]> {
+  const files = storedFiles(shared);
+  const { layers } = await resolve(bus, specs, files);
+  if (layers.length > 0 && runtime !== 'wasi')
+    throw badInput('"layers" applies only to an app of compiled programs.');
+  const forItems = layers.find(({ kind }) => ['meter', 'record', 'replay'].includes(kind));
+  if (forItems !== undefined)
+    throw badInput(
+      `An app cannot have a "${forItems.kind}" layer: its calls are always metered, recorded and replayed.`,
+    );
+  for (const path of modulePathsOf(layers))
+    await textOf(bus, files, path, 'layer module', moduleBytesMax);
+  return layers;
+}
+
+const storedFiles = (shared: readonly SharedFile[]): Files =>
+  new Map(
+    shared
+      .filter(({ role }) => role === 'data')
+      .map(({ path, object }) => [path, { object } as ObjectRef]),
+  );
 
 async function resolve(bus: Bus, specs: readonly LayerSpec[], files: Files) {
   const layers: Layer[] = [];
@@ -127,8 +162,7 @@ async function textOf(
   bytesMax: number,
 ): Promise<string> {
   const data = files.get(path);
-  if (data === undefined)
-    throw badInput(`The ${what} "${path}" is not among the job's shared files.`);
+  if (data === undefined) throw badInput(`The ${what} "${path}" is not among the shared files.`);
   const { size } = isObjectRef(data)
     ? await fetchObjectManifest(bus, objectIdOf(data))
     : blobOf(data);

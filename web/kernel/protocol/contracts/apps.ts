@@ -70,6 +70,7 @@ const appChangeSchema = v.strictObject({
       'callMs',
       'memoryMiB',
       'args',
+      'layers',
       'access',
     ]),
   ).entries,

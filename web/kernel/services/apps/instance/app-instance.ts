@@ -3,6 +3,7 @@
 import { equalBytes } from '../../../lib/bytes/bytes.ts';
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { ObjectId, PeerId } from '../../../lib/ids.ts';
+import { modulePathsOf } from '../../../lib/jobs/syscall-layer-types.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { totalLength } from '../../../lib/bytes/buffer-list.ts';
 import { addUsed, type ResourceUsage } from '../../../lib/usage/resource-usage.ts';
@@ -160,12 +161,16 @@ export class AppInstance {
     if (denied !== undefined) throw new Error(denied);
     const job = sandboxJobOf(app, await objects.code(app.manifest));
     await sandbox.open(platform.sandbox, job, (range) => objects.range(app.manifest, range));
+    if (app.manifest.layers !== undefined) sandbox.setLayers(app.manifest.layers);
   }
 }
 
 const argsOf = ({ args }: AppManifest) => args ?? encodeValue(undefined);
 export const hasSameSandboxSettings = (a: AppManifest, b: AppManifest) =>
-  a.callMs === b.callMs && a.memoryMiB === b.memoryMiB && equalBytes(argsOf(a), argsOf(b));
+  a.callMs === b.callMs &&
+  a.memoryMiB === b.memoryMiB &&
+  equalBytes(argsOf(a), argsOf(b)) &&
+  JSON.stringify(a.layers ?? []) === JSON.stringify(b.layers ?? []);
 
 const sandboxJobOf = ({ id, manifest }: RegisteredApp, code: Uint8Array): SandboxJob => ({
   runtime: manifest.runtime,
@@ -173,6 +178,7 @@ const sandboxJobOf = ({ id, manifest }: RegisteredApp, code: Uint8Array): Sandbo
   ...(manifest.shared && {
     shared: manifest.shared.map(({ role, path, bytes }) => ({ role, path, bytes })),
   }),
+  ...(modulePathsOf(manifest.layers).length > 0 && { modules: modulePathsOf(manifest.layers) }),
   args: argsOf(manifest),
   seed: id,
   epochMs: manifest.createdAt,

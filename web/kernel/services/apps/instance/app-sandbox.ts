@@ -1,5 +1,6 @@
 // A replica's sandbox. It stays open between calls, so that the app's state carries over.
 import { concatBytes } from '../../../lib/bytes/bytes.ts';
+import type { Layer } from '../../../lib/jobs/syscall-layer-types.ts';
 import { failure, success } from '../../../lib/outcome.ts';
 import type { ResourceUsage } from '../../../lib/usage/resource-usage.ts';
 import { encodeValue } from '../../../lib/encoding/value-codec.ts';
@@ -74,6 +75,11 @@ export class AppSandbox {
       if (this.#lost !== undefined) this.#sandbox?.kill();
     };
     return this.cores.use(() => this.#startAndWait(load));
+  }
+
+  /** Only between `open` and the first item, so that all replicas have the same layers. */
+  setLayers(layers: readonly Layer[]): void {
+    this.#sandbox!.setLayers(layers);
   }
 
   /**
