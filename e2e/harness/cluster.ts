@@ -124,12 +124,12 @@ export { expect };
  */
 function sharedCluster<T extends object>(
   populate: (cluster: Cluster) => Promise<T>,
-  env?: ServerEnv,
+  env?: ServerEnv | (() => Promise<ServerEnv>),
 ): T & { readonly cluster: Cluster } {
   const shared = {} as T & { readonly cluster: Cluster };
   let close: (() => Promise<void>) | undefined;
   base.beforeAll(async () => {
-    const opened = await openCluster(env);
+    const opened = await openCluster(typeof env === 'function' ? await env() : env);
     ({ close } = opened);
     Object.assign(shared, { cluster: opened.cluster }, await populate(opened.cluster));
   });
@@ -137,7 +137,7 @@ function sharedCluster<T extends object>(
   return shared;
 }
 
-export const sharedGroup = (donors: number, env?: ServerEnv) =>
+export const sharedGroup = (donors: number, env?: Parameters<typeof sharedCluster>[1]) =>
   sharedCluster((cluster) => cluster.donorsAndSubmitter(donors), env);
 
 /** For tests whose submitter is not a tab of the site. */

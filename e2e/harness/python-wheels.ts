@@ -40,6 +40,9 @@ export function wheelsFolder(): Promise<string> {
   });
 }
 
+/** The settings of a site that serves them. */
+export const siteWithWheels = async () => ({ PYTHON_PACKAGES: await wheelsFolder() });
+
 /** These packages and their dependencies in install order, as an engine's `shared` files. */
 export async function wheelsOf(...names: readonly string[]) {
   const folder = await wheelsFolder();

@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import type { Page } from 'playwright';
 import { gallery } from '../../web/dashboard/samples/gallery.ts';
 import { donate, Profile } from '../harness/profile.ts';
+import { siteWithWheels } from '../harness/python-wheels.ts';
 import { startServer } from '../harness/server.ts';
 
 /** The size that the gallery displays. */
@@ -12,7 +13,7 @@ const size = { width: 540, height: 330 };
 const viewport = { width: 600, height: 1_000 };
 const jobMsMax = 300_000;
 
-const server = await startServer();
+const server = await startServer(await siteWithWheels());
 let profile: Profile | undefined;
 let failed = false;
 try {

@@ -7,11 +7,12 @@ import { gallery } from '../../../web/dashboard/samples/gallery.ts';
 import { expect, sharedGroup, test } from '../../harness/cluster.ts';
 import { goTo } from '../../harness/navigation.ts';
 import { donate } from '../../harness/profile.ts';
+import { siteWithWheels } from '../../harness/python-wheels.ts';
 import { plainCounts } from '../../harness/word-counts.ts';
 
 type Point = readonly [x: number, y: number];
 
-const group = sharedGroup(1);
+const group = sharedGroup(1, siteWithWheels);
 test.beforeAll(() => donate(group.donors[0]!.page, { cores: 2 }));
 
 const dataOf = (name: string) =>
@@ -105,6 +106,15 @@ const pictureChecks: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     expect(Math.max(...greensWhere((others) => others < 0.9))).toBeLessThan(3);
     expect(Math.min(...greensWhere((others) => others > 1.5))).toBeGreaterThan(30);
     expect(greens.length).toBeGreaterThan(rows.length);
+  },
+
+  async patterns(page) {
+    const canvas = page.getByRole('img', { name: /15 of 15 tiles painted/ });
+    // The middle tile is a maze, so a line across it meets much of both colours.
+    const line = Array.from({ length: 128 }, (_, x): Point => [256 + x, 192]);
+    const reds = (await coloursAt(canvas, line)).map(([red]) => red!);
+    expect(reds.filter((red) => red < 80).length).toBeGreaterThan(15);
+    expect(reds.filter((red) => red > 150).length).toBeGreaterThan(15);
   },
 
   async trees(page) {

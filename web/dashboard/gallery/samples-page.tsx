@@ -11,7 +11,7 @@ export function SamplesPage() {
       <div className="page-head">
         <div>
           <JobsBreadcrumb />
-          <Heading title="Samples">Six jobs that end in a picture</Heading>
+          <Heading title="Samples">Seven jobs that end in a picture</Heading>
           <p className="mute">
             Open one, change what you like, and submit it. To start from your own code, see the{' '}
             <Link to="/examples">SDK examples</Link>.

@@ -1,6 +1,7 @@
 // Complete sample jobs, in the order shown to a newcomer: a quick picture first, then the most
 // common uses.
 import { fractal } from './fractal.ts';
+import { patterns } from './patterns.ts';
 import { penguins } from './penguins.ts';
 import type { Sample } from './sample.ts';
 import { sweep } from './sweep.ts';
@@ -12,6 +13,7 @@ export const gallery: readonly Sample[] = [
   fractal,
   weatherTable,
   sweep,
+  patterns,
   trees,
   penguins,
   wordCount,
