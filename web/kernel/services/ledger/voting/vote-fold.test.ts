@@ -453,6 +453,15 @@ describe('from manifest version 4 on', () => {
     expect(fold.isDecided(0, 1)).toBe(true);
   });
 
+  it('a quorum with a suspect keeps an item from failing after its fifth result', () => {
+    const answers = { 1: right, 2: right, 3: wrong, 4: hexNumber(7), 5: hexNumber(8) };
+    const losses = [1, 2, 3].flatMap((n) => outvoted(n, 1, [3, 4]));
+    const fold = foldFor(2, [...together(part(0), answers), ...losses], current);
+    expect([fold.isDecided(0, 1), convicted(fold)]).toEqual([false, []]);
+    for (const by of [2, 3]) fold.add(...tied(by, part(0)));
+    expect(outcomes(fold)[0]).toEqual([0, 1, 'ok', right]);
+  });
+
   it('an accepted result still names those who agreed, once they are suspected', () => {
     const fold = foldFor(2, together(part(0), { 1: right, 2: right }), current);
     fold.add(

@@ -465,9 +465,16 @@ export class Votes {
     const results = this.#eligible(
       part.relayed.size > 0 ? [...votersOf(part).values()] : this.#counted(part),
     );
-    if (results.length < this.#quorum || agreeingSetsOf(part, results).length < 2) return false;
+    const agreeingSets = agreeingSetsOf(part, results);
+    if (results.length < this.#quorum || agreeingSets.length < 2) return false;
     const answersMax = isSingle(part) ? this.#differingMin : this.#quorum + 1;
-    const isSettling = this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
+    // A quorum that needs a suspect's vote counts once no other donor is left.
+    const awaitsDonor =
+      isSingle(part) &&
+      part.relayed.size === 0 &&
+      winnerOf(this.manifest, part, agreeingSets) !== undefined;
+    const isSettling =
+      awaitsDonor || this.#comparing.has(part) || awaitsSecondRun(this.manifest, part);
     return isDeclaredTied(this.manifest, part) || (results.length >= answersMax && !isSettling);
   }
 
