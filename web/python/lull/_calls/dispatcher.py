@@ -16,6 +16,7 @@ from lull._calls.call import Call, CallFuture, CallThread
 from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
+from lull._diagnostics.repeated_data import RepeatedData
 from lull._errors import ItemError, LullError
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
@@ -75,6 +76,8 @@ class Dispatcher:
         # Guards the bundles.
         self._encoding = threading.RLock()
         self._bundle: CallBundle | None = None
+        # The libraries that use joblib and Dask choose the arguments themselves.
+        self._repeated_data = None if shares_memory_maps else RepeatedData()
         # Guards the rest.
         self._changed = threading.Condition()
         self._queue: collections.deque[Call] = collections.deque()
@@ -103,6 +106,8 @@ class Dispatcher:
                     raise RuntimeError("cannot schedule new futures after shutdown")
                 activity = self._activity or self._start()
                 activity.submitted += 1
+                if self._repeated_data is not None:
+                    self._repeated_data.observe(item)
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
