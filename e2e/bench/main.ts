@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { cpus } from 'node:os';
 import type { Page } from 'playwright';
 import { donate, Profile, waitForMembers } from '../harness/profile.ts';
+import { siteWithWheels } from '../harness/python-wheels.ts';
 import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
 import { calls } from './call-latency.ts';
@@ -16,6 +17,7 @@ import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
 import { longLine } from './long-line.ts';
 import { million } from './million-items.ts';
+import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
 import { intervalText, report } from './report.ts';
@@ -49,6 +51,7 @@ const figures = [
   'terminal',
   'results',
   'dask',
+  'packages',
   'line',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
@@ -61,7 +64,8 @@ if (unknown.length > 0) {
 }
 const pairs = 10;
 const efficiencyPairs = 7;
-const server = await startServer();
+const needsWheels = wanted.size === 0 || wanted.has('dask') || wanted.has('packages');
+const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
   const profile = await Profile.open();
@@ -109,6 +113,10 @@ try {
   await measure('dask', async () => {
     await donate((await open()).page);
     await dask(server.url);
+  });
+  await measure('packages', async () => {
+    await donate((await open()).page);
+    await packages(server.url);
   });
 } finally {
   await server.stop();
