@@ -58,7 +58,7 @@ class Snapshot:
     """A shallow record of the job's variables, which tells later whether items have changed any."""
 
     def __init__(self, roots: list[Any]) -> None:
-        nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _state, _scope, _sample)
+        nearest = _reachable(roots, _SNAPSHOT_OBJECTS, _job_variables)
         self._parts = [(one, _parts(one)) for one in nearest]
         caches = [one for one, _ in self._parts if type(one) is _CACHE]
         self.cached_code = {getattr(one.__wrapped__, "__code__", None) for one in caches}
@@ -75,7 +75,15 @@ def _parts(value: Any) -> tuple[int, list[Any]]:
     if type(value) is _CACHE:
         return value.cache_info().currsize, []
     size = len(value) if type(value) in (*_COLLECTIONS, set) else 0
-    return size, [*_state(value), *_scope(value), *_sample(value)]
+    return size, _job_variables(value)
+
+
+def _job_variables(value: Any) -> list[Any]:
+    """A pool's code leads into the worker's own bookkeeping, which every call changes."""
+    owner = value if type(value) is types.FunctionType else type(value)
+    if str(owner.__module__).partition(".")[0] == "lull_worker":
+        return []
+    return [*_state(value), *_scope(value), *_sample(value)]
 
 
 def _reachable(start: Iterable[Any], limit: int | None, *edges: _Edges) -> Iterator[Any]:

@@ -272,3 +272,10 @@ def test_a_seed_for_cached_data_draws_what_a_loop_draws(seeding, code):
 def test_seeds_that_do_not_repeat_pass_without_a_notice(seeding, code, capfd):
     assert len(set(lull.map(seeding(code), range(6)))) == 6
     assert "first use" not in capfd.readouterr().err
+
+
+def test_a_pool_does_not_take_its_own_bookkeeping_for_a_flag(open_gateway, script, capfd):
+    main = script("import random\ndef fn(x):\n if x: random.seed(x)\n return random.random()")
+    with lull.Pool(initializer=print) as pool:
+        assert [*pool.map(main.fn, [1, 2, 3])] == [*map(main.fn, [1, 2, 3])]
+    assert "first use" not in capfd.readouterr().err
