@@ -203,6 +203,8 @@ np.repeat([7, 8], pd.Series([1, 2])), pd.cut(np.arange(6), 2, labels=False)
 round(float(stats.kendalltau(np.arange(70_000) % 9, np.arange(70_000) % 8).pvalue), 6)
 sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2).toarray()
 optimize.minimize(lambda x: (x[0] - 2) ** 2, [0.0], method="L-BFGS-B").x.round(3)
+ndimage.convolve(np.full(3, 2**30), [1, 1, 1]), ndimage.median_filter(np.arange(5), 3)
+signal.convolve2d([[2**30]], [[4]]), signal.convolve(np.full((2, 2), 10**5), [[10**5]])
 ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 """
 
@@ -210,7 +212,7 @@ ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
     main = script("""
         import numpy as np, pandas as pd
-        from scipy import ndimage, optimize, sparse, stats
+        from scipy import ndimage, optimize, signal, sparse, stats
         def evaluate(text):
             if text == "scikit-learn":
                 from sklearn.metrics import rand_score
@@ -221,7 +223,7 @@ def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
                 from matplotlib import colormaps
                 return colormaps["gray"](np.array([0, 1e9, np.nan]))[:, 0].tolist()
             modules = dict(ndimage=ndimage, optimize=optimize, sparse=sparse, stats=stats)
-            return eval(text, dict(modules, np=np, pd=pd))
+            return eval(text, dict(modules, np=np, pd=pd, signal=signal))
     """)
     known = {"scikit-learn": (1.0, "multiclass"), "Matplotlib": [0.0, 1.0, 0.0]}
     assert_like_here(main.evaluate, IN_LIBRARIES, known)

@@ -13,7 +13,13 @@ from lull._calls.import_hooks import when_imported
 
 
 def widen_in_libraries(numpy: Any) -> None:
-    for name, change in (("pandas", _widen_in_pandas), ("scipy.sparse", _widen_in_sparse)):
+    changes = {
+        "pandas": _widen_in_pandas,
+        "scipy.ndimage": _widen_in_ndimage,
+        "scipy.signal": _widen_in_signal,
+        "scipy.sparse": _widen_in_sparse,
+    }
+    for name, change in changes.items():
         when_imported(name, functools.partial(_change_if_known, change, numpy))
 
 
@@ -21,6 +27,14 @@ def _change_if_known(change: Callable[[Any, Any], None], numpy: Any, module: Any
     # A wheel of the user's may have other internals.
     with contextlib.suppress(AttributeError):
         change(numpy, module)
+
+
+def _is_default_array(numpy: Any, value: Any) -> bool:
+    return isinstance(value, numpy.ndarray) and value.dtype.char == "l"
+
+
+def _widened(numpy: Any, value: Any) -> Any:
+    return value.astype(numpy.int64) if _is_default_array(numpy, value) else value
 
 
 def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
@@ -49,22 +63,43 @@ def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
 
     def convert_dtypes(values: Any, *args: Any, **kwargs: Any) -> Any:
         dtype = nullable_dtype(values, *args, **kwargs)
-        is_default = isinstance(values, numpy.ndarray) and values.dtype.char == "l"
+        is_default = _is_default_array(numpy, values)
         return pandas.Int64Dtype() if is_default and type(dtype) is pandas.Int32Dtype else dtype
 
     blocks.convert_dtypes = convert_dtypes
+
+
+def _widen_in_ndimage(numpy: Any, ndimage: Any) -> None:
+    original = ndimage._ni_support._get_output
+
+    def get_output(output: Any, given: Any, *args: Any, **kwargs: Any) -> Any:
+        if output is None and _is_default_array(numpy, given) and not kwargs.get("complex_output"):
+            output = numpy.int64
+        return original(output, given, *args, **kwargs)
+
+    ndimage._ni_support._get_output = get_output
+
+
+def _widen_in_signal(numpy: Any, signal: Any) -> None:
+    def widening(original: Any) -> Callable[..., Any]:
+        @functools.wraps(original)
+        def call(in1: Any, in2: Any, *args: Any, **kwargs: Any) -> Any:
+            operands = (_widened(numpy, numpy.asanyarray(one)) for one in (in1, in2))
+            return original(*operands, *args, **kwargs)
+
+        return call
+
+    # `convolve` calls `correlate`, or computes in floats.
+    for name in ("correlate", "convolve2d", "correlate2d"):
+        vars(signal)[name] = vars(signal._signaltools)[name] = widening(vars(signal)[name])
 
 
 def _widen_in_sparse(numpy: Any, sparse: Any) -> None:
     base = sparse._base._spbase
     original = base._matmul_dispatch
 
-    def widened(values: Any) -> Any:
-        is_default = isinstance(values, numpy.ndarray) and values.dtype.char == "l"
-        return values.astype(numpy.int64) if is_default else values
-
     def set_attribute(matrix: Any, name: str, value: Any) -> None:
-        object.__setattr__(matrix, name, widened(value) if name == "data" else value)
+        object.__setattr__(matrix, name, _widened(numpy, value) if name == "data" else value)
 
     sparse._data._data_matrix.__setattr__ = set_attribute
-    base._matmul_dispatch = lambda matrix, other: original(matrix, widened(other))
+    base._matmul_dispatch = lambda matrix, other: original(matrix, _widened(numpy, other))
