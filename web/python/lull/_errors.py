@@ -35,7 +35,7 @@ def describe_failure(error: dict[str, Any]) -> str:
     if name == "TimeoutError" and message.startswith("The item took"):
         message += ' Allow more with limits={"itemMs": ...}.'
     elif name == "ResultError" and " is a" in message and not message.endswith(")."):
-        message += f" {UNPICKLE_REMEDY}"
+        message += f" Return plain values or arrays instead. {UNPICKLE_REMEDY}"
     return f"{name}: {message}"
 
 
