@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import enum
 import functools
 import inspect
@@ -315,7 +316,11 @@ class JobPickler(pickle.Pickler):
         source = inspect.getsource(owner)
         if source not in self.sources:
             self.sources.append(source)
-        imports = self.namespaces.follow(Usage(parse_quietly(source), owner.__package__), {}, name)
+        tree = parse_quietly(source)
+        imports = self.namespaces.follow(Usage(tree, owner.__package__), {}, name)
+        # Those at the top level are certain to run, so a job without their packages is rejected.
+        tree.body = [one for one in tree.body if isinstance(one, (ast.Import, ast.ImportFrom))]
+        self.namespaces.follow(Usage(tree, owner.__package__), {}, name, is_entry=True)
         place = self.namespaces.module(owner), self.sources.index(source)
         if isinstance(value, type):
             self.number(value)
