@@ -17,7 +17,10 @@ from lull._files.paths import is_safe_to_look_up
 from lull._files.workspace import Workspace
 from lull._hidden_files import CREDENTIAL_PATH
 
-_NOT_SHARED = "looked for {}, which exists here but not on donors. If it needs it, use shared=."
+_NOT_SHARED = (
+    "looked for {}, which exists here but not on donors. If it needs it, use shared=, "
+    "or outputs= to write there."
+)
 _OUTPUT_NOT_SHARED = (
     "depends on {}, but donors do not see the files in outputs=. "
     "Delete it, or add its folder to shared= too."
