@@ -208,6 +208,7 @@ def test_an_error_names_both_versions_of_a_package_it_involves(open_gateway, scr
         "import learn.added": [VERSION_NOTE],
         "import tkinter": [],
         "[].added": [],
+        "eval('open(\"absent\")', vars(learn))": [],
         "error = ValueError(); raise error from error": [],
     }
     with lull.Executor(packages=older_learn) as executor:

@@ -60,6 +60,9 @@ def _missing_package_notes(error: BaseException) -> Iterator[str]:
 
 
 def _version_notes(error: BaseException) -> Iterator[str]:
+    # A missing file or a narrow integer is the same in every version.
+    if isinstance(error, (OSError, OverflowError)):
+        return
     # Declared by lull/_shipping/requirements.py.
     local_versions = getattr(sys.modules["job"], "_local_versions", {})
     involved = {
