@@ -34,6 +34,8 @@ class CallFiles:
         self.configure([], reports_reads=False)
         os.makedirs(_SCRATCH, exist_ok=True)
         os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
+        # Matplotlib follows those only on Linux.
+        os.environ["MPLCONFIGDIR"] = _SCRATCH
         tempfile.tempdir, sys.dont_write_bytecode = _SCRATCH, True
         self._ignore_own_lookups()
         replace_mmap()
