@@ -65,6 +65,9 @@ np.choose(int64s, [5, 6, 7]), np.add.reduceat(np.ones(5), int64s)
 np.searchsorted(int64s, 1, sorter=int64s), (a := np.zeros(4), a.put(int64s, 1))
 np.random.RandomState(1).binomial(int64s, 0.5), np.random.binomial(int64s, 1.0)
 (a := np.zeros(2, int), np.add.at(a, [0, 0, -1], np.arange(3)))
+int64s.dtype == int, int64s.dtype != "int", np.issubdtype(int64s.dtype, int), int64s.dtype == float
+int64s.dtype > int32s.dtype, {np.dtype(np.int64): 1}[int64s.dtype], np.arange(2).dtype == int
+np.random.RandomState(1).geometric(0.1, 3), np.fromstring("1 2", int, sep=" ")
 isinstance(np.arange(2)[0], (np.int32, np.int64))
 pickle.loads(pickle.dumps([np.int_, np.int32, np.zeros])) == [np.int_, np.int32, np.zeros]
 """
@@ -144,6 +147,22 @@ def test_what_cannot_be_widened_is_reported_unless_it_is_masked(donor, script, c
         assert logged.count(f"line {line}: a value does not fit") == 1
 
 
+REPORTED = {
+    "np.random.geometric(1e-13, 3)": "geometric() does not fit",
+    "np.random.negative_binomial(10, 1e-9)": "negative_binomial() does not fit",
+    "np.fromstring('12345678901', int, sep=' ')": "fromstring() does not fit",
+    "np.random.zipf(1.1)": "zipf() skips numbers",
+    "np.arange(4).view(np.uint64)": "in view(), NumPy's default integer takes 4 bytes",
+    "np.arange(4).dtype == 'int64'": "a comparison of dtypes went the other way",
+}
+
+
+def test_other_differences_of_32_bits_are_reported(donor, script, capsys):
+    results = lull.map(script(EVALUATE).evaluate, list(REPORTED), return_exceptions=True)
+    reported = " ".join([*map(str, results), capsys.readouterr().err])
+    assert [message for message in REPORTED.values() if message not in reported] == []
+
+
 def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
     main = script(IN_PLACE)
     with lull.Executor() as pool:
@@ -203,6 +222,9 @@ np.repeat([7, 8], pd.Series([1, 2])), pd.cut(np.arange(6), 2, labels=False)
 round(float(stats.kendalltau(np.arange(70_000) % 9, np.arange(70_000) % 8).pvalue), 6)
 sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2).toarray()
 optimize.minimize(lambda x: (x[0] - 2) ** 2, [0.0], method="L-BFGS-B").x.round(3)
+pd.DataFrame({"k": [0], "v": np.arange(1), "w": ["a"]}).select_dtypes(["int64"])
+pd.DataFrame({"w": np.int32([1]), "v": np.full(1, 2**30)}).v * 4
+sparse.coo_array(([1], ([99_999], [0]))).row * 10**5, sparse.csr_array(([1], ([1], [0]))).T @ [1, 2]
 ndimage.convolve(np.full(3, 2**30), [1, 1, 1]), ndimage.median_filter(np.arange(5), 3)
 signal.convolve2d([[2**30]], [[4]]), signal.convolve(np.full((2, 2), 10**5), [[10**5]])
 ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
@@ -227,4 +249,4 @@ def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
     """)
     known = {"scikit-learn": (1.0, "multiclass"), "Matplotlib": [0.0, 1.0, 0.0]}
     assert_like_here(main.evaluate, IN_LIBRARIES, known)
-    assert "does not fit" not in capsys.readouterr().err
+    assert not re.search("does not fit|empty folder|of dtypes|4 bytes", capsys.readouterr().err)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 
+from lull_worker.numerics.dtype_tests import adapt_dtype_tests
 from lull_worker.numerics.explicit_int32 import separate_int32
 from lull_worker.numerics.libraries import widen_in_libraries
 from lull_worker.numerics.native import Native
@@ -11,6 +12,7 @@ from lull_worker.numerics.overflow import watch_overflows
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.numerics.products import speed_up_products
 from lull_worker.numerics.raw_integers import watch_raw_integers
+from lull_worker.numerics.saturation import watch_saturation
 from lull_worker.numerics.wide_indexes import accept_wide_indexes
 from lull_worker.numerics.widening import Widening
 
@@ -30,5 +32,7 @@ def adapt_numpy() -> OverflowReports | None:
     widening.wrap_operations()
     accept_wide_indexes(native)
     watch_raw_integers(native)
+    watch_saturation(native)
+    adapt_dtype_tests(native)
     widen_in_libraries(native.numpy)
     return widening.reports

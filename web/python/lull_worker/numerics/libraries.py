@@ -10,6 +10,7 @@ import functools
 from typing import Any, Callable
 
 from lull._calls.import_hooks import when_imported
+from lull_worker.numerics.dtype_tests import names_default
 
 
 def widen_in_libraries(numpy: Any) -> None:
@@ -41,7 +42,7 @@ def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
     def widened(dtype: Any) -> Any:
         if type(dtype) is dict:
             return {column: widened(one) for column, one in dtype.items()}
-        return numpy.int64 if dtype is int or (type(dtype) is str and dtype == "int") else dtype
+        return numpy.int64 if names_default(dtype) else dtype
 
     def widening(original: Any) -> Callable[..., Any]:
         """To pandas, an int32 column such as `dt.year` has the dtype `int` already."""
@@ -54,6 +55,30 @@ def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
 
     for cls in (pandas.core.generic.NDFrame, pandas.Index):
         cls.astype = widening(cls.astype)
+
+    construction = pandas.core.internals.construction
+    columns_of = construction._homogenize
+
+    def homogenize(*args: Any) -> Any:
+        """A column would share the block of an int32 beside it, and so its dtype."""
+        columns, references = columns_of(*args)
+        if any(getattr(column.dtype, "char", None) == "i" for column in columns):
+            columns = [_widened(numpy, column) for column in columns]
+        return columns, references
+
+    construction._homogenize = homogenize
+    select = pandas.DataFrame.select_dtypes
+
+    @functools.wraps(select)
+    def select_dtypes(frame: Any, /, *args: Any, **kwargs: Any) -> Any:
+        """Asking for int64 is the usual way to find columns of integers."""
+        frame = frame.copy(deep=False)
+        for position, dtype in enumerate(frame.dtypes):
+            if isinstance(dtype, numpy.dtype) and dtype.char == "l":
+                frame.isetitem(position, frame.iloc[:, position].astype(numpy.int64))
+        return select(frame, *args, **kwargs)
+
+    pandas.DataFrame.select_dtypes = select_dtypes
 
     # NumPy then computes the differences.
     pandas.core.algorithms._diff_special.discard("int32")
@@ -96,10 +121,18 @@ def _widen_in_signal(numpy: Any, signal: Any) -> None:
 
 def _widen_in_sparse(numpy: Any, sparse: Any) -> None:
     base = sparse._base._spbase
-    original = base._matmul_dispatch
+    multiply, index_dtype_of = base._matmul_dispatch, base._get_index_dtype
+
+    def get_index_dtype(matrix: Any, arrays: Any = (), *args: Any, **kwargs: Any) -> Any:
+        """Indexes that would stay int64 elsewhere must not become an int32, which wraps."""
+        dtype = index_dtype_of(matrix, arrays, *args, **kwargs)
+        given = (arrays,) if isinstance(arrays, numpy.ndarray) else arrays
+        has_default = any(_is_default_array(numpy, numpy.asarray(one)) for one in given)
+        return numpy.long if has_default and dtype is numpy.intc else dtype
 
     def set_attribute(matrix: Any, name: str, value: Any) -> None:
         object.__setattr__(matrix, name, _widened(numpy, value) if name == "data" else value)
 
     sparse._data._data_matrix.__setattr__ = set_attribute
-    base._matmul_dispatch = lambda matrix, other: original(matrix, _widened(numpy, other))
+    base._get_index_dtype = get_index_dtype
+    base._matmul_dispatch = lambda matrix, other: multiply(matrix, _widened(numpy, other))

@@ -107,7 +107,7 @@ class Native:
 
     def wrap_method(self, cls: type, name: str, wrap: Wrap) -> None:
         """Compiled classes refuse `setattr`."""
-        original = vars(cls)[name]
+        original = getattr(cls, name)
         gc.get_referents(vars(cls))[0][name] = functools.wraps(original)(wrap(original))
         self.ctypes.pythonapi.PyType_Modified(self.ctypes.py_object(cls))
 

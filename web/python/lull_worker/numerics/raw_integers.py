@@ -14,7 +14,7 @@ from lull_worker.numerics.native import Native
 
 _RAW_INTEGERS_NOTICE = (
     "Lull: in {}(), NumPy's default integer takes 4 bytes on donors, but 8 on your machine. "
-    "If the bytes pass between them, use np.int64."
+    "If that matters, use np.int64."
 )
 
 
@@ -40,6 +40,16 @@ def watch_raw_integers(native: Native) -> None:
 
         return write
 
+    def viewing(original: Any) -> Callable[..., Any]:
+        def view(array: Any, /, *args: Any, **kwargs: Any) -> Any:
+            result = original(array, *args, **kwargs)
+            if array.dtype.char == "l" and result.itemsize != 4 and is_called_by_user():
+                log_once(_RAW_INTEGERS_NOTICE.format("view"))
+            return result
+
+        return view
+
+    native.wrap_method(numpy.ndarray, "view", viewing)
     for name in ("frombuffer", "fromfile"):
         vars(numpy)[name] = reading(getattr(numpy, name), name, Parameter(1, "dtype"))
     numpy.memmap.__new__ = reading(numpy.memmap.__new__, "memmap", Parameter(2, "dtype"))

@@ -58,8 +58,10 @@ class Widening:
         """`x[i] *= a` assigns a product that has been widened."""
         numpy = self._numpy
         is_wide = isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q"
-        if not (is_wide and self._is_default(array.dtype)):
+        if not self._is_default(array.dtype) or (self.reports.is_refusal(error) and not is_wide):
             raise error
+        if not is_wide:
+            self.reports.refuse()
         self.reports.note_wrap()
         numpy.ndarray.__setitem__(array, key, values.astype(numpy.intc))
 
