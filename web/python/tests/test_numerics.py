@@ -224,6 +224,7 @@ sparse.csr_array(np.eye(3)).indices, (sparse.csr_array(np.eye(3, dtype=int)) * 2
 optimize.minimize(lambda x: (x[0] - 2) ** 2, [0.0], method="L-BFGS-B").x.round(3)
 pd.DataFrame({"k": [0], "v": np.arange(1), "w": ["a"]}).select_dtypes(["int64"])
 pd.DataFrame({"w": np.int32([1]), "v": np.full(1, 2**30)}).v * 4
+pd.util.hash_pandas_object(pd.Series(np.array([1, -2])))
 sparse.coo_array(([1], ([99_999], [0]))).row * 10**5, sparse.csr_array(([1], ([1], [0]))).T @ [1, 2]
 ndimage.convolve(np.full(3, 2**30), [1, 1, 1]), ndimage.median_filter(np.arange(5), 3)
 signal.convolve2d([[2**30]], [[4]]), signal.convolve(np.full((2, 2), 10**5), [[10**5]])

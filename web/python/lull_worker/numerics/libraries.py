@@ -80,6 +80,10 @@ def _widen_in_pandas(numpy: Any, pandas: Any) -> None:
 
     pandas.DataFrame.select_dtypes = select_dtypes
 
+    hashing = pandas.core.util.hashing
+    hash_array = hashing._hash_ndarray
+    hashing._hash_ndarray = lambda values, *args: hash_array(_widened(numpy, values), *args)
+
     # NumPy then computes the differences.
     pandas.core.algorithms._diff_special.discard("int32")
 
