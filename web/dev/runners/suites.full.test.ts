@@ -1,9 +1,9 @@
 // Asks the test runners what CI's steps select, and compares that with the files on disk.
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { full, playwright, quick, vitest } from './suites.mjs';
+import { full, playwright, quick, soak, vitest } from './suites.mjs';
 
 const root = resolve(import.meta.dirname, '../../..');
 const files = ['web', 'worker', 'signaling', 'e2e']
@@ -57,4 +57,17 @@ test('CI runs every unit test file once', () => {
   expect(listed.map(({ file }) => resolve(file)).toSorted()).toEqual(
     files.filter((file) => /\.test\.\w+$/.test(file)),
   );
+});
+
+test.each([
+  ['ci.yml', 'quick', quick],
+  ['ci.yml', 'full', full],
+  ['soak.yml', 'soak', soak],
+])('the workflow %s runs every step of the suite %s', (file, suite, steps) => {
+  const all = steps.map(({ name }) => name);
+  const workflow = readFileSync(join(root, '.github/workflows', file), 'utf8');
+  const named = [...workflow.matchAll(new RegExp(`^ +- ${suite}(?: (.+))?$`, 'gm'))].flatMap(
+    ([, names]) => names?.split(' ') ?? all,
+  );
+  expect(new Set(named)).toEqual(new Set(all));
 });
