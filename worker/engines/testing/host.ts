@@ -1,6 +1,5 @@
 // Runs inside the Worker of node-worker.ts: loads the engine's script, and passes items as the task
 // runtime does.
-import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import { heldFiles } from '../../sandbox/in-memory-blobs.ts';
@@ -9,8 +8,9 @@ import { itemRandom } from '../../item/random.ts';
 import type { Engine, Program } from '../engine.ts';
 import type { EngineRequest, HostPort, TestEngineJob } from './node-worker.ts';
 
-const { port, engine } = (globalThis as unknown as { host: { port: HostPort; engine: string } })
-  .host;
+const { port, engine, codeCache } = (
+  globalThis as unknown as { host: { port: HostPort; engine: string; codeCache: ArrayBuffer } }
+).host;
 Object.assign(globalThis, heldFiles);
 
 let program: Program;
@@ -20,7 +20,7 @@ let newTask: () => object;
 let seed: string;
 /** The latest checkpoint, from which the next item resumes. */
 let saved: Uint8Array | undefined;
-/** The bytecode of earlier jobs' packages, without which large ones take seconds to import. */
+/** What the code cache has gained since the last response. */
 const compiled: Uint8Array[] = [];
 // As in the sandbox.
 console.error = console.warn = (...parts: unknown[]) => void logs.push(parts.map(String).join(' '));
@@ -41,7 +41,7 @@ const jobs = {
       shared: listed,
       packed: await PackedFiles.open(listed, read),
       codeCache: {
-        entries: concatBytes(compiled).buffer,
+        entries: codeCache,
         append: (entry) => void compiled.push(entry),
       },
       restartItem: () => newTask(),
@@ -81,7 +81,7 @@ const jobs = {
 
 port.on('message', ({ id, name, payload }: EngineRequest) => {
   const answer = (message: object) => {
-    port.postMessage({ id, logs, ...message });
+    port.postMessage({ id, logs, compiled: compiled.splice(0), ...message });
     logs = [];
   };
   (jobs[name] as (payload: unknown) => Promise<Uint8Array | undefined>)(payload).then(

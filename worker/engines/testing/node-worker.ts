@@ -3,6 +3,7 @@
 // starts fast enough for unit tests.
 import { Worker } from 'node:worker_threads';
 import { gunzipSync } from 'node:zlib';
+import { concatBytes } from '../../../web/kernel/lib/bytes/bytes.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
 import { decodeValue } from '../../../web/data/values/decode-value.ts';
 import type { SharedFile } from '../../../web/kernel/protocol/jobs/job-manifest.ts';
@@ -31,6 +32,7 @@ export interface HostPort {
 interface EngineResponse {
   readonly id: number;
   readonly logs: readonly string[];
+  readonly compiled: readonly Uint8Array[];
   readonly value?: Uint8Array;
   readonly thrown?: { readonly name: string; readonly message: string; readonly stack: string };
 }
@@ -38,19 +40,27 @@ interface EngineResponse {
 const start = `
 const { parentPort: port, workerData } = require('node:worker_threads');
 const url = (script) => 'data:text/javascript;base64,' + Buffer.from(script).toString('base64');
-globalThis.host = { port, engine: url(workerData.engine) };
+globalThis.host = { port, engine: url(workerData.engine), codeCache: workerData.codeCache };
 const host = url(workerData.host);
 Object.assign(globalThis, { self: globalThis });
 for (const name of ['process', 'fetch', 'require', 'navigator']) delete globalThis[name];
 import(host);
 `;
 
+/** Shared memory is not copied with each request. */
+function inSharedMemory(bytes: Uint8Array): Uint8Array {
+  const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));
+  shared.set(bytes);
+  return shared;
+}
+
 /** The engine's files as they reach the sandbox. */
 export const unpacked = (assets: Readonly<Record<string, Uint8Array>>): TestEngineJob['assets'] =>
   Object.fromEntries(
-    Object.entries(assets).map(([name, bytes]) =>
-      name.endsWith('.gz') ? [name.slice(0, -3), gunzipSync(bytes)] : [name, bytes],
-    ),
+    Object.entries(assets).map(([name, bytes]) => [
+      name.replace(/\.gz$/, ''),
+      inSharedMemory(name.endsWith('.gz') ? gunzipSync(bytes) : bytes),
+    ]),
   );
 
 const bundles = new Map<string, Promise<Uint8Array>>();
@@ -58,6 +68,9 @@ function bundled(entry: string): Promise<Uint8Array> {
   if (!bundles.has(entry)) bundles.set(entry, bundleEngineScript(entry));
   return bundles.get(entry)!;
 }
+
+/** The bytecode of earlier Workers' packages, without which large ones take seconds to import. */
+const codeCache: Uint8Array[] = [];
 
 export class EngineInNode {
   #worker: Worker;
@@ -75,6 +88,7 @@ export class EngineInNode {
     const workerData = {
       engine: await bundled(engine),
       host: await bundled('engines/testing/host.ts'),
+      codeCache: concatBytes(codeCache).buffer,
     };
     const worker = new Worker(start, { eval: true, workerData });
     await new Promise((resolve, reject) => worker.once('message', resolve).once('error', reject));
@@ -109,6 +123,7 @@ export class EngineInNode {
     });
     this.#waiting.delete(id);
     this.logs = response.logs;
+    codeCache.push(...response.compiled);
     if (response.thrown !== undefined)
       throw Object.assign(new Error(response.thrown.message), response.thrown);
     return response.value;

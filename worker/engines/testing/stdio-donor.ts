@@ -12,7 +12,7 @@ import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
 
 interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
   readonly args: unknown;
-  /** Consecutive requests that name the same interpreter share it. Default: a fresh one. */
+  /** Consecutive requests that name the same interpreter share it. Default: a clean one. */
   readonly interpreter?: string;
   /** Adds the real wheels of the packages that the code imports. */
   readonly withWheels?: boolean;
@@ -26,17 +26,32 @@ const assets = unpacked(await pythonAssets());
 let engine = await startEngine();
 let load = 0;
 let openInterpreter: string | undefined;
+/** The wheels of the last interpreter, if another job may get it. */
+let reuseKey: string | undefined;
 const failure = ({ name, message, stack }: Error) => ({ error: { name, message, stack } });
 
-async function compute({ items, interpreter, withWheels, ...job }: Job): Promise<object[]> {
+/** Like a donor, rewinds the last interpreter where it may, which is far cheaper than a new one. */
+async function open({ withWheels, ...job }: Omit<Job, 'items'>): Promise<void> {
+  const wheels = withWheels ? await wheelsImportedBy(job.code) : [];
+  // The test gateway's site serves empty files in their place.
+  const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
+  const { seeded, checked } = job.semantics ?? {};
+  const isRewindable = !seeded && !checked && others.every(({ role }) => role !== 'package');
+  const key = isRewindable ? wheels.map(({ path }) => path).join() : undefined;
+  const isRewound = key !== undefined && key === reuseKey && (await engine.rewind());
+  reuseKey = undefined;
+  if (!isRewound) {
+    if (load >= loadPerWorker) [engine, load] = [await engine.end().then(startEngine), 0];
+    load += Math.max(1, wheels.length);
+  }
+  await engine.open({ ...job, shared: [...wheels, ...others], assets, isRewindable });
+  reuseKey = key;
+}
+
+async function compute({ items, interpreter, ...job }: Job): Promise<object[]> {
   if (interpreter === undefined || interpreter !== openInterpreter) {
     openInterpreter = undefined;
-    if (load >= loadPerWorker) [engine, load] = [await engine.end().then(startEngine), 0];
-    const wheels = withWheels ? await wheelsImportedBy(job.code) : [];
-    load += Math.max(1, wheels.length);
-    // The test gateway's site serves empty files in their place.
-    const others = job.shared.filter(({ path }) => !wheels.some((wheel) => wheel.path === path));
-    await engine.open({ ...job, shared: [...wheels, ...others], assets });
+    await open(job);
     openInterpreter = interpreter;
   }
   const results: object[] = [];
