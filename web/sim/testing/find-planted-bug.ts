@@ -30,10 +30,11 @@ export async function findPlantedBug(
   plant: PlantedBug,
   peers: number,
   seedsMax: number,
+  firstSeed = bestSeed,
 ): Promise<BugDetection | undefined> {
   const order = [
-    bestSeed,
-    ...Array.from({ length: seedsMax }, (_, i) => i).filter((i) => i !== bestSeed),
+    firstSeed,
+    ...Array.from({ length: seedsMax }, (_, i) => i).filter((i) => i !== firstSeed),
   ].slice(0, seedsMax);
   for (const [i, number] of order.entries()) {
     const seed = `plant ${number}`;
