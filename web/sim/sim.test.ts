@@ -1,19 +1,23 @@
 // Runs a few seeds of the simulator; `npm run sim` runs hundreds. Seeds that exposed a bug are
 // regression tests, named after it.
 import { describe, expect, it } from 'vitest';
+import { sized } from '../../e2e/harness/soak-size.ts';
 import { simPlanOf } from './scenario/plan.ts';
 import { runSimulation } from './run-simulation.ts';
 
 describe('a group of tabs under faults', () => {
-  const seeds = Array.from({ length: 20 }, (_, i) => `test ${i}`);
+  const seeds = Array.from({ length: sized({ ci: 3, soak: 20 }) }, (_, i) => `test ${i}`);
   it.each(seeds)('finishes its jobs and becomes quiescent (seed %s)', async (seed) => {
     const { violations } = await runSimulation(seed, { peers: 5 + (Number(seed.slice(5)) % 3) });
     expect(violations).toEqual([]);
   });
 
-  it.each(seeds.slice(0, 3))('finishes transient jobs too (seed %s)', async (seed) => {
-    expect((await runSimulation(seed, { peers: 5, transient: true })).violations).toEqual([]);
-  });
+  it.each(seeds.slice(0, sized({ ci: 1, soak: 3 })))(
+    'finishes transient jobs too (seed %s)',
+    async (seed) => {
+      expect((await runSimulation(seed, { peers: 5, transient: true })).violations).toEqual([]);
+    },
+  );
 
   it.each([
     ['a refused delete is retried', '3', 10],

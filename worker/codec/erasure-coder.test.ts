@@ -42,7 +42,7 @@ function wrongSlices(
 
 /**
  * 10 of 16 has 8 008 combinations, each compiled: `npm run soak` tries all, `npm test` every
- * seventh of such large sets.
+ * 37th of such large sets.
  */
 const everyChoice = process.env['SOAK'] !== undefined;
 
@@ -59,7 +59,7 @@ describe.each([
     const coder = new ErasureCoder();
     const slices = encodeScalar(seededRandom(`${k} of ${n}`).bytes(k * 64 - 5), k, n);
     const choices = [...subsets(n, k)];
-    const step = everyChoice || choices.length < 1_000 ? 1 : 7;
+    const step = everyChoice || choices.length < 1_000 ? 1 : 37;
     for (let at = 0; at < choices.length; at += step)
       expect(
         wrongSlices(coder, k, n, slices, choices[at]!),

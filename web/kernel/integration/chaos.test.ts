@@ -1,6 +1,7 @@
 // One job while donors repeatedly crash and restart, and the group is partitioned. Each seed is one
 // run.
 import { describe, expect, it } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { TestGroup, type TestPeer } from '../testing/test-group.ts';
@@ -17,7 +18,7 @@ const expected = Array.from({ length: items }, (_, index) =>
 );
 
 describe('a job under crashes and partitions', () => {
-  it.each(['a', 'b', 'c', 'd', 'e'])(
+  it.each(sized({ ci: ['a'], soak: ['a', 'b', 'c', 'd', 'e'] }))(
     'finishes with exactly one result for each item (seed %s)',
     async (seed) => {
       const random = seededRandom(`chaos ${seed}`);

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { patchHandler } from '../testing/plants.ts';
@@ -6,7 +7,7 @@ import { checkDurability } from './run.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
-const seeds = Array.from({ length: process.env['SOAK'] === '1' ? 300 : 20 }, (_, n) => String(n));
+const seeds = Array.from({ length: sized({ ci: 8, soak: 300 }) }, (_, n) => String(n));
 
 test.each(seeds)('data survives what its level promises, seed %s', async (seed) => {
   expect((await checkDurability(seed)).loss).toBeUndefined();

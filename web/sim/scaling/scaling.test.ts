@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { simulateScaling } from './full-simulation.ts';
 import { modelScaling } from './group-model.ts';
 import { efficiencyOf, type ScalingScenario } from './scenario.ts';
@@ -13,7 +14,7 @@ const base: ScalingScenario = {
 };
 
 test.each([
-  { donors: 10_000, itemSeconds: 30 },
+  { donors: sized({ ci: 1_000, soak: 10_000 }), itemSeconds: 30 },
   { donors: 1_000, itemSeconds: 1 },
 ])(
   'the planner keeps $donors modelled donors busy with items of $itemSeconds s',
@@ -27,7 +28,8 @@ test.each([
 );
 
 test('the model is no faster than whole kernels, within 2 %, and at most 10 % slower', async () => {
-  const scenario = { ...base, donors: 15, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
+  const donors = sized({ ci: 7, soak: 15 });
+  const scenario = { ...base, donors, groupSize: 4, itemSeconds: 1, idealSeconds: 120 };
   const [simulated, modelled] = [await simulateScaling(scenario), await modelScaling(scenario)];
   expect(modelled.seconds / simulated.seconds).toBeGreaterThan(0.98);
   expect(modelled.seconds / simulated.seconds).toBeLessThan(1.1);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { sized } from '../../../e2e/harness/soak-size.ts';
 import { centralQueueMs } from './central-queue.ts';
 import { donatedMs, drawVisits, type Visit } from './population.ts';
 import { simulateVolunteers, type VolunteerScenario } from './run.ts';
@@ -38,10 +39,13 @@ test('on volunteers in three groups, a job takes less than twice as long as with
   expect(run.account.useful / run.donatedMs).toBeCloseTo(run.efficiency, 3);
 });
 
-test.each([24, 4])('no odd donor costs an item, in groups of %i', async (groupSize) => {
-  const odd = ['fails', 'stuck', 'garbage', 'slow', 'slow-to-load', 'no-engine'] as const;
-  expect(await simulateVolunteers({ ...small, groupSize, odd })).toMatchObject({ wrong: 0 });
-});
+test.each(sized({ ci: [4], soak: [24, 4] }))(
+  'no odd donor costs an item, in groups of %i',
+  async (groupSize) => {
+    const odd = ['fails', 'stuck', 'garbage', 'slow', 'slow-to-load', 'no-engine'] as const;
+    expect(await simulateVolunteers({ ...small, groupSize, odd })).toMatchObject({ wrong: 0 });
+  },
+);
 
 test('a donor that answers wrongly at once gets little more than its share', async () => {
   const { wrong, items } = await simulateVolunteers({ ...small, odd: ['wrong'] });

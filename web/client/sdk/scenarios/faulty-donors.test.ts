@@ -1,5 +1,6 @@
 // An item that honest donors can compute never fails, whoever else donates. Full kernels.
 import { expect, test } from 'vitest';
+import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import type { StartOptions } from '../../../kernel/testing/test-group.ts';
@@ -22,7 +23,7 @@ async function addDonors(net: TestNetwork, count: number, options: StartOptions)
 }
 
 test.each([
-  [6, 1],
+  [sized({ ci: 3, soak: 6 }), 1],
   [1, 1],
   [4, 3],
 ])('beside %i healthy donors, %i that fail at once cost no item', async (healthy, faulty) => {
@@ -78,10 +79,11 @@ test.each([
 
 test('a donor whose failures others compute backs off from the job', async () => {
   const net = await groupOf('backs off', 3, tripleIn(1_000));
+  const items = sized({ ci: 120, soak: 240 });
   let failures = 0;
   await addDonors(net, 1, { script: () => (failures++, failing) });
-  expect(await net.settle((await net.map(240)).values())).toEqual(tripled(240));
-  expect(failures).toBeLessThan(60);
+  expect(await net.settle((await net.map(items)).values())).toEqual(tripled(items));
+  expect(failures).toBeLessThan(items / 4);
 });
 
 test.each([1, 2, 6])('%i donors fail a broken job promptly', async (donors) => {

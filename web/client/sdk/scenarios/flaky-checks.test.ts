@@ -1,6 +1,7 @@
 // Checked jobs among honest donors, when the function is flaky or donors come and go: on full
 // kernels, through the public API.
 import { expect, test, vi } from 'vitest';
+import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { chainResultOf, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../testing/test-network.ts';
@@ -43,7 +44,7 @@ test.each([
   ['one call in 100 is off by one', offByOne, 2, 2],
   ['one call in 100 throws', throws, 4, 2],
 ] as const)('a job ends and accuses nobody when %s (%#)', async (_, flaky, donors, redundancy) => {
-  const { net, job } = await submit(flaky, donors, 800, redundancy);
+  const { net, job } = await submit(flaky, donors, sized({ ci: 400, soak: 800 }), redundancy);
   const results = await net.settle(job.results(), 120_000);
   // Two donors cannot outvote each other, and fail about one item in such a job.
   expect(failedIn(results).length).toBeLessThan(donors === 2 ? 6 : 3);

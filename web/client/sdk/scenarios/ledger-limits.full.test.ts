@@ -24,7 +24,7 @@ async function reload(net: TestNetwork, tab: Tab): Promise<void> {
 }
 
 test("a job of many times the limit of events finishes, and a donor's ledger does not grow with it", async () => {
-  const items = sized({ ci: 15, soak: 100 }) * eventsPerJobMax;
+  const items = sized({ ci: 6, soak: 100 }) * eventsPerJobMax;
   const net = await TestNetwork.open('hundredfold', { groups: 5, script: tripleIn(1_000) });
   const job = await net.map(items);
   const values = job.values();

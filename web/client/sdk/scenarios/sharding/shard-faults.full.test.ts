@@ -1,5 +1,6 @@
 // Sharded jobs under lost groups, partitions and forgery.
 import { expect, test, vi } from 'vitest';
+import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { eventId, jobId } from '../../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
@@ -33,13 +34,14 @@ async function runningJob(net: TestNetwork, items: number, committed = 50): Prom
 test.each(['nobody', 'strangers'])(
   'the home group is lost suddenly with its submitter, and is replaced by %s',
   async (who) => {
+    const items = sized({ ci: 150, soak: 300 });
     const net = await TestNetwork.open('home lost', { groups: 5 });
-    const job = await runningJob(net, 300);
+    const job = await runningJob(net, items);
     await net.kill(net.tabs.slice(0, 3));
     if (who === 'strangers') for (const name of ['a', 'b', 'c']) await net.join(name, true);
     await net.clock.advance(180_000);
-    expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
-    expect(net.runs).toBeLessThan(360);
+    expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(items));
+    expect(net.runs).toBeLessThan(items + 60);
   },
 );
 
@@ -63,10 +65,11 @@ test('a file outlives a tab that has just opened a group of its own', async () =
 });
 
 test('a job survives the sudden loss of a group that holds shards', async () => {
+  const items = sized({ ci: 120, soak: 200 });
   const net = await TestNetwork.open('group lost');
-  const job = await runningJob(net, 200);
+  const job = await runningJob(net, items);
   await net.kill([net.tabs[0]!, ...net.tabs.slice(6, 9)]);
-  expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(200));
+  expect(await valuesAt(net, net.tabs[0]!, job)).toEqual(tripled(items));
 });
 
 test('both sides of a partition continue, and reconcile to one state', async () => {
@@ -95,21 +98,23 @@ test('both sides of a partition continue, and reconcile to one state', async () 
 });
 
 test('everybody closes the browser and returns, and little is computed twice', async () => {
+  const items = sized({ ci: 150, soak: 300 });
   const net = await TestNetwork.open('overnight');
-  const job = await runningJob(net, 300, 100);
+  const job = await runningJob(net, items, items / 3);
   const names = net.tabs.map(({ name }) => name);
   await net.kill(net.tabs);
   await net.clock.advance(120_000);
   for (const name of names.toReversed()) await net.join(name, name !== 'tab 0');
-  expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(300));
-  expect(net.runs).toBeLessThan(345);
+  expect(await valuesAt(net, net.tabs.at(-1)!, job)).toEqual(tripled(items));
+  expect(net.runs).toBeLessThan(items + 45);
 });
 
 test('a submitter who watches from another group does not move the home', async () => {
+  const items = sized({ ci: 100, soak: 300 });
   const net = await TestNetwork.open('from afar');
-  const job = await runningJob(net, 300, 1);
+  const job = await runningJob(net, items, 1);
   const twin = await net.join('twin', false, { identityOf: 'tab 0' });
-  expect(await valuesAt(net, twin, job)).toEqual(tripled(300));
+  expect(await valuesAt(net, twin, job)).toEqual(tripled(items));
   expect(twin.lull.self.group).not.toBe(net.tabs[0]!.lull.self.group);
   expect((await homesOf(twin, job))[0]).toBe(net.tabs[0]!.lull.self.group);
 });
@@ -125,8 +130,9 @@ test("the submitter's browser has all results when everybody else leaves", async
 test.each([false, true])(
   'results whose two groups are lost are computed again for a waiting submitter (one was read before: %s)',
   async (wasRead) => {
+    const items = sized({ ci: 70, soak: 150 });
     const net = await TestNetwork.open('both lost', { groups: 6, size: 2 });
-    const job = await net.map(150);
+    const job = await net.map(items);
     await net.kill([net.tabs[0]!]);
     const witness = net.tabs[0]!;
     await net.eventually(async () => (await net.summary(witness, jobId(job.id)))?.state === 'done');
@@ -142,7 +148,7 @@ test.each([false, true])(
     }
     await net.kill([witness, ...net.inGroups(...groups)]);
     const before = net.runs;
-    expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(150));
+    expect(await valuesAt(net, await net.join('tab 0', false), job)).toEqual(tripled(items));
     expect(net.runs).toBeGreaterThan(before);
   },
 );
@@ -202,11 +208,12 @@ test('a forged delivery gives no value, and its items are computed again', async
 });
 
 test('the last items of a very slow group are repeated elsewhere', async () => {
+  const items = sized({ ci: 100, soak: 200 });
   const net = await TestNetwork.open('straggler', {
     script: (index, tab) => tripleIn(/tab [345]$/.test(tab) ? 900_000 : 2_000)(index, tab),
   });
-  const job = await net.map(200, { limits: { itemMs: 1_000_000 } });
-  expect(await net.settle(job.values(), 100_000)).toEqual(tripled(200));
+  const job = await net.map(items, { limits: { itemMs: 1_000_000 } });
+  expect(await net.settle(job.values(), 100_000)).toEqual(tripled(items));
   expect(net.tabs[4]!.started).not.toEqual([]);
 });
 

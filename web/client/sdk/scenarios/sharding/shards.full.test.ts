@@ -1,23 +1,25 @@
 // A job that is spread over several groups behaves like one in a single group.
 import { expect, test, vi } from 'vitest';
+import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { chainResultOf } from '../../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../testing/test-network.ts';
 
 vi.setConfig({ testTimeout: 180_000 });
 
 test('every donor of seven groups computes one job, and each group reads its results', async () => {
+  const items = sized({ ci: 130, soak: 260 });
   const net = await TestNetwork.open('spread', { groups: 7, size: 2 });
-  const job = await net.map(260);
+  const job = await net.map(items);
   await net.settle(job.done, 130_000);
-  expect(net.tabs.slice(1).filter(({ started }) => started.length < 15)).toHaveLength(0);
-  expect(net.runs).toBeLessThan(270);
+  expect(net.tabs.slice(1).filter(({ started }) => started.length < items / 18)).toHaveLength(0);
+  expect(net.runs).toBeLessThan(items + 10);
   for (const { lull } of net.tabs)
     expect(
       await net.settle(
         lull.find(job.id).then((found) => found.values()),
         20_000,
       ),
-    ).toEqual(tripled(260));
+    ).toEqual(tripled(items));
 });
 
 test('a small job stays in its group', async () => {
@@ -63,39 +65,44 @@ test('pause delivers what is finished and stops all groups; resume and cancel re
 });
 
 test('failed items are reported as such, and a retry computes them again', async () => {
+  const items = sized({ ci: 70, soak: 140 });
   let isBroken = true;
   const script = (index: number) =>
     isBroken && index % 7 === 3 ? { ms: 100, error: 'no luck' } : { ms: 2_000, value: 3 * index };
   const net = await TestNetwork.open('retry', { viewers: 3, script });
-  const job = await net.map(140);
+  const job = await net.map(items);
   const results = await net.settle(job.results());
   expect(
     results.map((result) => ('error' in result ? result.error.message : result.value)),
-  ).toEqual(tripled(140).map((value, index) => (index % 7 === 3 ? 'no luck' : value)));
+  ).toEqual(tripled(items).map((value, index) => (index % 7 === 3 ? 'no luck' : value)));
   isBroken = false;
   await net.settle(job.retry());
-  expect(await net.settle(job.values())).toEqual(tripled(140));
+  expect(await net.settle(job.values())).toEqual(tripled(items));
 });
 
 test('a group in which everything fails cannot fail an item', async () => {
+  const items = sized({ ci: 100, soak: 200 });
   const script = (index: number, tab: string) =>
     /tab [345]$/.test(tab) ? { ms: 100, error: 'sabotage' } : { ms: 3_000, value: 3 * index };
   const net = await TestNetwork.open('saboteurs', { script });
-  expect(await net.settle((await net.map(200)).values())).toEqual(tripled(200));
+  expect(await net.settle((await net.map(items)).values())).toEqual(tripled(items));
   expect(net.tabs[4]!.started).not.toEqual([]);
 });
 
-test.each([2, 'adaptive'] as const)(
+test.each(sized<(2 | 'adaptive')[]>({ ci: ['adaptive'], soak: [2, 'adaptive'] }))(
   'with redundancy %s a liar in another group is outvoted',
   async (redundancy) => {
+    const items = sized({ ci: 80, soak: 150 });
     const script = (index: number, tab: string) => ({
       ms: 2_000,
       value: tab === 'tab 5' ? -1 : 3 * index,
     });
     const net = await TestNetwork.open('checked', { groups: 3, size: 4, script });
-    const results = await net.settle((await net.map(150, { redundancy })).results());
-    expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(150));
-    expect(results.filter(({ checked }) => checked === 'agreed').length).toBeGreaterThan(140);
+    const results = await net.settle((await net.map(items, { redundancy })).results());
+    expect(results.map((result) => 'value' in result && result.value)).toEqual(tripled(items));
+    expect(results.filter(({ checked }) => checked === 'agreed').length).toBeGreaterThan(
+      items - 10,
+    );
     expect(net.tabs.slice(1).filter(({ started }) => started.length === 0)).toHaveLength(0);
   },
 );
@@ -117,7 +124,7 @@ test('an item continues from its checkpoint in another group', async () => {
 test('two submitters share the network equally, and a small job overtakes them', async () => {
   const net = await TestNetwork.open('fair');
   const [first, second] = [await net.map(5_000), await net.map(5_000, {}, net.tabs[6])];
-  await net.clock.advance(240_000);
+  await net.clock.advance(sized({ ci: 120_000, soak: 240_000 }));
   expect(await net.settle((await net.map(2)).values(), 30_000)).toEqual(tripled(2));
   await net.settle(Promise.all([first.pause(), second.pause()]));
   await net.clock.advance(8_000);
