@@ -4,7 +4,7 @@ import { trackWebRtcBytes } from './webrtc-bytes.ts';
 import type { Profile } from './profile.ts';
 
 /** Half a second of buffer. Further packets are dropped, as in a home router. */
-const queuedPackets = 45;
+const queuedPacketsOf = ({ bytesPerSecond }: ConnectionSpeed) => Math.floor(bytesPerSecond / 2_200);
 
 export interface ConnectionSpeed {
   /** One way. */
@@ -31,7 +31,7 @@ export async function openThrottledTab(
     latency: line.latencyMs,
     downloadThroughput: line.bytesPerSecond,
     uploadThroughput: line.bytesPerSecond,
-    packetQueueLength: queuedPackets,
+    packetQueueLength: queuedPacketsOf(line),
   });
   return profile.tab(url);
 }

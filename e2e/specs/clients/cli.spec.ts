@@ -7,8 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from '@playwright/test';
-import { busyCode, waitForCommitted, openCluster, type Cluster } from '../../harness/cluster.ts';
+import {
+  busyCode,
+  waitForCommitted,
+  waitingCode,
+  openCluster,
+  type Cluster,
+} from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
+import { sized } from '../../harness/soak-size.ts';
 
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
 const site = (path: string) =>
@@ -204,7 +211,7 @@ test('doctor finds and reaches the donor', async () => {
 });
 
 test('a broken pipe silently pauses the job, which resumes on request', async () => {
-  const running = lull('map', await module('patient.mjs', busyCode(20)), '--range', '0..500');
+  const running = lull('map', await module('patient.mjs', waitingCode(20)), '--range', '0..500');
   await running.lines(1);
   running.child.stdout.destroy();
   expect(await running.exitCode).toBe(141);
@@ -219,7 +226,7 @@ test('a broken pipe silently pauses the job, which resumes on request', async ()
   expect(results.out().trim().split('\n')).toHaveLength(500);
 });
 
-test('streamed lines are checked with a comparison module', async () => {
+test('streamed lines are checked with a comparison module', { tag: '@soak' }, async () => {
   for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
   const noisy = await module(
     'noisy.mjs',
@@ -230,7 +237,12 @@ test('streamed lines are checked with a comparison module', async () => {
     'export default (a: number, b: number) => Math.round(a) === Math.round(b);',
   );
   const run = lull('map', noisy, '--redundancy', 'adaptive', '--compare', same, '--full');
-  const numbers = Array.from({ length: 60 }, (_, n) => n);
+  // Donors are trusted only after many agreements.
+  const { length, levels } = sized({
+    ci: { length: 4, levels: ['agreed'] },
+    soak: { length: 60, levels: ['agreed', 'trusted'] },
+  });
+  const numbers = Array.from({ length }, (_, n) => n);
   run.child.stdin.write(`${numbers.join('\n')}\n`);
   await expect
     .poll(() => run.out().split('\n').length - 1, { timeout: 200_000 })
@@ -243,7 +255,7 @@ test('streamed lines are checked with a comparison module', async () => {
     .split('\n')
     .map((line) => JSON.parse(line) as { value: number; checked: string });
   expect(results.map(({ value }) => Math.round(value))).toEqual(numbers);
-  expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(['agreed', 'trusted']));
+  expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(levels));
 });
 
 test('SIGTERM keeps the finished results and their warnings, and the seed repeats them', async () => {

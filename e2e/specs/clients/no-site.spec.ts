@@ -48,7 +48,9 @@ test('a checked job gets as many donors as it needs', async ({ shell }) => {
   ]);
 });
 
-test('a job outlives a crash of the browser that computes it', async ({ shell }) => {
+test('a Node program computes and exits, even if its browser crashes meanwhile', async ({
+  shell,
+}) => {
   await shell.write({
     'main.mjs': `import { connect } from '${new URL('../../../dist/terminal/index.js', import.meta.url).href}';
       import { once } from 'node:events';
@@ -59,7 +61,8 @@ test('a job outlives a crash of the browser that computes it', async ({ shell })
       await once(process.stdin.resume(), 'end');
       await job.append([3]);
       console.log('second', (await results.next()).value.value);
-      await net.close();`,
+      await net.close();
+      console.log(net.embedded);`,
   });
   const program = shell.start(offline([process.execPath, 'main.mjs']));
   await program.prints('first 4');
@@ -68,7 +71,11 @@ test('a job outlives a crash of the browser that computes it', async ({ shell })
   for (const pid of survivors(shell.folder).filter(isBrowser)) process.kill(Number(pid), 'SIGKILL');
   await program.prints('has crashed');
   program.child.stdin.end();
-  expect(await program.ended).toMatchObject({ code: 0, stdout: 'first 4\nsecond 9\n' });
+  expect(await program.ended).toEqual({
+    code: 0,
+    stdout: 'first 4\nsecond 9\ntrue\n',
+    stderr: expect.stringMatching(notice),
+  });
 });
 
 test('a compiled program is rewritten once', async ({ shell }) => {
@@ -89,21 +96,6 @@ test('a compiled program is rewritten once', async ({ shell }) => {
   expect(inodes()).toEqual(cached);
 });
 
-test('a Node program connects, computes and exits', async ({ shell }) => {
-  await shell.write({
-    'main.mjs': `import { connect } from '${new URL('../../../dist/terminal/index.js', import.meta.url).href}';
-      const net = await connect();
-      console.log(net.embedded, await net.map((n) => n + 1, [1, 2]).values());
-      await net.close();`,
-  });
-  const ended = await shell.run(offline([process.execPath, 'main.mjs']));
-  expect(ended).toEqual({
-    code: 0,
-    stdout: 'true [ 2, 3 ]\n',
-    stderr: expect.stringMatching(notice),
-  });
-});
-
 test('a Python program maps a function', async ({ shell }) => {
   await shell.write({ 'main.py': 'import lull\nprint(lull.map(lambda n: n * n, range(4)))\n' });
   const env = { PYTHONPATH: fileURLToPath(new URL('../../../dist/site', import.meta.url)) };
@@ -116,21 +108,23 @@ test('a Python program maps a function', async ({ shell }) => {
 });
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL'] as const)
-  test(`${signal} leaves nothing running, and no advice to resume a job that is gone`, async ({
-    shell,
-  }) => {
-    await shell.write({
-      'endless.mjs': 'export default (n) => (n === 0 ? n : new Promise(() => {}));',
-    });
-    const running = shell.start(offline(lull('map', 'endless.mjs')));
-    running.child.stdin.write('0\n');
-    await expect.poll(() => running.output.stdout, { timeout: 60_000 }).toBe('0\n');
-    running.child.stdin.write('1\n');
-    running.child.kill(signal);
-    const { code, stderr } = await running.ended;
-    expect(code).toBe({ SIGINT: 130, SIGTERM: 143, SIGKILL: null }[signal]);
-    expect(stderr).not.toContain('lull resume');
-  });
+  test(
+    `${signal} leaves nothing running, and no advice to resume a job that is gone`,
+    { tag: signal === 'SIGINT' ? ['@soak-only'] : [] },
+    async ({ shell }) => {
+      await shell.write({
+        'endless.mjs': 'export default (n) => (n === 0 ? n : new Promise(() => {}));',
+      });
+      const running = shell.start(offline(lull('map', 'endless.mjs')));
+      running.child.stdin.write('0\n');
+      await expect.poll(() => running.output.stdout, { timeout: 60_000 }).toBe('0\n');
+      running.child.stdin.write('1\n');
+      running.child.kill(signal);
+      const { code, stderr } = await running.ended;
+      expect(code).toBe({ SIGINT: 130, SIGTERM: 143, SIGKILL: null }[signal]);
+      expect(stderr).not.toContain('lull resume');
+    },
+  );
 
 test('a command that needs a persistent site says so, and starts none', async ({ shell }) => {
   await shell.write({ 'square.mjs': square });

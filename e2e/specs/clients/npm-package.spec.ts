@@ -91,7 +91,8 @@ function installFromSite(npmMajor: number): void {
     await paste('Install');
   });
 
-  test('the first job in a terminal finishes without donors', async () => {
+  const tag = npmMajor === 12 ? [] : ['@soak-only'];
+  test('the first job in a terminal finishes without donors', { tag }, async () => {
     expect(await paste('First job in a terminal')).toBe('1\n4\n9\n');
   });
 }
@@ -194,7 +195,11 @@ test.describe('from a site, with npm 11', () => {
       expect(await notices('terminal')).toContain(`=\n${name}`);
   });
 
-  test('with nothing running, one command turns a table into a CSV', mapsTable);
+  test(
+    'with nothing running, one command turns a table into a CSV',
+    { tag: '@soak-only' },
+    mapsTable,
+  );
 
   test('a TypeScript program imports it, type-checks and runs', async () => {
     await compilesProgram();

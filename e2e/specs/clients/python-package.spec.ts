@@ -10,6 +10,7 @@ import { browserPaths } from '../../../web/client/node/chromium/browser-paths.mj
 import { openCluster } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
 import { lull, test, type Shell } from '../../harness/shell.ts';
+import { sized } from '../../harness/soak-size.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const wheel = `lull-${manifest.version}-py3-none-any.whl`;
@@ -39,41 +40,45 @@ async function installFromSite(shell: Shell, ...venvOptions: string[]): Promise<
   await symlink(root, join(shell.folder, 'node_modules/lull'));
 }
 
-test('scripts for a process pool, joblib and Dask print the same with one line changed', async ({
-  shell,
-}) => {
-  await donate((await site.cluster.join()).page);
-  // joblib and Dask are the system's.
-  await installFromSite(shell, '--system-site-packages');
-  for (const [name, before, after] of [
-    [
-      'process_pool.py',
-      'from concurrent.futures import ProcessPoolExecutor as Executor',
-      'from lull import Executor',
-    ],
-    [
-      'joblib_loops.py',
-      'with parallel_config(backend="loky")',
-      'import lull\nwith parallel_config(backend="lull")',
-    ],
-    [
-      'dask_graphs.py',
-      'dask.config.set(scheduler="threads")',
-      'import lull; dask.config.set(scheduler="lull")',
-    ],
-  ] as const) {
-    const source = await readFile(join(root, 'web/python/tests/scripts', name), 'utf8');
-    expect(source).toContain(before);
-    await shell.write({ [name]: source });
-    const expected = await succeed(shell, [python, name]);
-    await shell.write({ [name]: source.replace(before, after) });
-    expect(await succeed(shell, [python, name], { LULL_URL: site.cluster.server.url }), name).toBe(
-      expected,
-    );
-  }
-  // A result does not wait for that of an earlier call.
-  await shell.write({
-    'order.py': `import lull, time
+test(
+  'scripts for a process pool, joblib and Dask print the same with one line changed',
+  { tag: '@soak' },
+  async ({ shell }) => {
+    await donate((await site.cluster.join()).page);
+    // joblib and Dask are the system's.
+    await installFromSite(shell, '--system-site-packages');
+    const scripts = [
+      [
+        'process_pool.py',
+        'from concurrent.futures import ProcessPoolExecutor as Executor',
+        'from lull import Executor',
+      ],
+      [
+        'joblib_loops.py',
+        'with parallel_config(backend="loky")',
+        'import lull\nwith parallel_config(backend="lull")',
+      ],
+      [
+        'dask_graphs.py',
+        'dask.config.set(scheduler="threads")',
+        'import lull; dask.config.set(scheduler="lull")',
+      ],
+    ] as const;
+    // test_drop_in.py compares them all, without a browser.
+    for (const [name, before, after] of sized({ ci: scripts.slice(1, 2), soak: [...scripts] })) {
+      const source = await readFile(join(root, 'web/python/tests/scripts', name), 'utf8');
+      expect(source).toContain(before);
+      await shell.write({ [name]: source });
+      const expected = await succeed(shell, [python, name]);
+      await shell.write({ [name]: source.replace(before, after) });
+      expect(
+        await succeed(shell, [python, name], { LULL_URL: site.cluster.server.url }),
+        name,
+      ).toBe(expected);
+    }
+    // A result does not wait for that of an earlier call.
+    await shell.write({
+      'order.py': `import lull, time
 def work(forever):
     while forever: pass
     return "done"
@@ -82,12 +87,13 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
     endless = pool.submit(work, True)
     while not endless.running(): time.sleep(0.01)
     print(pool.submit(work, False).result(), endless.cancel())`,
-  });
-  await donate((await site.cluster.join()).page);
-  expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe(
-    'done True\n',
-  );
-});
+    });
+    await donate((await site.cluster.join()).page);
+    expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe(
+      'done True\n',
+    );
+  },
+);
 
 test('the jobs of a script that is killed end with it', async ({ shell }) => {
   const { cluster } = site;

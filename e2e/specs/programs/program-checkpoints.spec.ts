@@ -165,15 +165,19 @@ const politeWays: Readonly<Record<string, (page: Page) => Promise<unknown>>> = {
 // A program gets half a second to pause, which other tests' load can use up.
 test(
   'SQLite loses no work when its donors leave gracefully',
-  { tag: '@alone' },
+  { tag: ['@alone', '@soak'] },
   async ({ cluster }) => {
     const { page } = await cluster.join();
     const job = await submit(page, await preparedProgram('sqlite3'), sums);
-    for (const [way, leave] of Object.entries(politeWays)) {
+    // checkpoints.spec.ts has the key and the stop.
+    for (const way of sized({
+      ci: ['battery', 'finish, then stop', 'pause'],
+      soak: Object.keys(politeWays),
+    })) {
       const donor = await openFakeDeviceDonor(cluster);
       await waitForMembers(donor.page, 2);
       const worked = (await saved(page, job)) + (await works(donor.page, 1_000));
-      await leave(donor.page);
+      await politeWays[way]!(donor.page);
       console.log(
         `${way}: ${await donor.page.getByText('was handed over in').textContent({ timeout: 30_000 })}`,
       );

@@ -95,6 +95,8 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   for (const [at, attack] of attacks.entries()) {
     const worked = {} as Record<AttackEnvironment, boolean>;
     for (const place of places) {
+      // A job is the frame and a scrub. The tests below make every attempt in one job.
+      if (sized({ ci: place === 'job' && !worked.frame, soak: false })) continue;
       const made = await attempt(site, attack, place, at, page, witness, secret);
       worked[place] = made.worked;
       if (place !== 'control' && !made.worked) quiet.push(made.stillQuiet);

@@ -10,6 +10,7 @@ import { collectJobResults, expect, expectDoubles, openCluster } from '../../har
 import { getText } from '../../harness/objects.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
 import { lull, test as base } from '../../harness/shell.ts';
+import { sized } from '../../harness/soak-size.ts';
 
 interface Site {
   openTab(stored?: BrowserDump): Promise<Page>;
@@ -72,69 +73,76 @@ async function resume(page: Page, id: string, isDeterministic = true) {
   return resumed!;
 }
 
+/** CI repeats a slow step only for the latest format, and for those that `changed` what it reads. */
+const isDue = (format: number, changed: readonly number[]) =>
+  sized({ ci: changed.includes(format) || format === formats.size, soak: format >= changed[0]! });
+
 for (const format of formats.keys()) {
-  test(`a browser's database of format ${format} opens, and its work continues`, async ({
-    site,
-  }) => {
-    const dump = loadDump(format);
-    const page = await site.openTab(dump.browser);
-    expect(await page.evaluate(() => globalThis.lull.self.identity)).toBe(dump.identity);
-    expect(await page.evaluate(() => globalThis.lull.metrics().resources)).toMatchObject({
-      consent: false,
-      limits: { cores: 1, whenBusy: 'ignore' },
-    });
-    await expectFileAndJobs(page, dump);
-    const { id, calls } = dump.cancelled;
-    expect(await page.evaluate(async (job) => (await globalThis.lull.find(job)).state, id)).toBe(
-      'cancelled',
-    );
-    if (format >= since.statements)
-      expect((await page.evaluate((of) => globalThis.lull.usage({ of }), id)).total.calls).toBe(
-        calls,
+  test(
+    `a browser's database of format ${format} opens, and its work continues`,
+    { tag: '@soak' },
+    async ({ site }) => {
+      const dump = loadDump(format);
+      const page = await site.openTab(dump.browser);
+      expect(await page.evaluate(() => globalThis.lull.self.identity)).toBe(dump.identity);
+      expect(await page.evaluate(() => globalThis.lull.metrics().resources)).toMatchObject({
+        consent: false,
+        limits: { cores: 1, whenBusy: 'ignore' },
+      });
+      await expectFileAndJobs(page, dump);
+      const { id, calls } = dump.cancelled;
+      expect(await page.evaluate(async (job) => (await globalThis.lull.find(job)).state, id)).toBe(
+        'cancelled',
       );
+      if (format >= since.statements)
+        expect((await page.evaluate((of) => globalThis.lull.usage({ of }), id)).total.calls).toBe(
+          calls,
+        );
 
-    if (format >= since.checkpoints)
-      await test.step('items resume from their checkpoints', async () => {
-        const { js, python, wasi } = dump.interrupted!;
-        // Before manifest version 3, Python's values were those of JavaScript, and clocks were fake.
-        const isVersion2 = format === 2;
-        expect(await resume(page, js)).toMatchObject({ value: { step: 7, at: new Date(5) } });
-        expect(await resume(page, python)).toMatchObject({
-          value: `{'step': 7, 'pair': ${isVersion2 ? '[1, 2]' : '(1, 2.0)'}}`,
+      // Formats 3 and 4 have new versions of the manifest.
+      if (isDue(format, [since.checkpoints, 3, 4]))
+        await test.step('items resume from their checkpoints', async () => {
+          const { js, python, wasi } = dump.interrupted!;
+          // Before manifest version 3, Python's values were those of JavaScript, and clocks were fake.
+          const isVersion2 = format === 2;
+          expect(await resume(page, js)).toMatchObject({ value: { step: 7, at: new Date(5) } });
+          expect(await resume(page, python)).toMatchObject({
+            value: `{'step': 7, 'pair': ${isVersion2 ? '[1, 2]' : '(1, 2.0)'}}`,
+          });
+          await page.evaluate(async (job) => (await globalThis.lull.find(job)).setLayers([]), wasi);
+          const program = await resume(page, wasi, isVersion2);
+          expect(program).toMatchObject({
+            value: { stdout: expect.stringMatching(isVersion2 ? /^1000000$/ : /^\d+$/) },
+          });
+          expect(program.logs!.join()).toContain('Resumed from a checkpoint');
+          expect(program.logs!.join()).not.toContain('The item failed');
+          const inNewJob = await page.evaluate(async (ref) => {
+            const programs = { clock: await globalThis.lull.get(ref) };
+            return globalThis.lull
+              .run('clock', { programs, shared: { gate: 'open' }, inputs: [1] })
+              .values();
+          }, dump.prepared!);
+          expect(inNewJob).toMatchObject([{ stdout: expect.stringMatching(/^\d+$/) }]);
         });
-        await page.evaluate(async (job) => (await globalThis.lull.find(job)).setLayers([]), wasi);
-        const program = await resume(page, wasi, isVersion2);
-        expect(program).toMatchObject({
-          value: { stdout: expect.stringMatching(isVersion2 ? /^1000000$/ : /^\d+$/) },
-        });
-        expect(program.logs!.join()).toContain('Resumed from a checkpoint');
-        expect(program.logs!.join()).not.toContain('The item failed');
-        const inNewJob = await page.evaluate(async (ref) => {
-          const programs = { clock: await globalThis.lull.get(ref) };
-          return globalThis.lull
-            .run('clock', { programs, shared: { gate: 'open' }, inputs: [1] })
-            .values();
-        }, dump.prepared!);
-        expect(inNewJob).toMatchObject([{ stdout: expect.stringMatching(/^\d+$/) }]);
-      });
 
-    if (format >= since.apps)
-      await test.step('apps continue from their state', async () => {
-        const { list, notes } = dump.apps!;
-        if (format >= since.raftLogs) {
-          // It has the other vote.
-          await site.startStoreNode(dump.storeNode!);
-          await waitForMembers(page, 2);
-        } else
-          for (const app of [list, notes])
-            await page.evaluate((of) => globalThis.lull.app(of).restart(), app);
-        expect(await callApp(page, list, 'all')).toEqual(['before']);
-        expect([
-          await callApp(page, notes, 'after'),
-          await callApp(page, notes, 'session'),
-        ]).toEqual(['2', '2']);
-      });
-  });
+      if (isDue(format, [since.apps, since.raftLogs, since.forks]))
+        await test.step('apps continue from their state', async () => {
+          const { list, notes } = dump.apps!;
+          if (format >= since.raftLogs) {
+            // It has the other vote.
+            await site.startStoreNode(dump.storeNode!);
+            await waitForMembers(page, 2);
+          } else
+            for (const app of [list, notes])
+              await page.evaluate((of) => globalThis.lull.app(of).restart(), app);
+          expect(await callApp(page, list, 'all')).toEqual(['before']);
+          expect([
+            await callApp(page, notes, 'after'),
+            await callApp(page, notes, 'session'),
+          ]).toEqual(['2', '2']);
+        });
+    },
+  );
 
   if (format >= since.storeNodes)
     test(`a store node's folder of format ${format} serves a new browser`, async ({ site }) => {
