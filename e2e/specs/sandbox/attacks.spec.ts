@@ -106,9 +106,11 @@ test('no escape that works in a plain Worker works in a job', { tag: '@soak' }, 
   console.log(
     `${'attempt'.padEnd(44)}${'on'.padEnd(13)}${places.map((place) => place.padEnd(17)).join('')}`,
   );
+  const verdictOf = (worked?: boolean) =>
+    worked === undefined ? 'not tried' : worked ? 'works' : '-';
   for (const { name, kind, worked } of rows)
     console.log(
-      `${name.padEnd(44)}${kind.padEnd(13)}${places.map((place) => (worked[place] ? 'works' : '-').padEnd(17)).join('')}`,
+      `${name.padEnd(44)}${kind.padEnd(13)}${places.map((place) => verdictOf(worked[place]).padEnd(17)).join('')}`,
     );
   const counted = rows.filter(({ worked }) => worked.control);
   const inJobs = counted.filter(({ worked }) =>
