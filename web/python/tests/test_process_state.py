@@ -94,6 +94,8 @@ def test_translations_installed_as_built_ins_are_reported(script):
         Bundle(script("import gettext\ngettext.install('x')\ndef fn(x): return _(x)").fn, [])
 
 
+# Whether `fn` can reach `string` depends on the modules that earlier tests have loaded.
+@pytest.mark.filterwarnings("ignore:.*afresh, without the change to string.digits")
 @pytest.mark.filterwarnings("ignore:.*the change to csv.field_size_limit")
 def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
     for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
