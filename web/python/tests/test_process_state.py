@@ -3,6 +3,7 @@
 import csv
 import fractions
 import hashlib
+import io
 import random
 import statistics
 import string
@@ -14,7 +15,7 @@ import dask
 import pytest
 
 import lull
-from lull._diagnostics.library_state import _digest_variables
+from lull._diagnostics.library_state import _digest_variables, changed_variables
 from lull._shipping.bundle import Bundle
 
 
@@ -273,3 +274,10 @@ def test_a_crash_while_an_item_loads_never_becomes_a_result(network, script):
     """)
     *crashed, last = lull.map(repr, [main.Fatal(), main.Fatal(), 1], return_exceptions=True)
     assert all("Python itself crashed" in str(error) for error in crashed) and last == "1"
+
+
+def test_a_plot_made_here_is_no_change_to_matplotlib():
+    from matplotlib.figure import Figure
+
+    Figure().subplots().scatter([1], [1]).figure.savefig(io.BytesIO())
+    assert "matplotlib.path.Path" not in changed_variables({"matplotlib"}, ())

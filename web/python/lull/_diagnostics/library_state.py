@@ -19,7 +19,7 @@ _BOOKKEEPING = re.compile(
     | (collections\.abc|ctypes|numpy\.(f2py|ma|testing)|pandas\._libs|six|tqdm)\.
     | (copy|copyreg|pickle)\.dispatch_table | mimetypes\.types_map | (os|posix)\.environ
     | random\._inst | tempfile\.tempdir | PIL\.Image\.ID$ | logging\.(_handler|_warnings|shutdown)
-    | (os\.|posix|nt)path\._ | pytz\._ | matplotlib\.(.*\.)?(rcParams|\w+_backends?)$
+    | (os\.|posix|nt)path\._ | pytz\._ | matplotlib\.(.*\.)?(rcParams|\w+_backends?|Path)$
     | scipy\.sparse\.(_data|.*useUmfpack) | sklearn\._config | sympy\..*_table$""",
     re.VERBOSE,
 )
