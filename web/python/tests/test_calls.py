@@ -293,3 +293,13 @@ def test_large_data_that_each_call_repeats_is_pointed_out(manual, capsys, seeds,
         pool.submit(max, [index] * index, numpy.random.default_rng(seed).bytes(3_000_000))
     pool.shutdown(cancel_futures=True)
     assert capsys.readouterr().err.count("each call sends 3.0 MB, and they repeat") == notices
+
+
+def test_a_function_that_another_has_brought_along_needs_no_new_job(manual, script):
+    main = script("def inner(x): return x\ndef outer(x): return inner(x)")
+    pool = lull.Executor()
+    for count, function in enumerate([main.outer, main.inner], 1):
+        pool.submit(function, 0)
+        sent(manual, count)
+    assert len(manual.jobs) == 1
+    pool.shutdown(cancel_futures=True)

@@ -128,7 +128,6 @@ class CallBundle(Bundle):
         self._job = job
         self._encoder = _CallEncoder(job, self._settings.paths.may_send_file)
         self._encoder.shares_memory_maps = self._settings.shares_memory_maps
-        self._functions: set[int] = set()
         self._scanned, self._modules_seen = 0, -1
         self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}
         # Streams follow from the job's own seed. Drawing one here would advance the user's numbers.
@@ -157,8 +156,8 @@ class CallBundle(Bundle):
 
     def _define(self, call: Invocation) -> None:
         job, function = self._job, call.function
-        if isinstance(function, types.FunctionType) and id(function) not in self._functions:
-            self._functions.add(id(function))
+        # One that another has brought along must not change the code, which would take a new job.
+        if isinstance(function, types.FunctionType) and id(function) not in job.visited:
             job.number(function)
             job.dump(job.entry_variable(function))
         job.finish([call])
