@@ -40,14 +40,15 @@ if __name__ == "__main__":
     plt.style.use("ggplot")
     plt.rcParams["figure.figsize"] = 2, 1
     with Pool() as pool, tempfile.TemporaryDirectory() as folder:
-        # Donors load the libraries only once if the first call names all functions.
-        pool.apply(len, [[totals, cost, scores, squares, draw, svm.SVC]])
+        options = dict(updating="deferred", rng=1, maxiter=2, popsize=3, polish=False)
+        print(optimize.differential_evolution(cost, [(-2, 2)] * 2, workers=pool.map, **options).x)
         paths = [pathlib.Path(folder, f"{n}.csv") for n in (1, 2)]
         for n, path in enumerate(paths):
             path.write_text(f"key,value\na,{2**31 - 1}\nb,{n}\na,{2**31 - 1}\n")
+        # Each new function or type takes a new job, for which donors load all libraries again.
+        types = [paths[0], svm.SVC(), sparse.csr_array((1, 1))]
+        pool.apply(len, [[totals, scores, squares, draw, types]])
         print(pd.concat(pool.map(totals, paths)))
-        options = dict(updating="deferred", rng=1, maxiter=2, popsize=3, polish=False)
-        print(optimize.differential_evolution(cost, [(-2, 2)] * 2, workers=pool.map, **options).x)
         print(pool.map(scores, [svm.SVC(C=0.1), svm.SVC(C=10)]))
         for matrix in pool.apply(squares, [sparse.csr_array(np.array([[0.0, 2], [3, 0]]))]):
             print(type(matrix), matrix.toarray())
