@@ -170,16 +170,23 @@ const pictureChecks: Readonly<Record<string, (page: Page) => Promise<void>>> = {
   },
 };
 
+/** These compute for long. Unit tests check their results, and the others draw the same way. */
+const longSamples = ['fractal', 'sweep', 'penguins'];
+
 for (const { id, name, picture } of gallery)
-  test(`${name} ends in: ${picture}`, async () => {
-    const { page } = group.submitter;
-    await goTo(page, '/samples');
-    await page.getByRole('link', { name }).click();
-    await expect(page.getByText(`Filled in: ${name}.`)).toBeVisible();
-    await page.getByRole('button', { name: 'Submit job' }).click();
-    await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
-      timeout: 280_000,
-    });
-    await pictureChecks[id]!(page);
-    await expect(page.getByText(/\bfailed:/)).toHaveCount(0);
-  });
+  test(
+    `${name} ends in: ${picture}`,
+    { tag: longSamples.includes(id) ? ['@soak-only'] : [] },
+    async () => {
+      const { page } = group.submitter;
+      await goTo(page, '/samples');
+      await page.getByRole('link', { name }).click();
+      await expect(page.getByText(`Filled in: ${name}.`)).toBeVisible();
+      await page.getByRole('button', { name: 'Submit job' }).click();
+      await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
+        timeout: 280_000,
+      });
+      await pictureChecks[id]!(page);
+      await expect(page.getByText(/\bfailed:/)).toHaveCount(0);
+    },
+  );
