@@ -232,6 +232,8 @@ ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 """
 
 
+# Other tests may have left a figure open in this process.
+@pytest.mark.filterwarnings("ignore:Donors import matplotlib afresh")
 def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
     main = script("""
         import numpy as np, pandas as pd
