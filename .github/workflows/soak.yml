@@ -15,6 +15,7 @@ jobs:
       matrix:
         arguments:
           - soak unit
+          - soak python
           - soak seeds transient plants
           - soak sharded checked
           - soak scale

@@ -47,6 +47,7 @@ const env = { SOAK: '1' };
  */
 export const soak = [
   { name: 'unit', command: [...unitTests], env },
+  { name: 'python', command: ['npm', 'run', 'test:python'], env },
   { name: 'seeds', command: [...simulator, '--seeds', '300'] },
   { name: 'transient', command: [...simulator, '--transient', '--seeds', '100'] },
   { name: 'plants', command: [...simulator, '--plants', '--seeds', '1000'] },

@@ -14,6 +14,9 @@ in_oldest_python=(
 "${OLDEST_PYTHON:-python3.9}" -B -m pytest -q "${in_oldest_python[@]}" &
 oldest=$!
 
-ruff check && ruff format --check && mypy && python3 -B -m pytest -q --numprocesses auto
+selection="not soak_only"
+[ -z "${SOAK:-}" ] || selection=""
+
+ruff check && ruff format --check && mypy && python3 -B -m pytest -q --numprocesses auto -m "$selection"
 status=$?
 wait $oldest && exit $status

@@ -46,6 +46,7 @@ def test_numpy_arrays(compare, scientific_gateway):
     compare("numpy_arrays.py", *POOL)
 
 
+@pytest.mark.soak_only
 def test_scientific_libraries(compare, scientific_gateway):
     compare("scientific.py", "from multiprocessing import Pool", "from lull import Pool")
 
