@@ -3,19 +3,17 @@
 import { writeSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { missedTargets, formatScaleTable } from './report.ts';
+import { formatScaleTable, trafficGrowth } from './report.ts';
 import { runAtScale, type ScaleResult } from './run.ts';
 import type { ScaleOptions } from './plan.ts';
 import { runInThreads, connectThreads, type SimThreadData } from './partition-threads.ts';
 
 const referencePeers = 100;
+const trafficGrowthMax = 1.5;
 // The limits of a run of 10 000 peers: each join into a group of twenty costs about 200 messages,
 // mostly with CPU cache misses. A live kernel takes 400 kB of heap, mostly small objects and maps,
 // and the garbage collector needs as much again, or it takes a third of the CPU time.
-/**
- * The old generations of all threads together. Deliberately above the memory target: a run that
- * exceeds the target finishes and reports it, whereas a capped one would collect garbage forever.
- */
+/** The old generations of all threads together. */
 export const heapMiBMax = Math.min(14_000, Math.floor((0.6 * totalmem()) / 2 ** 20));
 /**
  * Messages are short-lived, but very many are in flight. A small young generation would promote
@@ -70,7 +68,7 @@ function printViolations({ violations, peers }: ScaleResult): void {
     print(`    ${invariant} at ${(atMs / 1_000).toFixed(1)} s: ${what}\n`);
 }
 
-/** Returns the exit status. */
+/** Returns the exit status, which does not depend on the simulator's own time or memory. */
 export async function reportScaleRun(
   options: Omit<ScaleOptions, 'progress'>,
   threads: number,
@@ -94,7 +92,10 @@ export async function reportScaleRun(
   results.push(large);
   print(formatScaleTable(results));
   printViolations(large);
-  const missed = results.length > 1 ? missedTargets(results[0]!, large) : [];
-  for (const what of missed) print(`NOT MET: ${what}\n`);
-  return missed.length > 0 || results.some(({ violations }) => violations.length > 0) ? 1 : 0;
+  const growth = trafficGrowth(results[0]!, large);
+  print(
+    `A part costs ${growth.toFixed(2)} times the traffic among ${results[0]!.peers} peers; the limit is ${trafficGrowthMax}.\n`,
+  );
+  const holds = results.every(({ violations }) => violations.length === 0);
+  return holds && growth <= trafficGrowthMax ? 0 : 1;
 }

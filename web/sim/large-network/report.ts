@@ -1,10 +1,6 @@
 // Formats the result table of a large-scale run and its reference run.
 import type { ScaleResult } from './run.ts';
 
-export const ratioMax = 1.5;
-export const rssBytesMax = 8 * 2 ** 30;
-export const wallMsMax = 600_000;
-
 const kindsShown = 14;
 const formatMiB = (bytes: number) => `${(bytes / 2 ** 20).toFixed(0)} MiB`;
 const seconds = (ms: number) => `${(ms / 1_000).toFixed(1)} s`;
@@ -63,22 +59,9 @@ export function formatScaleTable(results: readonly ScaleResult[]): string {
   return `${lines.join('\n')}\ntraffic by kind:\n${kinds.join('\n')}\n`;
 }
 
-/** Describes the performance targets that the large run missed. */
-export function missedTargets(reference: ScaleResult, large: ScaleResult): string[] {
+/** How much more traffic a part costs in the large run than in the reference run. */
+export function trafficGrowth(reference: ScaleResult, large: ScaleResult): number {
   // Compare bytes over the same period, by whose end nearly all parts are committed. Later traffic
   // only grows with the wait for the slowest of many groups.
-  const ratio = perPart(large, large.bytesByCalm) / perPart(reference, reference.bytesByCalm);
-  return [
-    ...(ratio > ratioMax
-      ? [
-          `bytes per committed part are ${ratio.toFixed(2)} times those of ${reference.peers} peers; at most ${ratioMax}`,
-        ]
-      : []),
-    ...(large.rssBytes > rssBytesMax
-      ? [`it took ${formatMiB(large.rssBytes)}; at most ${formatMiB(rssBytesMax)}`]
-      : []),
-    ...(large.wallMs > wallMsMax
-      ? [`it took ${seconds(large.wallMs)}; at most ${seconds(wallMsMax)}`]
-      : []),
-  ];
+  return perPart(large, large.bytesByCalm) / perPart(reference, reference.bytesByCalm);
 }
