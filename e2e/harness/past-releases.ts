@@ -1,14 +1,13 @@
 // Builds the server, site and command line of a past release from its commit.
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { realpath, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { cachedBuild } from './build-cache.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const packages = join(root, 'node_modules');
+const install = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
 
 /** The commits whose installed clients are tested against the current site. */
 export const releases = { '0.1.0': 'f0c8a37', '0.2.0': '851ad735', 'wire 4': '6de6c55c' } as const;
@@ -20,15 +19,11 @@ export interface BuiltRelease {
   readonly cli: string;
 }
 
-/** It is built with this checkout's packages, and runs with them. */
+/** It is built with the packages of its own lock file, and runs with them. */
 export async function builtRelease(commit: string): Promise<BuiltRelease> {
-  const folder = await cachedBuild(`release-${commit}`, [commit], (into) => build(commit, into));
-  // The cache outlives the checkout that filled it.
-  const link = join(folder, 'node_modules');
-  if ((await realpath(link).catch(() => '')) !== (await realpath(packages))) {
-    await rm(link, { force: true });
-    await symlink(packages, link, 'junction');
-  }
+  const folder = await cachedBuild(`release-${commit}`, [commit, ...install], (into) =>
+    build(commit, into),
+  );
   const dist = join(folder, 'dist');
   return {
     server: join(dist, 'server', 'main.js'),
@@ -39,15 +34,18 @@ export async function builtRelease(commit: string): Promise<BuiltRelease> {
 
 async function build(commit: string, folder: string): Promise<void> {
   execFileSync('tar', ['-x', '-C', folder], { input: sourcesOf(commit) });
-  await symlink(packages, join(folder, 'node_modules'), 'junction');
-  const vite = join(packages, 'vite', 'bin', 'vite.js');
-  const configs = ['vite.config.ts', 'signaling/vite.config.ts', 'web/terminal/vite.config.ts'];
+  const run = (program: string, args: readonly string[]) =>
+    promisify(execFile)(program, args, { cwd: folder });
+  await run('npm', install);
+  const vite = join(folder, 'node_modules', 'vite', 'bin', 'vite.js');
+  const configs = [
+    'vite.config.ts',
+    'signaling/vite.config.ts',
+    'web/terminal/vite.config.ts',
+    'web/dev/build/terminal.config.ts',
+  ];
   for (const config of configs.filter((path) => existsSync(join(folder, path))))
-    await promisify(execFile)(
-      process.execPath,
-      [vite, 'build', '-c', config, '--logLevel', 'error'],
-      { cwd: folder },
-    );
+    await run(process.execPath, [vite, 'build', '-c', config, '--logLevel', 'error']);
 }
 
 function sourcesOf(commit: string): Buffer {
