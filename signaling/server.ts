@@ -23,6 +23,7 @@ import { ServerCluster, type ClusterBroker } from './cluster/server-cluster.ts';
 import { PythonPackageServer, type PackageSources } from './http/python-package-server.ts';
 import { RequestHandler } from './http/request-handler.ts';
 import { openNpmPackage } from './http/npm-package.ts';
+import { packageVersionOf } from './http/package-paths.ts';
 import { selfSignedFingerprint } from './http/self-signed.ts';
 import { loadSite, withPreviousSites } from './http/site-files.ts';
 import { redirectHttpToHttps } from './http/https-redirect.ts';
@@ -121,10 +122,11 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
 
   const packages = await PythonPackageServer.open(options, site, limits);
   const { packageDirectory } = options;
+  const packageVersion = packageVersionOf(site) ?? manifest.version;
   const npmPackage =
     packageDirectory === undefined
       ? undefined
-      : await openNpmPackage(packageDirectory, options.report);
+      : await openNpmPackage(packageDirectory, packageVersion, options.report);
 
   let fingerprint: string | undefined;
   const server = createServer(options, limits, ({ cert }) => {
@@ -192,6 +194,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     turn: () => (turn === null ? null : turnCredentials(turn, limits.turnSeconds, Date.now())),
     operator,
     packages,
+    packageVersion,
     npmPackage,
     clock: (request, clientTime) =>
       clocks.exchange(requestAddress(request, options.proxyHops), clientTime),

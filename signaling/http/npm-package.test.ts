@@ -3,10 +3,11 @@ import { readFile, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeSite, serverUnderTest } from '../testing/server-under-test.ts';
-import { npmPackagePath } from './npm-package.ts';
 
+const version = '1.2.3+b0a1b2c3d';
+const npmPackagePath = `/lull-${version}.tgz`;
 const packaged = {
-  'package.json': '{}',
+  'package.json': '{ "name": "lull", "version": "1.2.3" }',
   LICENSE: '',
   'web/terminal/lull.mjs': 'x'.repeat(512),
   'web/terminal/node-version.mjs': 'x'.repeat(513),
@@ -41,9 +42,22 @@ test('a clone serves only the files of the package, which in turn serves the sam
   const listing = execFileSync('tar', ['-tzf', '-'], { input, encoding: 'utf8' });
   expect(listing.trim().split('\n')).toHaveLength(Object.keys(packaged).length);
   execFileSync('tar', ['-xzmf', '-'], { cwd, input });
-  for (const [path, text] of Object.entries(packaged))
-    expect(await readFile(join(cwd, 'package', path), 'utf8')).toBe(text);
+  const unpacked = (path: string) => readFile(join(cwd, 'package', path), 'utf8');
+  const { 'package.json': _manifest, ...unchanged } = packaged;
+  for (const [path, text] of Object.entries(unchanged)) expect(await unpacked(path)).toBe(text);
+  expect(JSON.parse(await unpacked('package.json'))).toEqual({ name: 'lull', version });
   expect(await downloadFrom(join(cwd, 'package'))).toEqual(input);
+});
+
+test.each([
+  ['/lull.tgz', npmPackagePath],
+  ['/lull-0.2.0.tgz', npmPackagePath],
+  ['/lull-1.2.3+b99999999.tgz', npmPackagePath],
+  ['/lull-0.2.0-py3-none-any.whl', `/lull-${version}-py3-none-any.whl`],
+  ['/lull-1.2.3%2Bb0a1b2c3d-py3-none-any.whl', `/lull-${version}-py3-none-any.whl`],
+])("%s leads to this build's package", async (path, current) => {
+  const response = await (await serveFrom(await makeClone())).get(path);
+  expect([response.status, new URL(response.url).pathname]).toEqual([200, current]);
 });
 
 test('a build that is newer than the running site is not served', async () => {

@@ -9,22 +9,21 @@ import manifest from '../../package.json' with { type: 'json' };
 import { siteFileOf, type SiteFile } from './site-files.ts';
 import { tar, type TarEntry } from './tar.ts';
 
-export const npmPackagePath = `/lull-${manifest.version}.tgz`;
-
 /** Packs once, at the first call. Resolves with undefined if that failed. */
 export type NpmPackage = () => Promise<SiteFile | undefined>;
 
 export async function openNpmPackage(
   directory: string,
+  version: string,
   report: (message: string) => void,
 ): Promise<NpmPackage> {
   const buildAtStart = await buildOf(directory);
   const pack = async () => {
-    const bytes = await pipeline(tar(entriesOf(directory)), createGzip(), buffer);
+    const bytes = await pipeline(tar(packageEntries(directory, version)), createGzip(), buffer);
     // The package could be half built, or too new for the site that is being served.
     if ((await buildOf(directory)) !== buildAtStart)
       throw new Error('Lull was rebuilt or reinstalled. Restart the server.');
-    return siteFileOf(npmPackagePath, bytes);
+    return siteFileOf('/lull.tgz', bytes);
   };
   let packed: ReturnType<NpmPackage> | undefined;
   return () =>
@@ -41,10 +40,15 @@ const buildOf = (directory: string): Promise<number | undefined> =>
     () => undefined,
   );
 
-async function* entriesOf(
-  directory: string,
-  paths = ['package.json', 'LICENSE', manifest.bin.lull, ...manifest.files],
-): AsyncGenerator<TarEntry> {
+async function* packageEntries(directory: string, version: string): AsyncGenerator<TarEntry> {
+  // npm names the file that it saves after this version.
+  const fields = JSON.parse(await readFile(join(directory, 'package.json'), 'utf8')) as object;
+  const bytes = Buffer.from(`${JSON.stringify({ ...fields, version }, null, 2)}\n`);
+  yield { path: 'package/package.json', mode: 0o644, bytes };
+  yield* entriesOf(directory, ['LICENSE', manifest.bin.lull, ...manifest.files]);
+}
+
+async function* entriesOf(directory: string, paths: readonly string[]): AsyncGenerator<TarEntry> {
   for (const path of paths) {
     const file = join(directory, path);
     if ((await stat(file)).isDirectory()) {

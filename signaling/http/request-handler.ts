@@ -13,7 +13,8 @@ import {
   sharedHeaders,
 } from './security-headers.ts';
 import type { OperatorApi } from '../operator/operator-api.ts';
-import { npmPackagePath, type NpmPackage } from './npm-package.ts';
+import type { NpmPackage } from './npm-package.ts';
+import { currentPackagePath } from './package-paths.ts';
 import type { PythonPackageServer } from './python-package-server.ts';
 import type { BuiltSite, SiteFile } from './site-files.ts';
 
@@ -27,6 +28,8 @@ export interface RequestHandlerContext {
   readonly operator?: Pick<OperatorApi, 'lists' | 'handle'> | undefined;
   /** Python packages in addition to those built into the site. */
   readonly packages?: PythonPackageServer | undefined;
+  /** Of the npm package and the Python wheel. */
+  readonly packageVersion: string;
   readonly npmPackage?: NpmPackage | undefined;
   /** The content of /clock.json. `clientTime` is the time by the client's clock. */
   readonly clock: (request: IncomingMessage, clientTime: number) => unknown;
@@ -111,8 +114,6 @@ export class RequestHandler {
         );
       case '/turn.json':
         return this.#sendJson(request, response, this.context.turn());
-      case npmPackagePath:
-        return void this.#sendNpmPackage(request, response).catch(() => response.destroy());
       case '/lull.crt':
         if (this.context.authority === undefined) break;
         return this.#sendText(
@@ -138,6 +139,12 @@ export class RequestHandler {
       this.context.packages?.handle(path, request, response) === true
     )
       return;
+    const packagePath = currentPackagePath(path, this.context.packageVersion);
+    // Installation scripts and older clients have the addresses of earlier builds.
+    if (packagePath !== undefined && packagePath !== path)
+      return this.#sendText(request, response, 302, '', 'text/plain', { Location: packagePath });
+    if (packagePath?.endsWith('.tgz'))
+      return void this.#sendNpmPackage(request, response, path).catch(() => response.destroy());
     const file = this.#find(path);
     if (file === undefined)
       return this.#sendText(request, response, 404, 'Not found.\n', 'text/plain; charset=utf-8');
@@ -161,9 +168,13 @@ export class RequestHandler {
     return { path: '/index.html', file: index };
   }
 
-  async #sendNpmPackage(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #sendNpmPackage(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+  ): Promise<void> {
     const file = await this.context.npmPackage?.();
-    if (file !== undefined) return this.#sendFile(request, response, npmPackagePath, file);
+    if (file !== undefined) return this.#sendFile(request, response, path, file);
     // npm prints this field. After a 5xx status, it would first retry for a minute.
     const error = 'This site cannot serve its npm package. Ask its operator to restart it.';
     this.#sendText(request, response, 404, JSON.stringify({ error }), 'application/json');

@@ -13,6 +13,7 @@ const siteFiles: Readonly<Record<string, string>> = {
   'embed.html': '<!doctype html><title>Lull for other pages</title>',
   'sdk.js': 'export const connect = 1;',
   'sdk.d.ts': 'export declare const connect: 1;',
+  'lull-1.2.3+b0a1b2c3d-py3-none-any.whl': 'wheel',
   'boot.xml': '<boot/>',
   'assets/main-3fd2a9c1.js': `export const filler = '${'x'.repeat(4_000)}';`,
 };

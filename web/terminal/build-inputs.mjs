@@ -1,5 +1,5 @@
-// Hashes the build's inputs, to detect a stale build. Must be fast: every command in a checkout
-// waits for it.
+// Hashes the build's inputs, to detect a stale build and to name its packages. Must be fast: every
+// command in a checkout waits for it.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -35,14 +35,11 @@ export function inputsHash(root) {
     const found = statSync(`${root}/${path}`, { throwIfNoEntry: false });
     return `${path}\0${found?.size}\0${found?.ctimeMs}`;
   });
-  const fingerprint = createHash('sha256')
-    .update(process.versions.node)
-    .update(stats.join('\0'))
-    .digest('hex');
+  const fingerprint = createHash('sha256').update(stats.join('\0')).digest('hex');
   const [cachedFor, cached] = bytesOf(cachePath).toString().split(' ');
   if (cachedFor === fingerprint && cached?.length === fingerprint.length) return cached;
 
-  const hash = createHash('sha256').update(process.versions.node);
+  const hash = createHash('sha256');
   for (const path of paths) {
     const bytes = bytesOf(join(root, path));
     hash.update(`${path}\0${bytes.length}\0`).update(bytes);

@@ -42,7 +42,7 @@ export async function ensureInstalled() {
  * output
  */
 export async function ensureBuilt() {
-  const sources = inputsHash(root);
+  const sources = `${inputsHash(root)} Node ${process.versions.node}`;
   if (await isBuilt(sources)) return;
   await withLock(async () => {
     if (await isBuilt(sources)) return;

@@ -10,6 +10,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test, type Page } from '@playwright/test';
 import manifest from '../../../package.json' with { type: 'json' };
+import { buildVersion } from '../../../web/dev/build/build-version.ts';
 import { cachedBuild } from '../../harness/build-cache.ts';
 import { openCluster } from '../../harness/cluster.ts';
 import { portIn } from '../../harness/server.ts';
@@ -168,14 +169,13 @@ test.describe('from a site, with npm 12', () => {
     );
   });
 
-  test("without it, Python's error has the site's commands", async () => {
+  test("without it, Python's error has the site's command", async () => {
     const { url } = site.cluster.server;
     const script = `mkdir elsewhere; cd elsewhere; echo {} > package.json
       cp ../node_modules/lull/dist/site/lull.py .
       LULL_URL=${url} python3 -c 'import lull, os; os.environ["PATH"] = ""; lull.map(abs, [1])' 2>&1 || true`;
     const error = await run('sh', '-ec', script);
-    for (const line of (await commandsOf('Install')).split('\n'))
-      expect(error).toContain(`  ${line}\n`);
+    expect(error).toContain(`  ${await commandsOf('Install')}\n`);
   });
 });
 
@@ -242,7 +242,8 @@ test.describe('from a site, with npm 11', () => {
       expect(await (await fetch(`${url}/third-party-notices.txt`)).text()).toContain(
         'Mozilla Public License',
       );
-      const tarball = `lull-${manifest.version}.tgz`;
+      const tarball = (await readdir(folder)).find((name) => name.endsWith('.tgz'))!;
+      expect(tarball).toBe(`lull-${buildVersion()}.tgz`);
       const served = Buffer.from(await (await fetch(`${url}/${tarball}`)).arrayBuffer());
       expect(served.equals(await readFile(join(folder, tarball)))).toBe(true);
       await start('donors', '1').toMatch(/\n.*\n/);

@@ -7,6 +7,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from '@playwright/test';
 import manifest from '../../../package.json' with { type: 'json' };
 import { browserPaths } from '../../../web/client/node/chromium/browser-paths.mjs';
+import { buildVersion } from '../../../web/dev/build/build-version.ts';
 import { openCluster } from '../../harness/cluster.ts';
 import { donate } from '../../harness/profile.ts';
 import { lull, test, type Shell } from '../../harness/shell.ts';
@@ -156,6 +157,10 @@ test('the repository gives the same package as the site', async ({ shell }) => {
 print(lull.Executor, [m.metadata("lull")[key] for key in ("Version", "Summary", "Requires-Python")])
 print(sorted(str(f) for f in m.files("lull") if f.parts[0] == "lull"))`;
   const fromSite = await succeed(shell, [python, '-c', describe]);
-  await succeed(shell, [...pipInstall, '--force-reinstall', wheel]);
+  await succeed(shell, [...pipInstall, wheel]);
+  const fromRepository = await succeed(shell, [python, '-c', describe]);
+  expect(fromRepository.replace(manifest.version, buildVersion())).toBe(fromSite);
+  // The site's build replaces another of the same release.
+  await succeed(shell, [...pipInstall, `${site.cluster.server.url}/${wheel}`]);
   expect(await succeed(shell, [python, '-c', describe])).toBe(fromSite);
 });

@@ -1,9 +1,9 @@
 // The commands that lead from an empty folder to a first result.
 // e2e/specs/clients/npm-package.spec.ts runs them.
-import { version } from '../../../package.json';
+import { buildVersion } from 'virtual:build-version';
 
-export const tarball = `lull-${version}.tgz`;
-export const wheel = `lull-${version}-py3-none-any.whl`;
+export const tarball = `lull-${buildVersion}.tgz`;
+export const wheel = `lull-${buildVersion}-py3-none-any.whl`;
 
 export interface InstallSite {
   readonly origin: string;
@@ -53,14 +53,12 @@ export function installCommands(
     shell.setVariable('LULL_URL', networkKey === null ? origin : `${origin}/#join=${networkKey}`),
     ...(isTrusted ? [] : [shell.setVariable('LULL_CERTIFICATE', fingerprint)]),
   ];
+  // A dependency on the URL itself would fail the lock file's integrity check once the site is
+  // upgraded, and npm 12 would need --allow-remote for every reinstall.
+  const download = `$(${shell.npm} pack --quiet --allow-remote=all ${origin}/lull.tgz)`;
   return {
-    // A dependency on the URL itself would fail the lock file's integrity check once the site is
-    // upgraded, and npm 12 would need --allow-remote for every reinstall.
-    install: [
-      ...(isTrusted ? [`${shell.npm} pack --quiet --allow-remote=all ${origin}/${tarball}`] : []),
-      // The native dependencies come prebuilt, and npm 12 would warn of their scripts.
-      `${shell.npm} install --ignore-scripts ./${tarball}`,
-    ].join('\n'),
+    // The native dependencies come prebuilt, and npm 12 would warn of their scripts.
+    install: `${shell.npm} install --ignore-scripts "./${isTrusted ? download : tarball}"`,
     terminal: [
       ...chooseSite,
       shell.writeFile('square.mjs', 'export default (n) => n ** 2;'),
@@ -81,7 +79,7 @@ export function installCommands(
     python: [
       // A system's own Python may refuse to install packages (PEP 668).
       `${shell.python} -m venv .venv`,
-      `${shell.venvPython} -m pip install --force-reinstall ${isTrusted ? origin : '.'}/${wheel}`,
+      `${shell.venvPython} -m pip install ${isTrusted ? origin : '.'}/${wheel}`,
       ...chooseSite,
       shell.writeFile(
         'squares.py',

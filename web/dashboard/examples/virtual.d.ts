@@ -9,3 +9,8 @@ declare module 'virtual:sdk-examples' {
   }
   export const sdkExamples: readonly SdkExample[];
 }
+
+/** From dev/build/build-version.ts. */
+declare module 'virtual:build-version' {
+  export const buildVersion: string;
+}

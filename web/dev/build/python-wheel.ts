@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { strToU8, zipSync } from 'fflate';
+import { buildVersion } from './build-version.ts';
 
 const folder = `${import.meta.dirname}/../../python`;
 const read = (path: string) => readFileSync(`${folder}/${path}`);
@@ -12,7 +13,8 @@ const project = (key: string) =>
 const lines = (...all: string[]) => strToU8(all.map((line) => `${line}\n`).join(''));
 
 export function clientWheel(): { readonly fileName: string; readonly source: Uint8Array } {
-  const name = `lull-${project('version')}`;
+  const version = buildVersion();
+  const name = `lull-${version}`;
   const paths = readdirSync(`${folder}/lull`, { recursive: true, encoding: 'utf8' })
     .filter((path) => /\.py$|^py\.typed$/.test(path))
     .map((path) => `lull/${path.replaceAll('\\', '/')}`);
@@ -22,7 +24,7 @@ export function clientWheel(): { readonly fileName: string; readonly source: Uin
     [`${name}.dist-info/METADATA`]: lines(
       'Metadata-Version: 2.4',
       'Name: lull',
-      `Version: ${project('version')}`,
+      `Version: ${version}`,
       `Summary: ${project('description')}`,
       `Requires-Python: ${project('requires-python')}`,
       `License-Expression: ${project('license')}`,

@@ -2,12 +2,14 @@
 // A Vite plugin that serves /sdk.js and /sdk.d.ts in development and emits them in a build. Their
 // names have no hash, because other sites import them.
 import type { Plugin } from 'vite';
+import { buildVersion } from './build-version.ts';
 import { sdkTypes } from './bundle-declarations.ts';
 import { bundledModule } from './bundled-module.ts';
 import { sdkExamples } from './sdk-examples.ts';
 import { taskMembers } from './task-members.ts';
 
 const virtualModules: Readonly<Record<string, () => string>> = {
+  'virtual:build-version': () => `export const buildVersion = ${JSON.stringify(buildVersion())};`,
   'virtual:task-members': () => `export const taskMembers = ${JSON.stringify(taskMembers())};`,
   'virtual:sdk-examples': () => `export const sdkExamples = ${JSON.stringify(sdkExamples())};`,
 };

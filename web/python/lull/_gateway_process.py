@@ -16,7 +16,6 @@ from typing import Any
 from lull._errors import LullError
 
 _START_TIMEOUT_SECONDS = 90
-_NPM_TARBALL = "lull-0.2.0.tgz"
 
 
 def _config_folder() -> pathlib.Path:
@@ -120,11 +119,11 @@ def _installed_script() -> pathlib.Path | None:
 def _missing_software(site: str) -> str:
     parts = urllib.parse.urlsplit(site)
     origin = f"{parts.scheme}://{parts.netloc}"
+    download = f"npm pack --quiet --allow-remote=all {origin}/lull.tgz"
     install = (
-        "run these commands in this folder:\n"
-        f"  npm pack --quiet --allow-remote=all {origin}/{_NPM_TARBALL}\n"
-        f"  npm install --ignore-scripts ./{_NPM_TARBALL}\n"
-        "If your site has another address or version, or a self-signed certificate, "
+        "run this command in this folder:\n"
+        f'  npm install --ignore-scripts "./$({download})"\n'
+        "If your site has another address or a self-signed certificate, "
         "follow its /examples page instead"
     )
     if _find_program("node"):
