@@ -144,6 +144,19 @@ test('in any order of layers, "<" and ">" lead where the program would get', asy
   );
 });
 
+test('under any maps, renaming a folder neither reveals nor replaces a denied file', () => {
+  fc.assert(
+    fc.property(anyLayers, folder, fc.boolean(), (layers, name, isTarget) => {
+      const maps = layers.filter(({ kind }) => kind === 'map');
+      const sys = machineWith([...maps, { kind: 'deny', path: `${follow(maps, name)}/x` }]);
+      sys.call('path_create_directory', 3, '/other');
+      const [from, to] = isTarget ? ['/other', name] : [name, '/other'];
+      expect(sys.call('path_rename', 3, from, 3, to)).toBe(errors.access);
+    }),
+    runs,
+  );
+});
+
 test('a file stays open when its map is removed, and is then known by its real path', () => {
   const sys = machineWith([{ kind: 'map', path: '/a', to: '/b' }]);
   const fd = open(sys, '/a/x');

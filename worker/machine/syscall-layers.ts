@@ -121,10 +121,13 @@ const wraps: { readonly [Kind in Layer['kind']]: Wrap<Extract<Layer, { readonly 
   deny: ({ path, only }, next, place) => {
     const denied = absolutePath(path);
     return (call) => {
+      // Renaming a folder also renames everything in it.
+      const reaches = (one: string) =>
+        isBelow(one, denied) || (call.op === 'rename' && isBelow(denied, one));
       const refuses =
         (only === undefined || writes(call)) &&
         !isOwn(call, place.process) &&
-        pathsOf(call, place).some((one) => isBelow(one, denied));
+        pathsOf(call, place).some(reaches);
       return refuses ? errors.access : next(call);
     };
   },
