@@ -89,6 +89,7 @@ test('checks the programs, output file and columns of a command line', () => {
   expect(commandError('tree {}', { tree: null })).toBeUndefined();
   expect(commandError('tree {} | tree > out/{}', { tree })).toBeUndefined();
   expect(commandError('tree {} > result.txt', { tree })).toContain('write to out/result.txt');
+  expect(commandError('tree {} > /tmp/a.txt', { tree })).toContain('write to out/tmp/a.txt');
   expect(commandError('tree {} | sort | tail', { tree })).toBe(
     'The command runs "sort" and "tail", but the only programs provided are: tree.',
   );

@@ -49,7 +49,7 @@ export function commandError(
   const to = target.find((part) => part !== '') ?? target[0];
   if (typeof to === 'string' && !isOutputPath(to)) {
     const name = expandWord(target, (column) => [`{${column ?? ''}}`]).join('');
-    return `Only files in the "out" folder are returned: write to out/${name.replace(/^(?:\.\.\/)+/, '').slice(0, 100)}.`;
+    return `Only files in the "out" folder are returned: write to out/${name.replace(/^(?:\.\.\/|\/)+/, '').slice(0, 100)}.`;
   }
   return columns && itemsError(command, [sampleRow(columns)]);
 }
