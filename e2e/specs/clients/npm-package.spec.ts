@@ -169,13 +169,16 @@ test.describe('from a site, with npm 12', () => {
     );
   });
 
-  test("without it, Python's error has the site's command", async () => {
+  test("without it, Python's error has the manual's commands", async () => {
     const { url } = site.cluster.server;
     const script = `mkdir elsewhere; cd elsewhere; echo {} > package.json
       cp ../node_modules/lull/dist/site/lull.py .
       LULL_URL=${url} python3 -c 'import lull, os; os.environ["PATH"] = ""; lull.map(abs, [1])' 2>&1 || true`;
     const error = await run('sh', '-ec', script);
-    expect(error).toContain(`  ${await commandsOf('Install')}\n`);
+    const manual = await readFile(join(root, 'docs/start/install.md'), 'utf8');
+    const [, commands] = /^```\n(.*?)\n```/ms.exec(manual)!;
+    for (const line of commands!.replace('https://lull.example', url).split('\n'))
+      expect(error).toContain(`  ${line}\n`);
   });
 });
 

@@ -53,12 +53,14 @@ export function installCommands(
     shell.setVariable('LULL_URL', networkKey === null ? origin : `${origin}/#join=${networkKey}`),
     ...(isTrusted ? [] : [shell.setVariable('LULL_CERTIFICATE', fingerprint)]),
   ];
-  // A dependency on the URL itself would fail the lock file's integrity check once the site is
-  // upgraded, and npm 12 would need --allow-remote for every reinstall.
-  const download = `$(${shell.npm} pack --quiet --allow-remote=all ${origin}/lull.tgz)`;
   return {
-    // The native dependencies come prebuilt, and npm 12 would warn of their scripts.
-    install: `${shell.npm} install --ignore-scripts "./${isTrusted ? download : tarball}"`,
+    // A dependency on the URL itself would fail the lock file's integrity check once the site is
+    // upgraded, and npm 12 would need --allow-remote for every reinstall.
+    install: [
+      ...(isTrusted ? [`${shell.npm} pack --quiet --allow-remote=all ${origin}/${tarball}`] : []),
+      // The native dependencies come prebuilt, and npm 12 would warn of their scripts.
+      `${shell.npm} install --ignore-scripts ./${tarball}`,
+    ].join('\n'),
     terminal: [
       ...chooseSite,
       shell.writeFile('square.mjs', 'export default (n) => n ** 2;'),

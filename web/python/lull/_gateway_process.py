@@ -119,11 +119,11 @@ def _installed_script() -> pathlib.Path | None:
 def _missing_software(site: str) -> str:
     parts = urllib.parse.urlsplit(site)
     origin = f"{parts.scheme}://{parts.netloc}"
-    download = f"npm pack --quiet --allow-remote=all {origin}/lull.tgz"
     install = (
-        "run this command in this folder:\n"
-        f'  npm install --ignore-scripts "./$({download})"\n'
-        "If your site has another address or a self-signed certificate, "
+        "run these commands in this folder:\n"
+        f"  package=$(npm pack --quiet --allow-remote=all {origin}/lull.tgz) &&\n"
+        '  npm install --ignore-scripts "./$package"\n'
+        "On Windows, or if your site has another address or a self-signed certificate, "
         "follow its /examples page instead"
     )
     if _find_program("node"):
