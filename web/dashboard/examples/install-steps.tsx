@@ -34,7 +34,8 @@ export function InstallSteps() {
         )}
         {networkKey === null ? null : (
           <p className="sm">
-            <code>LULL_URL</code> is an invite to your private network: anyone who sees it can join.
+            The code on this page has an invite to your private network: anyone who sees it can
+            join.
           </p>
         )}
         <select
