@@ -73,7 +73,7 @@ export function LimitsCard({ resources }: { resources: ResourceState }) {
           {limits.whenBusy === 'ignore'
             ? 'Nothing stops when you touch the machine or other programs need it, so it may become slow.'
             : limits.coresInUse === 0
-              ? 'Without this, everything stops when you touch this page.'
+              ? 'Without this, everything stops when you touch this page or other programs need the machine.'
               : `Without this, ${plural(limits.coresInUse, 'core')} may keep running when you touch this page.`}
         </span>
       </div>
