@@ -22,12 +22,15 @@ export interface ListSandbox extends Sandbox {
   alive(): number;
   /** How long it says that each item took. */
   reportedMs: number;
+  /** How long each item keeps its core busy. */
+  busyMs: number;
 }
 
 export function listSandbox(clock: Clock): ListSandbox {
   const alive = new Set<SandboxHost>();
   const sandbox: ListSandbox = {
     reportedMs: 1,
+    busyMs: 0,
     alive: () => alive.size,
     warm: () => undefined,
     open(job, host) {
@@ -72,7 +75,8 @@ export function listSandbox(clock: Clock): ListSandbox {
       );
       return Promise.resolve(
         success({
-          run: (span: SandboxSpan) => void clock.after(1, () => void run(span)),
+          run: (span: SandboxSpan) =>
+            void clock.after(1 + sandbox.busyMs * (span.end - span.first), () => void run(span)),
           save: () => Promise.resolve(undefined),
           setLayers: () => undefined,
           pause: () => Promise.resolve(void alive.delete(host)),

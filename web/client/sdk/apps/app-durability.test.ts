@@ -475,6 +475,12 @@ test('an app with data outside its state gets a warning, and wakes from its log'
   expect(await done(app.call('count'))).toBe(2);
 });
 
+test('calls are answered promptly while the only core replays the log for a snapshot', async () => {
+  const { primary, underLoad, clock } = await hostTestApp(1);
+  Object.assign(primary().sandbox, { busyMs: 200, reportedMs: 200 });
+  expect(await underLoad(() => clock.advance(120_000))).toBeLessThan(1_000);
+});
+
 const large = 'x'.repeat(125_000);
 
 test.each([

@@ -12,6 +12,8 @@ import type { RegisteredApp } from '../registry/registered-app.ts';
 import type { ScratchInstances } from '../instance/scratch-instances.ts';
 
 const commandsPerBatchMax = 64;
+/** The app's callers may have to wait for a batch, because the check shares their cores. */
+const batchCpuMsMax = 50;
 /** Above these costs, the check runs only if there is reason for suspicion. */
 const routineMax = { cpuMs: 1_000, stateBytes: 16 * 1024 * 1024 };
 /** Bounds how long callers wait while a waking app replays its log. */
@@ -41,8 +43,20 @@ export const captureState = async (instance: AppInstance): Promise<CapturedState
 
 const callsIn = ({ commands }: ReplacedLog) =>
   commands.filter((command) => command?.kind === 'calls');
-const cpuMsOf = (log: ReplacedLog) =>
-  callsIn(log).reduce((sum, { metered }) => sum + (metered?.used.cpuMs ?? 1), 0);
+const costOf = ({ metered }: CallsCommand) => metered?.used.cpuMs ?? 1;
+const cpuMsOf = (log: ReplacedLog) => callsIn(log).reduce((sum, one) => sum + costOf(one), 0);
+
+function* inBatches(commands: readonly CallsCommand[]): Generator<CallsCommand[]> {
+  const batch: CallsCommand[] = [];
+  let cpuMs = 0;
+  for (const command of commands) {
+    cpuMs += costOf(command);
+    if (batch.push(command) < commandsPerBatchMax && cpuMs < batchCpuMsMax) continue;
+    cpuMs = 0;
+    yield batch.splice(0);
+  }
+  if (batch.length > 0) yield batch;
+}
 
 /**
  * Changed variables may be a cache, or data that no call has read yet, so the log is retained while
@@ -125,10 +139,8 @@ export class HiddenStateCheck {
     commands: readonly CallsCommand[],
   ): Promise<string[]> {
     const hashes: string[] = [];
-    for (let at = 0; at < commands.length; at += commandsPerBatchMax) {
-      const results = await instance.call(commands.slice(at, at + commandsPerBatchMax), {
-        careful: false,
-      });
+    for (const batch of inBatches(commands)) {
+      const results = await instance.call(batch, { careful: false });
       hashes.push(
         ...(await Promise.all(
           results.flatMap(({ answers }) => answers.map(({ data }) => this.hash(data))),
@@ -148,10 +160,13 @@ const reversed = (commands: readonly CallsCommand[]): CallsCommand[] =>
 
 async function replay(instance: AppInstance, { snapshot, commands }: ReplacedLog): Promise<void> {
   await instance.start(snapshot);
-  const batch: CallsCommand[] = [];
-  const flush = () => instance.call(batch.splice(0), { careful: false });
+  const pending: CallsCommand[] = [];
+  const flush = async () => {
+    for (const batch of inBatches(pending.splice(0)))
+      await instance.call(batch, { careful: false });
+  };
   for (const command of commands) {
-    if (command?.kind === 'calls' && batch.push(command) === commandsPerBatchMax) await flush();
+    if (command?.kind === 'calls') pending.push(command);
     if (command?.kind === 'revised') await flush().then(() => instance.revise(command));
   }
   await flush();
