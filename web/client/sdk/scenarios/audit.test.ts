@@ -81,6 +81,18 @@ test("a mismatch voids its author's results, accuses nobody, and stays in the to
   expect(checks!.price).toBeCloseTo((1_000 + sampled + voided) / 1_000);
 });
 
+test('a failing item does not wait for a donor that the audit has excluded', async () => {
+  const net = await open((index, tab) =>
+    index === 7 ? { ms: 20, error: 'Bad input.' } : lying('tab 2')(index, tab),
+  );
+  await net.kill([net.tabs[3]!]);
+  const job = await net.map(100, { ...audited, wrongMax: 0.1, limits: { itemMs: 86_400_000 } });
+  await net.eventually(() => isWaitingFor(job, 'audit'));
+  await net.donate(net.tabs[0]!);
+  await net.eventually(() => job.state === 'done', 60_000);
+  expect(job.progress).toMatchObject({ committed: 99, failed: 1 });
+});
+
 test('liars who keep returning under new identities fail the job, and none of their results is returned', async () => {
   const net = await TestNetwork.open('sybils', {
     groups: 1,

@@ -1,6 +1,7 @@
 // Contract of the ledger service: each job's signed events, replicated to every member, and the
 // fold that yields the job's state (rules 1, 6, 9, 10, 12).
 import * as v from 'valibot';
+import type { IdentityId } from '../../lib/ids.ts';
 import {
   actorsPerJobMax,
   appendsPerJobMax,
@@ -152,6 +153,10 @@ export type JobSelection = v.InferOutput<typeof selectionSchema>;
 /** Another group's job, of which this one has no shard. */
 export const isDormant = ({ away, sharding }: JobSummary): boolean =>
   away === true && (sharding?.here ?? 0) === 0;
+
+/** Whether the group grants this donor no more parts of the job. */
+export const isBarred = (donor: IdentityId, { caught, audit }: JobSummary): boolean =>
+  (caught ?? audit?.excluded)?.includes(donor) === true;
 
 const decidedSpanSchema = v.strictObject({
   range: rangeSchema,

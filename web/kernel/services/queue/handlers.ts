@@ -1,6 +1,7 @@
 // Handles the queue's requests: records, locks, hints, checkpoints and this tab's claims.
 import type { JobId, PeerId, RecordId } from '../../lib/ids.ts';
 import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { isBarred } from '../../protocol/contracts/ledger.ts';
 import { queueContract } from '../../protocol/contracts/queue.ts';
 import type { Handlers } from '../../service.ts';
 import { labelMessages } from './records/appender.ts';
@@ -76,9 +77,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         await whenLoaded();
         const job = records.get(record)?.record.job;
         const summary = job === undefined ? undefined : jobs.get(job);
-        const convicted =
-          (summary?.caught ?? summary?.audit?.excluded)?.includes(call.identity) === true;
-        return convicted
+        return summary !== undefined && isBarred(call.identity, summary)
           ? { granted: false, why: 'ended', retryMs: 0, owner: null }
           : holder.lock(record, call.from);
       },

@@ -5,7 +5,7 @@ import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { IdentityId, JobId, RecordId } from '../../../lib/ids.ts';
 import { speedLimitMsMax } from '../../../lib/jobs/implausible-speed.ts';
 import type { Clock } from '../../../platform.ts';
-import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
+import { isBarred, type JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import type { Bus } from '../../../service.ts';
 import { findAbleDonors, otherDonors, type AbleDonor } from './able-donors.ts';
@@ -48,11 +48,12 @@ export class ItemDeferral {
 
   /** `pending`: the items of the job that this tab has taken on, and not yet committed. */
   async filterRunnable(
-    { id, manifest }: JobSummary,
+    job: JobSummary,
     record: RecordId,
     { spans, long, tallies, items }: UndecidedItems,
     pending: () => number,
   ): Promise<UndecidedRange[]> {
+    const { id, manifest } = job;
     const { peer, identity: self } = this.bus.self;
     const idleSeconds = this.members().find((member) => member.peer === peer)?.offer?.sandbox
       .stretchSeconds;
@@ -76,8 +77,8 @@ export class ItemDeferral {
       allowedBeside(otherDonors(this.members(), self)) >= countSpanItems(candidates)
     )
       return candidates;
-    const able = await this.#ableDonors(id);
-    const paused = this.#paused.update(id, able, tallies);
+    const able = (await this.#ableDonors(id)).filter(({ identity }) => !isBarred(identity, job));
+    const paused = this.#paused.update(id, able, tallies).filter((donor) => !isBarred(donor, job));
     const facts = ({ failedBy }: UndecidedRange) => ({ self, failedBy, able, tallies });
     const unreserved = candidates.filter(
       (span) => span.failedBy.length === 0 || !awaitsPausedDonor(facts(span), paused),
