@@ -110,7 +110,10 @@ test('an open job accepts input on its page, and finishes when it is closed ther
 test("an audit is pending until the submitter's machine donates, and keeps its findings", async () => {
   const net = await openGroup('audit', {
     size: 3,
-    script: (index, tab) => ({ ms: 200, value: tab === 'tab 2' ? -1 : index }),
+    script: (index, tab) =>
+      index === 7
+        ? { ms: 200, error: 'Bad input.' }
+        : { ms: 200, value: tab === 'tab 2' ? -1 : index },
   });
   const submitter = net.tabs[0]!;
   const job = await net.map(100, { redundancy: 'audited', wrongMax: 0.1 });
@@ -118,7 +121,7 @@ test("an audit is pending until the submitter's machine donates, and keeps its f
   await page.part('region', 'Audit').shows('Pending: 100');
   await page.part('region', 'Progress').shows('the job ends only once you are back');
   await page.click('Compute it in this tab');
-  await page.part('region', 'Audit').shows('Passed: 100 results');
+  await page.part('region', 'Audit').shows('Passed: 99 results');
   await page.part('region', 'Audit').shows('Recomputed: 81 items');
   await page.part('region', 'Audit').shows('different results, from');
 });

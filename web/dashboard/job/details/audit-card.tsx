@@ -25,7 +25,7 @@ export function AuditCard({
       <p className="sm mute">
         The submitter’s machine recomputes up to{' '}
         {count(auditSampleSize(failedSamples, wrongMaxOf(manifest)))} random items. Passed:{' '}
-        {plural(committed + failed - pending, 'result')}.
+        {plural(Math.min(committed, committed + failed - pending), 'result')}.
         {pending > 0 ? ` Pending: ${count(pending)}.` : ''}
         {sampled > 0 ? ` Recomputed: ${plural(sampled, 'item')}.` : ''}
         {checks?.price
