@@ -24,7 +24,7 @@ export function InstallSteps() {
       <CodeCard title="Install" code={commands.install}>
         <p className="mute sm">
           Start here, for Python too. You need <a href="https://nodejs.org">Node</a> 20.19, or 22.12
-          or later. Run all commands in one folder, and repeat them to update.
+          or later. Run all commands in one folder, and copy them from here again to update.
         </p>
         {fingerprint === null ? null : (
           <p className="sm">
