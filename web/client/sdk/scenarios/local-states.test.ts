@@ -158,6 +158,21 @@ test.each([
   await net.eventually(async () => (await localStatesOf(second)).length === 0, 5_000);
 });
 
+test.each([
+  ['writes no local state', uploadMiBPerDay, false],
+  ['writes one if its last increment may not be sent', 17, true],
+])('a move %s', async (_, allowance, isWritten) => {
+  const { net, first, job, steps, join, finish } = await begin();
+  await join('second');
+  await net.setLimits([first], { uploadMiBPerDay: allowance });
+  // The item advances while each copy is under way.
+  Object.assign(net.network.settings, { bytesPerMs: 500 });
+  expect(await net.settle(job.move(0))).toBe(true);
+  await net.eventually(() => steps['second'] === 1);
+  expect((await localStatesOf(first)).length > 0).toBe(isWritten);
+  await finish();
+});
+
 test('the state is also used when other parts are waiting', async () => {
   const { net, first, steps, join, reach, finish } = await begin(stoppable, 5);
   await join('second');

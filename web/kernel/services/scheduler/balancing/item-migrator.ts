@@ -203,6 +203,7 @@ export class ItemMigrator {
       fastest !== undefined && (await this.#preCopy(one, fastest.peer)) ? fastest : undefined;
     this.#moving.delete(record);
     if (!accepts(target) || this.#find(job, item)?.saver !== one.saver) return;
+    if (target !== undefined) one.saver.prepareToMove();
     this.yieldTo(record, target?.peer);
   }
 

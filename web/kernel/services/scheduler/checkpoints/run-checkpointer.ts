@@ -3,6 +3,7 @@
 //   every 10 s           upload, as the budget allows
 //   while uploads lag    save in this donor's own store, every 10 s
 //   a handover           both at once: when the run stops or is paused, or the tab is about to close
+//   a move               upload, and save locally only if that fails
 //
 // The page holds the final state, so the sandbox is destroyed before the transfer.
 import type { PeerId } from '../../../lib/ids.ts';
@@ -71,6 +72,8 @@ export class RunCheckpointer {
   #isWaiting = false;
   /** Its final state is then only a fallback, which is not worth an upload. */
   #isOvertaken = false;
+  /** Another donor has fetched all but the last increment, and is waiting for the part. */
+  #isMoving = false;
 
   constructor(
     private readonly bus: ScopedBus,
@@ -155,6 +158,11 @@ export class RunCheckpointer {
     this.#schedule();
   }
 
+  /** The run is about to be stopped for a donor that has fetched its latest checkpoint. */
+  prepareToMove(): void {
+    this.#isMoving = true;
+  }
+
   /** Saves the run's final state. Resolves when others can resume from it, or after a timeout. */
   async end(finalState: SavedState | undefined, buffers: readonly Uint8Array[]): Promise<void> {
     this.stop();
@@ -188,7 +196,11 @@ export class RunCheckpointer {
     const sending = this.#uploading.run(
       async () => (await this.#upload.send(state)) || this.#upload.send(state),
     );
-    const saving = Promise.all([sending, this.#write(state)]).then(([isSent]) => isSent);
+    // Writing the whole state takes far longer than sending an increment, and the item is stopped.
+    const writing = this.#isMoving
+      ? sending.then((isSent) => (isSent ? undefined : this.#write(state)))
+      : this.#write(state);
+    const saving = Promise.all([sending, writing]).then(([isSent]) => isSent);
     await this.deps.handovers.track(saving, () => this.#upload.unsentBytes(state));
     return this.#upload.isSent(state);
   }
