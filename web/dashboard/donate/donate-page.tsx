@@ -24,7 +24,7 @@ import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { PausedPartsNote } from './paused-parts-note.tsx';
-import { startDonating } from './start-donating.ts';
+import { startDonating } from '../shell/start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
 const pauseMs = 3_600_000;

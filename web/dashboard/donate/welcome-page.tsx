@@ -11,8 +11,8 @@ import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
 import { groupActivityOf } from './group-activity.ts';
-import { otherProgramsNotice, useIdleDetection } from './idle-detection.ts';
-import { startDonating } from './start-donating.ts';
+import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
+import { startDonating } from '../shell/start-donating.ts';
 import { PrivacyDisclosure } from './privacy-disclosure.tsx';
 
 /**

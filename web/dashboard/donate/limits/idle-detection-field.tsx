@@ -1,4 +1,8 @@
-import { otherProgramsNotice, requestIdleDetection, useIdleDetection } from '../idle-detection.ts';
+import {
+  otherProgramsNotice,
+  requestIdleDetection,
+  useIdleDetection,
+} from '../../shell/idle-detection.ts';
 
 /** Says whether Lull sees input in other programs, or offers the permission for that. */
 export function IdleDetectionField() {

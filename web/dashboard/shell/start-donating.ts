@@ -1,4 +1,4 @@
-import type { DashboardDeps } from '../shell/deps.ts';
+import type { DashboardDeps } from './deps.ts';
 import { requestIdleDetection } from './idle-detection.ts';
 
 export function startDonating({
