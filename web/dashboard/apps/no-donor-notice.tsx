@@ -2,6 +2,7 @@ import { ErrorMessage } from '../components/form-fields.tsx';
 import { inUseLimits } from '../settings/in-use-limits.ts';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
+import { startDonating } from '../shell/start-donating.ts';
 import { isSecondTab, joinedMembers } from '../snapshot-store.ts';
 import { bytes, plural } from '../../data/text/format.ts';
 
@@ -10,7 +11,7 @@ import { bytes, plural } from '../../data/text/format.ts';
  * keyboard, so even their own tab would not run it.
  */
 export function NoDonorNotice() {
-  const { lull } = useDeps();
+  const deps = useDeps();
   const { run, busy, error } = useCommand();
   const noDonorIsFree = useSnapshot(
     (snapshot) =>
@@ -43,7 +44,7 @@ export function NoDonorNotice() {
         type="button"
         className="btn ghost"
         disabled={busy}
-        onClick={() => run(() => lull.donate(true, inUseLimits(limits)))}
+        onClick={() => run(() => startDonating(deps, inUseLimits(limits)))}
       >
         Donate while I use this machine
       </button>

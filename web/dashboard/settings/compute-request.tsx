@@ -3,6 +3,7 @@
 import { useState, type ReactNode } from 'react';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
+import { startDonating } from '../shell/start-donating.ts';
 import { AboutSite } from './about-site.tsx';
 import { inUseLimits } from './in-use-limits.ts';
 
@@ -62,13 +63,13 @@ export function useComputeRequest(asked: boolean): {
  * Renders nothing if they already compute while in use.
  */
 export function ComputeRequestNotice() {
-  const { lull, profile } = useDeps();
+  const { lull, durable, profile } = useDeps();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value);
   const { run, busy, error } = useCommand();
   if (resources === undefined || (resources.donating && resources.limits.coresInUse > 0))
     return null;
   const yes = async () => {
-    await lull.donate(true, inUseLimits(resources.limits));
+    await startDonating({ lull, durable }, inUseLimits(resources.limits));
     profile.invite.refuse();
   };
   return (

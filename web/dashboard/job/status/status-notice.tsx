@@ -5,6 +5,7 @@ import { useCommand, useDeps, useSnapshot, useJobSummary } from '../../shell/dep
 import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
+import { startDonating } from '../../shell/start-donating.ts';
 import { ComputeAnywayButton, ComputeAnywayNotice } from '../actions/compute-anyway.tsx';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 
@@ -33,7 +34,7 @@ export function StatusNotice({
     (snapshot) =>
       job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false),
   );
-  const { lull, durable } = useDeps();
+  const deps = useDeps();
   const { run, busy, error } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
   const summary = useJobSummary(job.id);
@@ -99,11 +100,7 @@ export function StatusNotice({
                 type="button"
                 className="link"
                 disabled={busy}
-                onClick={() => {
-                  // Must be called during the user gesture, as on the Donate page.
-                  void durable.ask();
-                  run(() => lull.donate(true));
-                }}
+                onClick={() => run(() => startDonating(deps))}
               >
                 Compute it in this tab
               </button>
