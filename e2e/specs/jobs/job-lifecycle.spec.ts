@@ -33,8 +33,13 @@ test.describe('two donors and a submitter', { tag: '@quick' }, () => {
     await page.getByRole('button', { name: /^Word count/ }).click();
     await page.getByLabel('Name').fill('Words of a long text');
     await page.getByLabel('Input file').setInputFiles(text);
+    const pressOnDonors = (name: string) =>
+      Promise.all(group.donors.map((donor) => donor.page.getByRole('button', { name }).click()));
+    // The hint disappears when the job ends, which may be before its page has loaded.
+    await pressOnDonors('Pause for an hour');
     await page.getByRole('button', { name: 'Submit job' }).click();
     await expect(page.getByText('You can close this tab')).toBeVisible();
+    await pressOnDonors('Resume now');
 
     await expect(page.getByRole('status').filter({ hasText: 'done' }).first()).toBeVisible({
       timeout: 120_000,
