@@ -240,7 +240,7 @@ describe('the status endpoints', () => {
     expect(await (await server.get('/config.json')).json()).toEqual({
       iceServers: [{ urls: 'stun:stun.example.org' }],
       siteVersion: server.siteVersion,
-      protocol: '10.4',
+      protocol: '11.4',
       operator: null,
       stunPort: null,
       turn: false,

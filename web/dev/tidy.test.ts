@@ -512,26 +512,26 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 10,
+  version: 11,
   hashes: {
-    apps: '4e7378a7ab9a46ab',
-    abuse: '832e4f19e6a30049',
-    blocks: '3aa373bd8115c779',
-    directory: 'b374a069651f8ac7',
-    executor: '2481257760d17ba8',
+    apps: '55bec229ebeef8a7',
+    abuse: 'aa77b9cfc61a1ba1',
+    blocks: 'b8038b78133990f7',
+    directory: '382f2875509d7448',
+    executor: '492e0e622fdb28b4',
     frame: 'adc6ccc76cf94abc',
     gossip: 'f323161034d9294f',
-    groups: '89aa4b3e49d2ee44',
+    groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
-    ledger: '102f53fdfb92a2e9',
+    ledger: 'b0dca0578a6fe05c',
     shards: 'fdad735982e5a5c6',
-    membership: '3b99bcf55cd34bd1',
-    names: '8d30799f801779e3',
-    network: '0c4e870f32bda4cd',
-    queue: 'f71fcbcccb1f819d',
-    tracker: '20558fa1aa140248',
-    resources: 'fc37d774d92a0869',
-    scheduler: '75ac165b3d86d642',
+    membership: 'b34fe95c59b9db7b',
+    names: 'f48d3ff9eb8b9bfc',
+    network: '2e596961840a7064',
+    queue: 'a59e25f4902143c7',
+    tracker: '2c93bc6aa702e32a',
+    resources: '114ba6bc2eeb1586',
+    scheduler: 'b62d18106f1b335e',
     signed: '5c14b39079ad1c02',
     usage: '10470af9394ff89e',
   },
@@ -633,10 +633,10 @@ const schemasOf = (module: Record<string, unknown>) =>
       .toSorted(([a], [b]) => (a < b ? -1 : 1)),
   );
 
-/** The operations of a service that other tabs can reach. */
-const remoteOf = ({ name, resources, publishes }: Contract) => ({
+/** The operations and publications of a service that other tabs can reach. */
+const remoteOf = ({ name, resources, publishes, memberPublications = [] }: Contract) => ({
   name,
-  publishes,
+  publishes: Object.fromEntries(memberPublications.map((key) => [key, publishes[key]])),
   resources: Object.fromEntries(
     Object.entries(resources).map(([resource, operations]) => [
       resource,

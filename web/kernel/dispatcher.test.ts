@@ -37,6 +37,7 @@ const deskContract = contract({
     },
   },
   publishes: { count: v.strictObject({ n: natural }) },
+  memberPublications: ['count'],
 });
 
 function setUp() {

@@ -8,7 +8,7 @@ import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { parse } from './lib/encoding/fast-validate.ts';
 import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs } from './limits.ts';
 import type { Cancel, Platform } from './platform.ts';
-import type { Contract, Operation } from './protocol/contract.ts';
+import { accessOfPublication, type Contract, type Operation } from './protocol/contract.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
 import { makeUri, parseUri } from './protocol/transport/uri.ts';
 import { Scope } from './runtime/scope.ts';
@@ -408,10 +408,11 @@ export class Dispatcher {
   }
 
   #subscribeRemote(service: string, publication: string, message: Message, from: Caller): Reply {
-    const approval = this.security.approveMessage(from, 'member');
-    if (!approval.ok) return approval;
-    if (this.#contracts.get(service)?.publishes[publication] === undefined)
+    const contract = this.#contracts.get(service);
+    if (contract?.publishes[publication] === undefined)
       return failure('unknown-uri', `"${service}" publishes no "${publication}".`);
+    const approval = this.security.approveMessage(from, accessOfPublication(contract, publication));
+    if (!approval.ok) return approval;
     const parsed = parse(subscribeBody, message.body);
     if (!parsed.success)
       return failure('malformed', 'Invalid subscription: "notify" is missing or malformed.');

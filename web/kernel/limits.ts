@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 10;
-export const wireVersionMin = 10;
+export const wireVersion = 11;
+export const wireVersionMin = 11;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the

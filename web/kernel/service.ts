@@ -96,7 +96,7 @@ export interface Bus {
   ): void;
   /**
    * Subscribes until cancelled; the first call carries the latest publication. Listeners are called
-   * asynchronously.
+   * asynchronously. Another `peer` serves only the contract's `memberPublications`.
    */
   watch<C extends Contract, P extends keyof C['publishes'] & string>(
     contract: C,

@@ -1,41 +1,25 @@
-// Lists everything that other tabs can learn about a donor.
-import type { Offer } from '../../kernel/protocol/donors/offer.ts';
-
-type Nested = 'machine' | 'sandbox' | 'storage';
-type OfferField = Exclude<keyof Offer, Nested> | { [Part in Nested]: keyof Offer[Part] }[Nested];
-
-const machine =
-  'How many cores and how much memory this machine has, and how much storage you donate and others use.';
-const state =
-  'Whether Lull may run, or why not: somebody is at the machine, it is busy or on battery, or one of your limits applies.';
-const work =
-  'How many cores it offers and uses, how fast they are, and how long you usually stay away.';
-
-/** A new field of the offer does not compile until it is disclosed here. */
-const disclosures: Record<OfferField, string> = {
-  cores: machine,
-  memoryMiB: machine,
-  keeps: machine,
-  usedMiB: machine,
-  evictableMiB: machine,
-  allowedMiB: machine,
-  state,
-  reason: state,
-  workersAllowed: work,
-  workersRunning: work,
-  claimed: work,
-  itemsPerSecond: work,
-  stretchSeconds: work,
-};
+// Lists everything that other tabs can learn about a donor. Its test matches these statements with
+// the requests and subscriptions that a tab serves.
+export const disclosures = {
+  identity: 'This browser’s public key and two-word name, and any name or team that you choose.',
+  connection:
+    'Your IP address unless you hide it, how long this tab has been open, and which tabs it reaches and how quickly.',
+  machine:
+    'How many cores and how much memory this machine has, its kind of browser, and how much storage you donate and others use.',
+  state:
+    'Whether Lull may run at each moment, or why not: somebody is at the machine, it is busy, its battery is in use or low, its connection is metered, or one of your limits applies.',
+  capacity:
+    'How many cores it offers and uses, how fast they are, and how long you usually stay away.',
+  work: 'Which jobs, apps and data it computes, stores or declines, and when.',
+  submissions: 'The jobs, apps and files that you submit yourself.',
+} as const;
 
 export function PrivacyDisclosure() {
   return (
     <ul>
-      <li>This browser’s public key and two-word name, and any name or team that you choose.</li>
-      {[...new Set(Object.values(disclosures))].map((message) => (
-        <li key={message}>{message}</li>
+      {Object.entries(disclosures).map(([topic, statement]) => (
+        <li key={topic}>{statement}</li>
       ))}
-      <li>Which jobs, apps and data it computes, stores or declines, and when.</li>
     </ul>
   );
 }

@@ -22,7 +22,7 @@ async function twoGroups(seed: string) {
   return { net, page, neighbours, here: net.tabs.slice(0, 4), there: net.tabs.slice(4) };
 }
 
-test('a peer of the neighbouring group is asked what it runs', async () => {
+test('a peer of the neighbouring group is asked what it runs and stores', async () => {
   const { page, there } = await twoGroups('peer');
   await page.find('group', /4 peers, 1 neighbouring group/);
   const { name } = there[0]!.lull.self;
@@ -30,6 +30,7 @@ test('a peer of the neighbouring group is asked what it runs', async () => {
   const card = page.part('region', 'Selected peer');
   await card.shows(name);
   await card.shows('nothing now');
+  await card.stopsShowing('loading');
 });
 
 test('the Network page keeps an untouched tab online, unlike other pages that poll', async () => {

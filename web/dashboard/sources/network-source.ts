@@ -20,10 +20,7 @@ import type { Bus } from '../../kernel/service.ts';
 export interface PeerActivity {
   /** null until the peer has responded. */
   readonly running: readonly Running[] | null;
-  readonly storageUsage: Pick<
-    PublicationOf<typeof blocksContract, 'usage'>,
-    'objects' | 'usedBytes'
-  > | null;
+  readonly storageUsage: PublicationOf<typeof blocksContract, 'stored'> | null;
 }
 
 /** The route and traffic of one link. */
@@ -102,12 +99,7 @@ export function networkSource(bus: () => Bus): NetworkSource {
         listen((activity = { ...activity, ...update }));
       const cancels = [
         bus().watch(executorContract, 'running', ({ running }) => notify({ running }), options),
-        bus().watch(
-          blocksContract,
-          'usage',
-          ({ objects, usedBytes }) => notify({ storageUsage: { objects, usedBytes } }),
-          options,
-        ),
+        bus().watch(blocksContract, 'stored', (storageUsage) => notify({ storageUsage }), options),
       ];
       return () => {
         for (const cancel of cancels) cancel();

@@ -38,6 +38,7 @@ const shelfContract = contract({
     news: { insert: operation('local', v.strictObject({ text: v.string() }), empty) },
   },
   publishes: { news: v.strictObject({ text: v.string() }) },
+  memberPublications: ['news'],
 });
 
 const shelf: ServiceFactory<typeof shelfContract> = (context) => ({

@@ -23,6 +23,8 @@ export interface Contract {
    * one.
    */
   readonly publishes: { readonly [resource: string]: v.GenericSchema };
+  /** The publications with 'member' access. All others are local. */
+  readonly memberPublications?: readonly string[];
 }
 
 export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
@@ -33,7 +35,14 @@ export function operation<Q extends v.GenericSchema, R extends v.GenericSchema>(
   return { access, request, reply };
 }
 
-export const contract = <const C extends Contract>(definition: C): C => definition;
+export const contract = <const C extends Contract>(
+  definition: C & { readonly memberPublications?: readonly (keyof C['publishes'])[] },
+): C => definition;
+
+export const accessOfPublication = (
+  { memberPublications }: Contract,
+  publication: string,
+): Access => (memberPublications?.includes(publication) === true ? 'member' : 'local');
 
 export type RequestOf<
   C extends Contract,

@@ -530,6 +530,8 @@ export const blocksContract = contract({
   publishes: {
     /** Those that are new or have changed. */
     releases: releasesSchema,
+    /** The part of `usage` that other peers may see. */
+    stored: v.strictObject({ usedBytes: amount, objects: natural }),
     usage: v.strictObject({
       usedBytes: amount,
       allowedBytes: amount,
@@ -551,4 +553,5 @@ export const blocksContract = contract({
       ),
     }),
   },
+  memberPublications: ['stored'],
 });

@@ -302,4 +302,5 @@ export const executorContract = contract({
     running: v.strictObject({ running: listOf(runningSchema, 256) }),
     logs: v.strictObject({ job: jobIdSchema, index: natural, text: text(4_000) }),
   },
+  memberPublications: ['running'],
 });

@@ -744,4 +744,5 @@ export const ledgerContract = contract({
       ended: v.boolean(),
     }),
   },
+  memberPublications: ['relations'],
 });

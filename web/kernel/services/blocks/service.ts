@@ -43,6 +43,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       { storedBytes: usage.usedBytes, evictableBytes: store.evictableBytes() },
       self.peer,
     );
+    context.publish('stored', { usedBytes: usage.usedBytes, objects: usage.objects });
     context.publish('usage', {
       ...usage,
       ...(refusal !== '' && { problem: refusal }),

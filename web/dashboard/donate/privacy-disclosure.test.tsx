@@ -1,0 +1,140 @@
+// Everything that another peer may request or subscribe to, and what the page says about it. Before
+// you add a line, check that the statements cover all that the reply contains.
+import { expect, test } from 'vitest';
+import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
+import type { Contract } from '../../kernel/protocol/contract.ts';
+import type { Offer } from '../../kernel/protocol/donors/offer.ts';
+import type { Verb } from '../../kernel/protocol/transport/message.ts';
+import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
+import { openPage } from '../testing/test-page.ts';
+import { disclosures } from './privacy-disclosure.tsx';
+
+type Topic = keyof typeof disclosures;
+type Nested = 'machine' | 'sandbox' | 'storage';
+type OfferField = Exclude<keyof Offer, Nested> | { [Part in Nested]: keyof Offer[Part] }[Nested];
+
+/** A new field of the offer does not compile until it is disclosed here. */
+const offer = Object.values({
+  cores: 'machine',
+  memoryMiB: 'machine',
+  keeps: 'machine',
+  usedMiB: 'machine',
+  evictableMiB: 'machine',
+  allowedMiB: 'machine',
+  state: 'state',
+  reason: 'state',
+  workersAllowed: 'capacity',
+  workersRunning: 'capacity',
+  claimed: 'capacity',
+  itemsPerSecond: 'capacity',
+  stretchSeconds: 'capacity',
+} satisfies Record<OfferField, Topic>);
+
+/** By service, resource and verbs: what the caller learns about the donor. */
+const exposed: Record<string, readonly Topic[]> = {
+  'abuse gossip: get update': [],
+  'apps apps: get query update': ['work', 'submissions'],
+  'apps calls: submit': ['work'],
+  'apps certificates: get update': ['work'],
+  'apps copies: get lookup replace update': ['work'],
+  'apps forks: get update': ['work'],
+  'apps log: query update': ['work'],
+  'apps moves: submit': ['work'],
+  'apps owned: query': ['work'],
+  'apps revisions: submit': ['work'],
+  'apps states: delete': [],
+  'apps usage: query': ['identity', 'work'],
+  'blocks backups: create': ['work'],
+  'blocks distribution: create insert': ['work'],
+  'blocks holdings: query update': ['work'],
+  'blocks inventory: get': ['work', 'submissions'],
+  'blocks manifests: get insert': ['work', 'submissions'],
+  'blocks proxy: get lookup query': ['work', 'submissions'],
+  'blocks recodings: get insert': ['work'],
+  'blocks seeds: lookup': ['submissions'],
+  'blocks slices: create get insert query': ['machine', 'work', 'submissions'],
+  'blocks stored: subscribe': ['machine', 'work'],
+  'blocks swarm: get lookup': ['work', 'submissions'],
+  'blocks tombstones: get insert query update': ['submissions'],
+  'executor running: subscribe': ['state', 'capacity', 'work'],
+  'groups bridges: query': ['identity', 'connection', 'capacity'],
+  'groups neighbours: insert': ['connection'],
+  'ledger clocks: lookup query': ['identity', 'machine', 'capacity', 'work', 'submissions'],
+  'ledger events: insert': ['work'],
+  'ledger finds: lookup query': ['submissions'],
+  'ledger forks: lookup query': ['identity', 'machine', 'capacity', 'work', 'submissions'],
+  'ledger jobs: get insert lookup': ['work', 'submissions'],
+  'ledger relations: subscribe': ['connection', 'work'],
+  'ledger representedGroups: query': ['connection'],
+  'ledger shards: update': ['work'],
+  'membership members: delete': [],
+  'membership probes: lookup query': ['identity', 'connection', ...offer],
+  'names gossip: insert': [],
+  'network clock: get': ['connection'],
+  'network introductions: create query': ['connection', 'machine'],
+  'queue checkpoints: insert query': ['work'],
+  'queue hints: update': [],
+  'queue locks: create delete update': ['work'],
+  'queue records: delete insert lookup': ['work'],
+  'queue runs: replace': [],
+  'queue trails: query': ['work'],
+  'scheduler allocations: update': ['work'],
+  'scheduler items: delete query': ['work'],
+  'scheduler moves: lookup update': ['capacity', 'work'],
+  'scheduler standings: get query': ['machine', 'state', 'work'],
+  'scheduler states: query': ['work'],
+  'shards deliveries: create insert': [],
+  'shards heartbeats: insert update': ['work', 'submissions'],
+  'shards leases: create insert': ['work'],
+  'shards offers: query': ['submissions'],
+  'tracker status: get': ['identity', 'connection', 'work', ...offer],
+  'usage gossip: get insert': ['work', 'submissions'],
+};
+
+const contracts = Object.values(
+  import.meta.glob<Record<string, Contract>>(
+    ['../../kernel/protocol/contracts/*.ts', '!**/*.test.ts'],
+    { eager: true },
+  ),
+).flatMap((module) =>
+  Object.entries(module).flatMap(([name, value]) => (name.endsWith('Contract') ? [value] : [])),
+);
+
+test('a donor refuses every request and subscription that is not listed', async () => {
+  expect(new Set(contracts.map(({ name }) => name))).toEqual(
+    new Set(['network', ...serviceCatalogue.keys()]),
+  );
+  const net = await TestNetwork.open('exposed', { groups: 1, size: 2 });
+  const [visitor, donor] = net.tabs as [Tab, Tab];
+  const options = { peer: donor.kernel.self.peer };
+  const admitted: string[] = [];
+  for (const contract of contracts) {
+    const { name, resources, publishes } = contract;
+    for (const resource of Object.keys({ ...resources, ...publishes })) {
+      const verbs = Object.keys(resources[resource] ?? {}) as Verb[];
+      if (resource in publishes) verbs.push('subscribe');
+      // Access is checked before the body, so an invalid one probes it without running a handler.
+      const replies = await net.clock.finish(
+        Promise.all(
+          verbs.map((verb) =>
+            visitor.kernel.bus.ask(contract, resource, verb, 0 as never, options),
+          ),
+        ),
+      );
+      const open = replies.flatMap((reply, at) =>
+        !reply.ok && reply.fault.code === 'refused' ? [] : [verbs[at]!],
+      );
+      if (open.length > 0) admitted.push(`${name} ${resource}: ${open.toSorted().join(' ')}`);
+    }
+  }
+  expect(admitted.toSorted()).toEqual(Object.keys(exposed));
+});
+
+test('before agreeing, a visitor is told all that the list reveals', async () => {
+  const topics = new Set(Object.values(exposed).flat());
+  expect(topics).toEqual(new Set(Object.keys(disclosures)));
+  const net = await TestNetwork.open('disclosure', { groups: 1, size: 1, viewers: 1 });
+  const page = openPage(net, net.tabs[0]!, '/');
+  await page.find('button', 'Start donating');
+  for (const topic of topics) await page.shows(disclosures[topic]);
+});
