@@ -284,6 +284,12 @@ export interface SandboxInstance {
    */
   setLayers(layers: readonly Layer[]): void;
   /**
+   * Asks the code to wait at its next chance: at the latest when it has loaded or finished its item.
+   * The listener is called once it does, and its time limit then stands still. Undefined lets it go
+   * on. Hostile code can pretend, so a throttle must soon be lifted, or followed by `pause`.
+   */
+  throttle?(onSuspended: (() => void) | undefined): void;
+  /**
    * Suspends the running span, and estimates the memory that it holds. Undefined if it has not
    * verifiably stopped in time: it is then killed, as by `kill`. Events may arrive until this
    * resolves. While paused, no job code runs, no time counts for the item, and `save` still works.
@@ -359,7 +365,7 @@ export interface Machine {
   utcOffsetMinutes?(): number;
   /**
    * Computes for `ms` on a spare thread, to measure how much processor time one more worker would
-   * get. Undefined on failure.
+   * get. Concurrent calls use a thread each. Undefined on failure.
    */
   scout?(ms: number): Promise<ProbeMeasurement | undefined>;
 }

@@ -25,6 +25,7 @@ import { CheckpointThrottle } from './checkpoint-throttle.ts';
 import { CodeCacheWriter } from './code-cache-writer.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { PauseVerifier } from './pause-verifier.ts';
+import { WorkerThrottle } from './worker-throttle.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
 
@@ -34,6 +35,8 @@ const awaitedBytesMin = 64 * 1024;
 function relay(host: MessagePort): void {
   const worker = new Worker(blobUrl([taskRuntime]));
   const clock = new PausableClock(() => performance.now());
+  /** For time limits. It also stands still during a throttle. */
+  const itemClock = new PausableClock(clock.now);
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;
@@ -70,6 +73,9 @@ function relay(host: MessagePort): void {
   const sendToWorker = (message: FrameToWorker, transfer: Transferable[] = []) =>
     worker.postMessage(message, transfer);
   const verifier = new PauseVerifier(sendToWorker);
+  const throttle = new WorkerThrottle(itemClock, sendToWorker, () =>
+    sendToPage({ t: 'suspended' }),
+  );
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -91,7 +97,7 @@ function relay(host: MessagePort): void {
   );
 
   const fromWorker = (data: unknown) => {
-    if (dead || verifier.accept(data)) return;
+    if (dead || verifier.accept(data) || throttle.accept(data)) return;
     if (pendingSaves > 0 && isStillMessage(data, job))
       return host.postMessage({ t: 'still' } satisfies StillMessage);
     const saved = parseSavedState(data, running, pendingSaves > 0);
@@ -118,7 +124,7 @@ function relay(host: MessagePort): void {
         return die('flood', 'The code made too many requests at once.');
       pendingReads.add(request.id);
       if (unreadBytes > 0) {
-        if (awaited.size === 0) awaitedSince = clock.now();
+        if (awaited.size === 0) awaitedSince = itemClock.now();
         awaited.add(request.id);
         unreadBytes -= Math.max(request.range.end - request.range.from, awaitedBytesMin);
       }
@@ -162,7 +168,7 @@ function relay(host: MessagePort): void {
           return die('flood', 'The code sent too many messages.');
         const { results } = message;
         running!.next += results.ends.length;
-        sinceMs = clock.now();
+        sinceMs = itemClock.now();
         const event = { type: 'results', results } as const;
         sendToPage({ t: 'event', event, lines: message.lines }, [
           results.bytes.buffer,
@@ -213,7 +219,7 @@ function relay(host: MessagePort): void {
         job = message.job;
         unreadBytes = (job.shared ?? []).reduce((sum, { bytes }) => sum + bytes, 0);
         loading = true;
-        sinceMs = clock.now();
+        sinceMs = itemClock.now();
         const url = blobUrl([job.code as string | Uint8Array<ArrayBuffer>]);
         const moduleUrls = modules.map((source) => blobUrl([source as Blob]));
         urls = [url, ...moduleUrls];
@@ -226,7 +232,7 @@ function relay(host: MessagePort): void {
         if (checkpoints.acknowledge(message.id)) return sendToWorker(message);
         if (!pendingReads.delete(message.id)) return undefined;
         if (awaited.delete(message.id) && awaited.size === 0)
-          sinceMs += clock.now() - Math.max(awaitedSince, sinceMs);
+          sinceMs += itemClock.now() - Math.max(awaitedSince, sinceMs);
         return sendToWorker(message);
       case 'layers':
       case 'restore':
@@ -234,6 +240,8 @@ function relay(host: MessagePort): void {
       case 'save':
         pendingSaves++;
         return sendToWorker(message);
+      case 'throttle':
+        return throttle.set(message.on);
       case 'pause':
         return verifier.challenge(message.forGood, (memoryBytes) => {
           clock.pause();
@@ -244,7 +252,7 @@ function relay(host: MessagePort): void {
         return sendToWorker(message);
       case 'run': {
         running = { next: message.span.first, end: message.span.end };
-        sinceMs = clock.now();
+        sinceMs = itemClock.now();
         const { inputs } = message.span;
         const buffers = inputs.kind === 'range' ? [] : [inputs.bytes.buffer as ArrayBuffer];
         return sendToWorker({ t: 'run', span: message.span }, buffers);
@@ -252,7 +260,7 @@ function relay(host: MessagePort): void {
       case 'taken':
         // A Worker without credits has to wait for the page, so that time does not count as its
         // own.
-        if (creditsOut >= sandboxCreditsMax) sinceMs = clock.now();
+        if (creditsOut >= sandboxCreditsMax) sinceMs = itemClock.now();
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
@@ -264,7 +272,7 @@ function relay(host: MessagePort): void {
           return isIsolated(job!) ? pong() : verifier.challenge(false, pong);
         }
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
-        const now = awaited.size > 0 ? awaitedSince : clock.now();
+        const now = awaited.size > 0 ? awaitedSince : itemClock.now();
         return sendToPage({
           t: 'pong',
           n: message.n,

@@ -62,7 +62,7 @@ const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
   AbortSignal: typeof AbortSignal;
 };
 const post = scope.postMessage.bind(scope) as (
-  message: WorkerToFrame | StillMessage | CodeCacheEntry,
+  message: WorkerToFrame | StillMessage | CodeCacheEntry | { readonly t: 'suspended' },
   transfer?: Transferable[],
 ) => void;
 const closeWorker = scope.close.bind(scope);
@@ -133,8 +133,11 @@ const log = (line: string) => taskLog.line([line]);
 const logThrown = (thrown: unknown) => taskLog.line(['A callback threw:', thrown]);
 /** Closed during a pause. It holds the runtime too, which calls built-ins that code can replace. */
 const pauseGate = new ActivityGate(logThrown);
-const gate = new ActivityGate(logThrown, pauseGate);
-const timers = pausableTimers(nativeTimer, clock, pauseGate);
+/** Closed during a throttle. It holds the code and the next item, but no finished result. */
+const throttleGate = new ActivityGate(logThrown, pauseGate);
+const gate = new ActivityGate(logThrown, throttleGate);
+const timers = pausableTimers(nativeTimer, clock, throttleGate);
+let isThrottled = false;
 
 const NativePromise = Promise;
 const BrowserBlob = Blob;
@@ -155,12 +158,13 @@ function onMessage(event: MessageEvent): void {
   const message = apply(dataOf, event, []) as FrameToWorker;
   if (message.t === 'pause') pause(message);
   else if (message.t === 'resume') resume();
+  else if (message.t === 'throttle') throttle(message.on);
   else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
   else pauseGate.run(() => handle(message));
 }
 
 function pause({ token, forGood }: Extract<FrameToWorker, { t: 'pause' }>): void {
-  const wasPaused = clock.isPaused;
+  const wasPaused = !pauseGate.isOpen;
   clock.pause();
   pauseGate.close();
   // Measuring may call the job's code, so the proof comes from a later task.
@@ -175,11 +179,24 @@ function pause({ token, forGood }: Extract<FrameToWorker, { t: 'pause' }>): void
 }
 
 function resume(): void {
-  clock.resume();
+  if (!isThrottled) clock.resume();
   pauseGate.open();
 }
 
-function handle(message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'save' }>): void {
+function throttle(on: boolean): void {
+  isThrottled = on;
+  if (on) {
+    clock.pause();
+    throttleGate.close();
+    return post({ t: 'suspended' });
+  }
+  if (pauseGate.isOpen) clock.resume();
+  return throttleGate.open();
+}
+
+function handle(
+  message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'throttle' | 'save' }>,
+): void {
   if (message.t === 'credits') {
     credits += message.messages;
     whenCredited?.();
@@ -376,6 +393,7 @@ async function runSpan(span: SentSpan): Promise<void> {
   const { program, job, meter, packed } = task!;
   const saved = (await Promise.all(restoring)).map((chunk) => new Uint8Array(chunk));
   restoring = [];
+  if (isThrottled) await nextTurn(throttleGate);
   const finished = new ResultBatch();
   taskLog.newSpan();
   let flushedAt = clockNow();
@@ -465,8 +483,8 @@ async function runSpan(span: SentSpan): Promise<void> {
       await sleep(owedMs);
       owedMs = 0;
       yieldedAt = startedAt = clockNow();
-    } else if (endedAt - yieldedAt >= sliceMs && !isLast) {
-      await nextTurn(pauseGate);
+    } else if ((isThrottled || endedAt - yieldedAt >= sliceMs) && !isLast) {
+      await nextTurn(throttleGate);
       yieldedAt = clockNow();
     }
   }

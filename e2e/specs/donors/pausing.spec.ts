@@ -110,6 +110,19 @@ test('a pause counts for no timer and no time limit', async () => {
   expect(report.tookMs).toBeLessThan(2_300);
 });
 
+test('a throttle delivers the running item, and holds the next beyond its time limit', async () => {
+  const code = `export default (item, task) => {
+    task.progress(0);
+    for (const end = performance.now() + 200; performance.now() < end; );
+    return item;
+  }`;
+  const sandbox = await open({ runtime: 'js', code, itemMs: 1_500 });
+  const { during, after } = await sandbox.evaluate((it) => it.throttle(10, 2_000));
+  expect(during[0]).toBeLessThan(9);
+  expect(during[1]).toBe(during[0]);
+  expect(after).toMatchObject({ ended: 'finished', value: 9 });
+});
+
 test('nothing wakes paused code', async () => {
   const { value, ended, pauses } = await interrupt(await openPatiently(lightSleeper), [700]);
   expect(ended).toBe('finished');

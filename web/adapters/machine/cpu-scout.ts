@@ -1,5 +1,5 @@
-// Measures how much CPU time one more worker would get. The scout's Worker is created on first use,
-// and runs one probe at a time.
+// Measures how much CPU time one more worker would get. Each scout runs in a Worker of its own, which
+// later ones reuse.
 import type { ProbeMeasurement } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import type { SpareCpuRequest, SpareCpuReport } from '../../../worker/timing/spare-cpu-worker.ts';
 
@@ -9,37 +9,30 @@ const scoutWorker = () =>
     name: 'lull-scout',
   });
 
-/** A probe resolves to undefined if the Worker cannot be created, is busy, or does not respond. */
+/** A probe resolves to undefined if the Worker cannot be created, or does not respond. */
 export function createScout(
   makeWorker: () => Worker = scoutWorker,
 ): (ms: number) => Promise<ProbeMeasurement | undefined> {
-  let worker: Worker | undefined;
-  let busy = false;
+  const idle: Worker[] = [];
   return (ms) => {
-    if (busy) return Promise.resolve(undefined);
-    busy = true;
+    let worker: Worker;
+    try {
+      worker = idle.pop() ?? makeWorker();
+    } catch {
+      return Promise.resolve(undefined);
+    }
     return new Promise((resolve) => {
-      const settle = (report: SpareCpuReport | undefined) => {
+      const settle = (report?: SpareCpuReport) => {
         clearTimeout(timer);
-        busy = false;
+        if (report === undefined) worker.terminate();
+        else idle.push(worker);
         resolve(report);
       };
-      const lost = () => {
-        worker?.terminate();
-        worker = undefined;
-        settle(undefined);
-      };
-      const timer = setTimeout(lost, 5_000);
-      try {
-        worker ??= makeWorker();
-      } catch {
-        lost();
-        return;
-      }
+      const timer = setTimeout(() => settle(), 5_000);
       worker.onmessage = ({ data }: MessageEvent<SpareCpuReport>) => settle(data);
       worker.onerror = (event) => {
         event.preventDefault();
-        lost();
+        settle();
       };
       worker.postMessage(ms satisfies SpareCpuRequest);
     });

@@ -196,18 +196,19 @@ test('heap usage is a fraction of the limit', () => {
 
 describe('the scout', () => {
   const reading = { ranMs: 20, lostMs: 0, gaps: 0 };
-  test('returns the measurement of its Worker, one probe at a time', async () => {
-    const worker = {
-      postMessage: vi.fn<(ms: number) => void>(),
-      onmessage: undefined as unknown,
-      terminate: vi.fn<() => void>(),
-    };
-    const scout = createScout(() => worker as unknown as Worker);
-    const first = scout(20);
-    expect(await scout(20)).toBeUndefined();
-    (worker.onmessage as (event: object) => void)({ data: reading });
-    expect(await first).toEqual(reading);
-    expect(worker.postMessage).toHaveBeenCalledExactlyOnceWith(20);
+  test('gives concurrent probes a Worker each, and reuses them', async () => {
+    const makeWorker = vi.fn<() => Worker>(() => {
+      const worker = {
+        onmessage: (_event: object) => undefined,
+        postMessage: (ranMs: number) =>
+          queueMicrotask(() => worker.onmessage({ data: { ...reading, ranMs } })),
+      };
+      return worker as unknown as Worker;
+    });
+    const scout = createScout(makeWorker);
+    expect(await Promise.all([scout(10), scout(30)])).toMatchObject([{ ranMs: 10 }, { ranMs: 30 }]);
+    expect(await scout(20)).toEqual(reading);
+    expect(makeWorker).toHaveBeenCalledTimes(2);
   });
 
   test('returns undefined if the Worker cannot be created or fails', async () => {

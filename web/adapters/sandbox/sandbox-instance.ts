@@ -90,6 +90,7 @@ export function createInstance(
   let missingData: SandboxEvent | undefined;
   let preloaded: readonly Uint8Array[] = [];
   let settleRewind: ((isClean: boolean) => void) | undefined;
+  let onSuspended: (() => void) | undefined;
 
   const send = (message: HostToFrame) => port.postMessage(message);
   const markDead = () => {
@@ -217,6 +218,7 @@ export function createInstance(
     if (message.t === 'up') return undefined;
     if (message.t === 'rewound') return settleRewind?.(message.isClean);
     if (message.t === 'pausable') return void (isPausable = true);
+    if (message.t === 'suspended') return onSuspended?.();
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
     if (message.t === 'keep') return onCheckpoint(message);
@@ -328,6 +330,10 @@ export function createInstance(
     },
     setLayers(layers) {
       if (state !== 'dead') send({ t: 'layers', layers });
+    },
+    throttle(listener) {
+      onSuspended = listener;
+      if (state !== 'dead') send({ t: 'throttle', on: listener !== undefined });
     },
     pause() {
       if (!isPausable) kill();

@@ -12,7 +12,7 @@ import type {
   SandboxSpan,
   SavedStateChunk,
 } from '../protocol/sandbox/sandbox-types.ts';
-import { TabClock } from './tab-clock.ts';
+import { pauseDelayMs, ScriptedThread } from './scripted-thread.ts';
 
 export type Scripted =
   | { readonly ms: number; readonly value: unknown }
@@ -91,13 +91,13 @@ export interface ScriptedSandbox extends Sandbox {
   readonly reloaded: SandboxJob[];
   /** Sandboxes that are alive now. */
   alive(): number;
+  /** Those that use a core now, and for how long each has been open. */
+  busy(): { readonly ageMs: number }[];
   isWarm(): boolean;
 }
 
 const unresponsiveAfterMs = 3_000;
 export const rewindMs = 5;
-/** Code goes on for this long after it is asked to pause. */
-export const pauseDelayMs = 20;
 
 export function scriptedSandbox(
   clock: Clock,
@@ -106,11 +106,11 @@ export function scriptedSandbox(
 ): ScriptedSandbox {
   const opened: SandboxJob[] = [];
   const spans: SandboxSpan[] = [];
-  const alive = new Set<(event: SandboxEvent) => void>();
+  const alive = new Map<(event: SandboxEvent) => void, ScriptedThread>();
   const reloaded: SandboxJob[] = [];
   let warm = false;
   const processDies = () => {
-    for (const die of [...alive])
+    for (const die of [...alive.keys()])
       die({
         type: 'dead',
         cause: 'unresponsive',
@@ -122,12 +122,19 @@ export function scriptedSandbox(
     opened,
     spans,
     alive: () => alive.size,
+    busy: () => [...alive.values()].filter((thread) => thread.isBusy),
     isWarm: () => warm,
     warm: (on) => void (warm = on),
     reloaded,
     open(firstJob, firstHost) {
       let [job, host] = [firstJob, firstHost];
-      const onEvent: SandboxHost['event'] = (event) => host.event(event);
+      const isPausable =
+        isStoppableWith(job.shared) || (options.isPausable?.(job) ?? job.runtime === 'python');
+      const thread = new ScriptedThread(clock, isPausable);
+      const onEvent: SandboxHost['event'] = (event) => {
+        if (event.type === 'ready' || event.type === 'finished') thread.hasWork = false;
+        host.event(event);
+      };
       if (options.noEngine === true)
         return Promise.resolve(failure('not-found', 'Reload the page.'));
       if (options.openFault !== undefined)
@@ -136,28 +143,27 @@ export function scriptedSandbox(
       const die = (event: SandboxEvent) => {
         if (alive.delete(die)) onEvent(event);
       };
-      alive.add(die);
+      alive.set(die, thread);
       const live = (run: () => void) => () => {
         if (alive.has(die)) run();
       };
       const heapBytes = options.heapBytes?.(job);
       const hooks: InstanceHooks = { heapBytes, live, onEvent, die, processDies, save: undefined };
-      const itemClock = new TabClock(clock);
-      const isPausable =
-        isStoppableWith(job.shared) || (options.isPausable?.(job) ?? job.runtime === 'python');
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
-          runSpan(span, job, itemClock, script, hooks);
+          thread.hasWork = true;
+          runSpan(span, job, thread, script, hooks);
         },
+        throttle: (onSuspended) => thread.throttle(onSuspended && live(onSuspended)),
         setLayers: () => undefined,
         pause: async () => {
           if (!isPausable) return void alive.delete(die);
           await new Promise<void>((resolve) => clock.after(pauseDelayMs, resolve));
-          itemClock.sleep();
+          thread.setPaused(true);
           return alive.has(die) ? { memoryBytes: heapBytes ?? 0 } : undefined;
         },
-        resume: () => itemClock.thaw(),
+        resume: () => thread.setPaused(false),
         save: (...how) => Promise.resolve(alive.has(die) ? hooks.save?.(...how) : undefined),
         rewind: async () => {
           await new Promise<void>((resolve) => clock.after(rewindMs, resolve));
@@ -166,13 +172,14 @@ export function scriptedSandbox(
           return (...next) => {
             [job, host] = next;
             reloaded.push(job);
+            thread.hasWork = true;
             load();
           };
         },
         kill: () => void alive.delete(die),
       };
       const load = () =>
-        void clock.after(
+        void thread.clock.after(
           options.loadMs ?? 20,
           live(() => {
             const end = options.load?.(job) ?? 'ready';
@@ -202,10 +209,11 @@ interface InstanceHooks {
 function runSpan(
   span: SandboxSpan,
   job: SandboxJob,
-  clock: Clock,
+  thread: ScriptedThread,
   script: (index: number, span: SandboxSpan) => Scripted,
   hooks: InstanceHooks,
 ): void {
+  const { clock } = thread;
   let first = span.first;
   let values: Uint8Array[] = [];
   let took: number[] = [];
@@ -241,6 +249,11 @@ function runSpan(
       hooks.onEvent({ type: 'finished' });
       return;
     }
+    if (thread.suspendIfThrottled())
+      return void clock.after(
+        0,
+        hooks.live(() => item(index)),
+      );
     const end = script(index, span);
     if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
     if (end === 'no-data')

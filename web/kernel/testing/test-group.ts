@@ -44,6 +44,7 @@ export interface StartOptions {
   readonly operator?: OperatorClient;
   readonly profileRole?: Platform['profileRole'];
   readonly cores?: number;
+  readonly scout?: Platform['machine']['scout'];
   readonly mayGoDormant?: boolean;
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
@@ -102,6 +103,7 @@ export class TestGroup extends World {
       name: `${this.options.seed} ${options.identityOf ?? name}`,
       boot: { bootDocument, catalogue, network: 'test', ...options.network },
       cores: options.cores ?? 2,
+      scout: options.scout,
       clock: this.clock,
       random,
       digest: options.digest ?? testDigest,

@@ -2,7 +2,7 @@
 // directory, and the way to open a tab on them.
 import { startKernel, type Kernel } from '../kernel.ts';
 import { success, type Outcome } from '../lib/outcome.ts';
-import type { MachineListener, Transport } from '../platform.ts';
+import type { Machine, MachineListener, Transport } from '../platform.ts';
 import { resourcesContract, type Limits } from '../protocol/contracts/resources.ts';
 import type { MemoryDirectory } from './memory-directory.ts';
 import type { MemoryNetwork } from './memory-transport.ts';
@@ -13,6 +13,7 @@ export interface OpenTabOptions extends Omit<TestPlatformOptions, 'transport' | 
   readonly boot: Parameters<typeof startKernel>[1];
   readonly cores: number;
   readonly memoryMiB?: number;
+  readonly scout?: Machine['scout'] | undefined;
   readonly wrapTransport?: ((plain: Transport) => Transport) | undefined;
 }
 
@@ -29,7 +30,14 @@ export abstract class World {
 
   /** Starts a kernel. Does not advance the clock. */
   protected async openTab(options: OpenTabOptions): Promise<Outcome<OpenTab>> {
-    const { boot, cores, memoryMiB = null, wrapTransport = (plain) => plain, ...ports } = options;
+    const {
+      boot,
+      cores,
+      memoryMiB = null,
+      scout,
+      wrapTransport = (plain) => plain,
+      ...ports
+    } = options;
     let user: MachineListener | undefined;
     const watch = (listener: MachineListener) => {
       user = listener;
@@ -38,7 +46,7 @@ export abstract class World {
     const { platform } = testPlatform({
       transport: wrapTransport(this.network.transport()),
       directory: this.directory.directory(),
-      machine: { cores, memoryMiB, visible: () => true, watch },
+      machine: { cores, memoryMiB, visible: () => true, watch, ...(scout && { scout }) },
       ...ports,
     });
     const started = await startKernel(platform, boot);

@@ -1,7 +1,8 @@
 // Runs one job through the public API on a population of volunteers, with odd donors among them.
 import type { Clock, Sandbox } from '../../kernel/platform.ts';
 import { executorContract } from '../../kernel/protocol/contracts/executor.ts';
-import { pauseDelayMs, scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
+import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
+import { pauseDelayMs } from '../../kernel/testing/scripted-thread.ts';
 import { lullOf } from '../../client/sdk/testing/lull-of.ts';
 import { Cluster } from '../scaling/cluster.ts';
 import { centralQueueMs } from './central-queue.ts';

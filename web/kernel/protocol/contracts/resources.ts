@@ -120,6 +120,8 @@ const resourceStateSchema = v.strictObject({
   /** Everything that currently limits work, the strongest first. */
   reasons: listOf(reasonSchema, 32),
   workersAllowed: natural,
+  /** Set while the processor is contended: workers beyond this number wait, but lose nothing. */
+  softLimit: v.optional(natural),
   /** No new part is started; those that are running may end. */
   finishing: v.boolean(),
   coresOfMachine: positive,
@@ -150,6 +152,9 @@ const workerCountsSchema = v.strictObject({
   claimed: natural,
   running: natural,
   stopping: natural,
+  /** Among the running: those that load their code, and those that wait because of `softLimit`. */
+  starting: v.optional(natural),
+  suspended: v.optional(natural),
 });
 export type WorkerCounts = v.InferOutput<typeof workerCountsSchema>;
 

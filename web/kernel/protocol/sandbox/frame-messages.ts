@@ -148,6 +148,12 @@ export function parsePausedMessage(data: unknown): PausedMessage | undefined {
     : undefined;
 }
 
+/** The Worker responds to `on` with 'suspended'. Unlike a pause, that proves nothing. */
+export interface ThrottleRequest {
+  readonly t: 'throttle';
+  readonly on: boolean;
+}
+
 /** The response to 'rewind'. If `isClean`, another 'open' may follow. */
 export interface RewoundMessage {
   readonly t: 'rewound';
@@ -173,6 +179,7 @@ export type HostToFrame =
   | SetLayers
   | RestoreMessage
   | { readonly t: 'run'; readonly span: SentSpan }
+  | ThrottleRequest
   | PauseRequest
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
@@ -182,6 +189,7 @@ export type HostToFrame =
 export type FrameToHost =
   | { readonly t: 'up' }
   | { readonly t: 'pausable' }
+  | { readonly t: 'suspended' }
   | PausedMessage
   | RewoundMessage
   | { readonly t: 'event'; readonly event: SandboxEvent; readonly lines?: readonly LogLine[] }
@@ -214,6 +222,7 @@ export type FrameToWorker =
   | SetLayers
   | RestoreMessage
   | { readonly t: 'run'; readonly span: SentSpan }
+  | ThrottleRequest
   | (PauseRequest & { readonly token: string })
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
@@ -383,7 +392,8 @@ export function parseFrameMessage(
   expected: ExpectedResults | undefined,
 ): Exclude<FrameToHost, WorkerRequest | PausedMessage | SavedStateMessage> | undefined {
   const message = record(data);
-  if (message?.['t'] === 'up' || message?.['t'] === 'pausable') return { t: message['t'] };
+  if (message?.['t'] === 'up' || message?.['t'] === 'pausable' || message?.['t'] === 'suspended')
+    return { t: message['t'] };
   if (message?.['t'] === 'rewound') return parseRewound(message);
   if (message?.['t'] === 'pong') {
     const { n, stalledMs } = message;

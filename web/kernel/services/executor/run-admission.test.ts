@@ -28,7 +28,7 @@ test('admits nothing beside a running suspect', () => {
   expect(runsToAdmit({ allowed: 4, running: [ticket(1, true)], waiting: [ticket(2)] })).toEqual([]);
 });
 
-test('evicts the youngest runs when the limit drops, and all runs at 0', () => {
+test('evicts the last runs when the limit drops, and all runs at 0', () => {
   const slots = { running: [ticket(1), ticket(2), ticket(3)], waiting: [ticket(4)] };
   expect(ids(runsToEvict({ ...slots, allowed: 1 }))).toEqual([2, 3]);
   expect(ids(runsToEvict({ ...slots, allowed: 0 }))).toEqual([1, 2, 3, 4]);

@@ -9,7 +9,7 @@ export interface RunTicket {
 
 export interface AdmissionState {
   readonly allowed: number;
-  /** In order of starting. */
+  /** The one with the most to lose first. */
   readonly running: readonly RunTicket[];
   /** In order of arrival. */
   readonly waiting: readonly RunTicket[];
@@ -29,7 +29,7 @@ export function runsToAdmit({ allowed, running, waiting }: AdmissionState): read
 }
 
 /**
- * The runs that must stop now: the youngest beyond the limit, or all of them, including waiting
+ * The runs that must stop now: the last ones beyond the limit, or all of them, including waiting
  * ones, if the limit is 0.
  */
 export function runsToEvict({ allowed, running, waiting }: AdmissionState): readonly RunTicket[] {

@@ -1,8 +1,9 @@
 // Publishes the status of this tab's runs, and reports their number to the resources service.
-import type { executorContract, Running } from '../../protocol/contracts/executor.ts';
+import type { executorContract } from '../../protocol/contracts/executor.ts';
 import { resourcesContract } from '../../protocol/contracts/resources.ts';
 import { Timer } from '../../runtime/timer.ts';
 import type { ServiceContext } from '../../service.ts';
+import type { Run } from './run.ts';
 
 const publishEveryMs = 200;
 
@@ -12,7 +13,7 @@ export class RunPublisher {
 
   constructor(
     private readonly context: ServiceContext<typeof executorContract>,
-    private readonly statuses: () => Running[],
+    private readonly runs: () => readonly Run[],
   ) {
     this.#timer = new Timer(context.platform.clock, () => this.publishNow());
   }
@@ -20,13 +21,17 @@ export class RunPublisher {
   publishNow(): void {
     this.#timer.cancel();
     this.#publishedAt = this.context.platform.clock.now();
-    const runs = this.statuses();
+    const runs = this.runs().map((run) => run.status());
+    const doing = (what: Run['activity']) =>
+      this.runs().filter((run) => run.activity === what).length;
     const count = (phase: string) => runs.filter((run) => run.phase === phase).length;
     this.context.publish('running', { running: runs });
     const workers = {
       claimed: runs.length - count('paused'),
       running: count('running'),
       stopping: count('stopping'),
+      starting: doing('starting'),
+      suspended: doing('suspended'),
     };
     this.context.tell(resourcesContract, 'activity', 'update', { workers }, this.context.self.peer);
   }

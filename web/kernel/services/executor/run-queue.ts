@@ -10,6 +10,8 @@ import type { Clock } from '../../platform.ts';
 
 export interface RunLimits {
   readonly workers: number;
+  /** Runs beyond this number are throttled, and none starts. */
+  readonly softLimit: number;
   readonly shareOfTime: number;
   /** For paused and running runs together; 0 if none may be paused. */
   readonly memoryMiB: number;
@@ -27,6 +29,7 @@ export class RunQueue {
   readonly cores: SharedCores;
   readonly #entries = new Map<number, RunEntry>();
   #allowed = 0;
+  #softLimit = Infinity;
   #memoryMiB = 0;
   /** In order of starting and of arrival, respectively. */
   #running: readonly RunTicket[] = [];
@@ -54,7 +57,7 @@ export class RunQueue {
   }
 
   get hasFreeWorker(): boolean {
-    return this.#running.length < this.#allowed;
+    return this.#running.length < Math.min(this.#allowed, this.#softLimit);
   }
 
   all(): Run[] {
@@ -98,7 +101,7 @@ export class RunQueue {
   admit(): void {
     this.cores.schedule();
     for (const ticket of runsToAdmit({
-      allowed: this.cores.forJobs,
+      allowed: Math.min(this.cores.forJobs, this.#softLimit),
       running: this.#running,
       waiting: this.#waiting,
     })) {
@@ -112,6 +115,7 @@ export class RunQueue {
     }
     // An app that let a run go first now has to wait for that run.
     this.cores.schedule();
+    this.#throttleExcess();
     this.#dropExcess();
   }
 
@@ -127,15 +131,16 @@ export class RunQueue {
   }
 
   /** Pauses or stops the runs that exceed the new limit. Call `admit` afterwards. */
-  limit({ workers, shareOfTime, memoryMiB, reason }: RunLimits): void {
+  limit({ workers, softLimit, shareOfTime, memoryMiB, reason }: RunLimits): void {
     [this.#allowed, this.#memoryMiB] = [workers, memoryMiB];
+    this.#softLimit = softLimit;
     const evict = (run: Run) => (memoryMiB > 0 ? run.pause(reason) : run.stop(reason));
     this.cores.limit(this.#allowed, shareOfTime);
     // Apps release their surplus leases themselves.
     const retained = Math.min(this.#allowed, Math.max(1, this.#allowed - this.cores.leased));
     for (const ticket of runsToEvict({
       allowed: retained,
-      running: this.#running,
+      running: this.#ranked((run) => run.evictionCostMs),
       waiting: this.#waiting,
     }))
       evict(this.#entries.get(ticket.id)!.run);
@@ -147,6 +152,18 @@ export class RunQueue {
   stopWaiting(reason: string): void {
     const begun = new Set(this.#running.map(({ id }) => id));
     for (const { run } of this.#entries.values()) if (!begun.has(run.id)) run.stop(reason);
+  }
+
+  /** The runs that hold a core, the highest score first, and then the oldest. */
+  #ranked(scoreOf: (run: Run) => number): RunTicket[] {
+    const score = ({ id }: RunTicket) => scoreOf(this.#entries.get(id)!.run);
+    return this.#running.toSorted((a, b) => score(b) - score(a));
+  }
+
+  /** A run that has not been able to stop counts first, so that no other resumes beside it. */
+  #throttleExcess(): void {
+    for (const [rank, { id }] of this.#ranked((run) => +(run.activity !== 'suspended')).entries())
+      this.#entries.get(id)?.run.throttle(rank >= this.#softLimit);
   }
 
   #dropExcess(): void {

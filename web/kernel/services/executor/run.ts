@@ -116,7 +116,7 @@ export class Run {
       enter: (alone) => deps.enter(id, alone),
       leave: () => deps.leave(id),
       requeue: () => deps.requeue(id),
-      changed: () => deps.changed(true),
+      changed: (isUrgent) => deps.changed(isUrgent),
     });
   }
 
@@ -178,6 +178,17 @@ export class Run {
     return Math.max(0, this.#slot.workerMs - Math.max(this.#itemSince, this.#states.savedAt));
   }
 
+  /** The work that `pause` may cost, a start-up included; -1 if it is giving up its core anyway. */
+  get evictionCostMs(): number {
+    if (this.isYielding || this.#slot.stopped) return -1;
+    if (this.activity === 'suspended' && this.#isWorthPausing) return 0;
+    return this.unsavedMs + this.#slot.loadMs;
+  }
+
+  get activity(): WorkerSlot['activity'] {
+    return this.#slot.activity;
+  }
+
   /** How much of the donor's memory limit it takes. */
   get memoryMiB(): number {
     return this.#span?.paused?.memoryMiB ?? this.#slot.reservedMiB;
@@ -213,11 +224,14 @@ export class Run {
     return this.#states.latest;
   }
 
+  throttle(on: boolean): void {
+    this.#slot.throttle(on);
+  }
+
   /** Frees the run's core. It is stopped instead if it has little to lose, or cannot be paused. */
   pause(reason: string): void {
     if (this.isPaused || this.isYielding) return;
-    if (this.#span !== undefined && this.request.isPausable && this.#itemMs >= pausedItemMsMin)
-      this.#span.pause(reason);
+    if (this.#isWorthPausing) this.#span?.pause(reason);
     else this.stop(reason);
   }
 
@@ -419,6 +433,10 @@ export class Run {
 
   get #itemMs(): number {
     return this.#slot.workerMs - this.#itemSince;
+  }
+
+  get #isWorthPausing(): boolean {
+    return this.#span !== undefined && this.request.isPausable && this.#itemMs >= pausedItemMsMin;
   }
 
   get #isFull(): boolean {

@@ -34,11 +34,14 @@ export interface LoadedSandbox {
   preload(chunks: readonly Uint8Array[]): void;
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
+  throttle: NonNullable<SandboxInstance['throttle']>;
   /** Resolves with the MiB that it holds, or undefined if it was killed instead. */
   pause(): Promise<number | undefined>;
   resume(): void;
   /** How much of the donor's memory limit it takes while it computes. */
   reservedMiB(): number;
+  /** How long it took to start, once its first run has measured that. */
+  loadMs?: number;
   /** Returns it to the pool for the next run of the same job. It must have finished its span. */
   release(): void;
   kill(): void;
@@ -75,20 +78,26 @@ export interface LoadableJob extends Pick<SandboxHost, 'codeCacheKey'> {
 }
 
 /**
- * Lets the caller of `acquire` abort: `kill` works immediately, even while the sandbox is still
+ * Lets the caller of `acquire` kill or throttle the sandbox immediately, even while it is still
  * loading.
  */
 export class SandboxHandle {
-  #instance: Pick<SandboxInstance, 'kill'> | undefined;
+  #instance: Pick<SandboxInstance, 'kill' | 'throttle'> | undefined;
+  #onSuspended: (() => void) | undefined;
   killed = false;
 
   kill(): void {
     this.killed = true;
     this.#instance?.kill();
   }
-  attach(instance: Pick<SandboxInstance, 'kill'>): void {
+  throttle(onSuspended: (() => void) | undefined): void {
+    this.#onSuspended = onSuspended;
+    this.#instance?.throttle?.(onSuspended);
+  }
+  attach(instance: Pick<SandboxInstance, 'kill' | 'throttle'>): void {
     this.#instance = instance;
     if (this.killed) instance.kill();
+    else if (this.#onSuspended !== undefined) instance.throttle?.(this.#onSuspended);
   }
 }
 
@@ -205,6 +214,7 @@ export class SandboxPool {
         preload: (chunks) => instance!.preload?.(chunks),
         save: (...how) => instance!.save(...how),
         setLayers: (layers) => instance!.setLayers(layers),
+        throttle: (onSuspended) => instance!.throttle?.(onSuspended),
         pause: async () => {
           const paused = await instance!.pause();
           if (paused === undefined) return undefined;

@@ -26,12 +26,12 @@ import { SecurityManager } from '../../security-manager.ts';
 import { WithBuffers, type Service } from '../../service.ts';
 import { fakeResourceState, type ResourceChanges } from '../../testing/fake-resources.ts';
 import {
-  pauseDelayMs,
   rewindMs,
   scriptedSandbox,
   type Scripted,
   type ScriptedOptions,
 } from '../../testing/scripted-sandbox.ts';
+import { pauseDelayMs } from '../../testing/scripted-thread.ts';
 import { seededRandom } from '../../testing/seeded-random.ts';
 import { testCoder } from '../../testing/test-coder.ts';
 import { testDigest, testSigner } from '../../testing/test-crypto.ts';
@@ -989,7 +989,13 @@ describe('pausing', () => {
     expect(published.at(-1)).toMatchObject([
       { phase: 'paused', paused: { memoryMiB: 364, dropsInMs: pausedRunMsMax } },
     ]);
-    expect(counts.at(-1)).toEqual({ claimed: 0, running: 0, stopping: 0 });
+    expect(counts.at(-1)).toEqual({
+      claimed: 0,
+      running: 0,
+      stopping: 0,
+      starting: 0,
+      suspended: 0,
+    });
     await limit(1, 100);
     await limit(0, pausedRunMsMax - 1_000);
     await limit(1);

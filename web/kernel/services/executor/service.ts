@@ -44,7 +44,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const source = new JobDataSource(context);
   const runs = new RunQueue(clock);
   const { cores } = runs;
-  const publisher = new RunPublisher(context, () => runs.all().map((run) => run.status()));
+  const publisher = new RunPublisher(context, () => runs.all());
   const localRuns = createLocalRuns(platform, (object) => source.shared(object));
   /** The current system call layers of each job. */
   const layers = new Map<JobId, readonly Layer[]>();
@@ -52,6 +52,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const takedowns = new Map<JobId, number>();
   let nextId = 1;
   let isFinishing = false;
+  let softLimit = Infinity;
 
   /**
    * Runs synchronously when the resource state is published: whatever must stop is dead or pausing
@@ -60,7 +61,13 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const allow = (count: number, reason: string, mayPause: boolean) => {
     const isReduced = count < runs.allowed;
     const { shareOfTime } = pace;
-    runs.limit({ workers: count, shareOfTime, memoryMiB: mayPause ? memoryMiB : 0, reason });
+    runs.limit({
+      workers: count,
+      softLimit,
+      shareOfTime,
+      memoryMiB: mayPause ? memoryMiB : 0,
+      reason,
+    });
     if (isReduced) {
       prefetch.clear();
       pool.killIdle();
@@ -190,7 +197,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     start() {
       context.watch(resourcesContract, 'state', (state) => {
         const { workersAllowed, finishing, reason, limits } = state;
-        pace = { shareOfTime: limits.shareOfTime, probe: limits.whenBusy === 'yield' };
+        // With a spare core, scouts tell more than probes, and cost the items nothing.
+        const probe = limits.whenBusy === 'yield' && limits.cores >= state.coresOfMachine;
+        pace = { shareOfTime: limits.shareOfTime, probe };
+        softLimit = state.softLimit ?? Infinity;
         if (limits.memoryMiB < memoryMiB) pool.killIdle();
         memoryMiB = limits.memoryMiB;
         allow(workersAllowed, reason.sentence, mayPauseRuns(state));

@@ -39,9 +39,11 @@ export interface WorkerSlotDeps {
   leave(): void;
   /** Releases the worker of a paused run, which then waits for the next one. */
   requeue(): void;
-  /** The run has begun another phase. */
-  changed(): void;
+  /** Its phase or activity has changed. */
+  changed(isUrgent: boolean): void;
 }
+
+type Throttle = 'off' | 'requested' | 'suspended';
 
 export class WorkerSlot {
   #phase: Running['phase'] = 'fetching';
@@ -50,6 +52,7 @@ export class WorkerSlot {
   /** The time in each phase, up to `#phaseSince`. */
   readonly #spentMs = new Map<Running['phase'], number>();
   #crashes = 0;
+  #throttle: Throttle = 'off';
   #stop!: (end: RunEndError) => void;
   readonly #whenStopped: Promise<never>;
   #handle: SandboxHandle | undefined;
@@ -72,7 +75,7 @@ export class WorkerSlot {
     return this.#supervision;
   }
 
-  /** How long the run has held a worker. As a clock, it stands still during a pause. */
+  /** How long the run has held a worker. As a clock, it stands still while its code waits. */
   get workerMs(): number {
     return this.#msIn('running');
   }
@@ -83,6 +86,18 @@ export class WorkerSlot {
 
   get reservedMiB(): number {
     return this.#phase === 'running' ? (this.#sandbox?.reservedMiB() ?? workerMiB) : 0;
+  }
+
+  /** What it does with its worker; undefined without one. */
+  get activity(): 'starting' | 'computing' | 'suspended' | undefined {
+    if (this.#phase !== 'running') return undefined;
+    if (this.#throttle === 'suspended') return 'suspended';
+    return this.#handle !== undefined && this.#sandbox === undefined ? 'starting' : 'computing';
+  }
+
+  /** What it took to start the sandbox; 0 until it has started. */
+  get loadMs(): number {
+    return this.#sandbox?.loadMs ?? 0;
   }
 
   get stopped(): boolean {
@@ -103,21 +118,28 @@ export class WorkerSlot {
 
   async enter(alone = false): Promise<void> {
     this.#begin('waiting');
-    this.deps.changed();
+    this.deps.changed(true);
     await this.unlessStopped(this.deps.enter(alone));
     this.#begin('running');
-    this.deps.changed();
+    this.deps.changed(true);
+  }
+
+  /** Has the code wait at its next chance, without giving up the worker. */
+  throttle(on: boolean): void {
+    if (on === (this.#throttle !== 'off')) return;
+    this.#setThrottle(on ? 'requested' : 'off');
+    this.#handle?.throttle(on ? () => this.#setThrottle('suspended') : undefined);
   }
 
   pause(): void {
     this.#begin('paused');
     this.deps.requeue();
-    this.deps.changed();
+    this.deps.changed(true);
   }
 
   resume(): void {
     this.#begin('running');
-    this.deps.changed();
+    this.deps.changed(true);
   }
 
   leave(): void {
@@ -132,6 +154,12 @@ export class WorkerSlot {
     while (this.#sandbox === undefined) {
       const handle = new SandboxHandle();
       this.#handle = handle;
+      if (this.#throttle !== 'off') {
+        this.#setThrottle('requested');
+        handle.throttle(() => this.#setThrottle('suspended'));
+      }
+      const beganAtMs = this.workerMs;
+      this.deps.changed(false);
       const taken = await this.unlessStopped(this.deps.pool.acquire(this.job, code, handle));
       if (!taken.ok)
         throw new RunEndError(
@@ -142,6 +170,8 @@ export class WorkerSlot {
       switch (loaded.state) {
         case 'ready':
           this.#sandbox = loaded.sandbox;
+          this.#sandbox.loadMs ??= this.workerMs - beganAtMs;
+          this.deps.changed(false);
           break;
         case 'unloadable':
           // No prefix: the job's reason already says that the code cannot be loaded.
@@ -194,19 +224,31 @@ export class WorkerSlot {
   /** Returns the sandbox to the pool. It must have finished its span. */
   releaseSandbox(): void {
     const sandbox = this.#sandbox;
+    if (this.#throttle !== 'off') sandbox?.throttle(undefined);
     this.#sandbox = undefined;
     this.#handle = undefined;
     sandbox?.release();
   }
 
+  #setThrottle(throttle: Throttle): void {
+    this.#begin(this.#phase);
+    this.#throttle = throttle;
+    this.deps.changed(throttle === 'suspended');
+  }
+
+  /** Where the current time is counted. */
+  get #account(): Running['phase'] {
+    return this.activity === 'suspended' ? 'paused' : this.#phase;
+  }
+
   #begin(phase: Running['phase']): void {
     if (this.stopped) return;
-    this.#spentMs.set(this.#phase, this.#msIn(this.#phase));
+    this.#spentMs.set(this.#account, this.#msIn(this.#account));
     [this.#phase, this.#phaseSince] = [phase, this.deps.clock.now()];
   }
 
   #msIn(phase: Running['phase']): number {
-    const currentMs = phase === this.#phase ? this.deps.clock.now() - this.#phaseSince : 0;
+    const currentMs = phase === this.#account ? this.deps.clock.now() - this.#phaseSince : 0;
     return (this.#spentMs.get(phase) ?? 0) + Math.max(0, currentMs);
   }
 }

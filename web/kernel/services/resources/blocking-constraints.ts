@@ -19,11 +19,6 @@ const heapLow = 0.8;
  * second, and late.
  */
 export const pressureDelayMs = 3_000;
-/**
- * Above this share of the cores, our own workers explain the pressure. Their probes show whether
- * another program runs too.
- */
-const ownLoadShare = 0.85;
 
 export const clearMsMin = 1_000;
 const clearMsDefault = 30_000;
@@ -39,8 +34,8 @@ export interface ConstraintFacts {
   readonly today: { readonly uploadMiB: number; readonly downloadMiB: number };
   readonly storageFull: boolean;
   readonly coresOfMachine: number;
-  /** Workers that run now, or ran in the last seconds. */
-  readonly ownWorkers: number;
+  /** It has parts now, or had some in the last seconds. */
+  readonly isWorking: boolean;
 }
 
 interface ConstraintState {
@@ -144,23 +139,15 @@ function raisedNow(
   return raised;
 }
 
+/** While Lull works, the pressure may be its own, so foreign-load-monitor.ts decides instead. */
 function isUnderPressure(
   before: ConstraintStates,
-  { signals, ownWorkers, coresOfMachine }: ConstraintFacts,
+  { signals, isWorking }: ConstraintFacts,
 ): boolean {
   const { pressure } = signals;
   if (before.by.pressure?.clearedAtMs === null)
     return pressure === 'critical' || pressure === 'serious';
-  return isForeignPressure(pressure, ownWorkers, coresOfMachine);
-}
-
-/** The whole processor is busy, and our own workers are too few to explain it. */
-export function isForeignPressure(
-  pressure: MachineSignals['pressure'],
-  ownWorkers: number,
-  cores: number,
-): boolean {
-  return pressure === 'critical' && (ownWorkers + 0.5) / cores < ownLoadShare;
+  return pressure === 'critical' && !isWorking;
 }
 
 function nextState(

@@ -32,7 +32,7 @@ import {
   type ResourceFacts,
   type PolicyMemory,
 } from './worker-policy.ts';
-import { ForeignLoadMonitor } from './foreign-load-monitor.ts';
+import { ForeignLoadMonitor, noForeignLoad } from './foreign-load-monitor.ts';
 import { offerOf, sameOffer } from './build-offer.ts';
 import { typicalIdleSeconds, addIdlePeriod, idlePeriodsMax } from './idle-period-estimate.ts';
 import { TrafficMeter } from './traffic-meter.ts';
@@ -105,7 +105,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   #forcedJob: JobId | null = null;
   #memory: PolicyMemory = initialPolicyMemory;
   #idlePeriods: readonly number[] = [];
-  #recent = { workers: 0, atMs: -Infinity };
+  #workedAt = -Infinity;
   readonly #foreignLoad: ForeignLoadMonitor;
   readonly #traffic: TrafficMeter;
   #published: ResourceState | undefined;
@@ -129,11 +129,11 @@ class ResourcesService implements Service<typeof resourcesContract> {
     this.#foreignLoad = new ForeignLoadMonitor({
       clock,
       machine,
-      room: () => ({
-        cores: machine.cores,
-        full: Math.min(machine.cores, this.#limits().cores),
-        running: this.#workers(),
-      }),
+      workers: () => {
+        const { running, starting = 0, suspended = 0 } = this.#counts;
+        return { allowed: this.#limits().cores, running, starting, computing: running - suspended };
+      },
+      transferredBytes: () => this.#traffic.totalBytes(),
       changed: () => void this.#update(),
     });
     this.#traffic = new TrafficMeter(
@@ -212,12 +212,9 @@ class ResourcesService implements Service<typeof resourcesContract> {
   }
 
   #onWorkerCounts(counts: WorkerCounts): void {
+    if (this.#counts.claimed > 0) this.#workedAt = this.context.platform.clock.now();
     this.#counts = counts;
-    this.#foreignLoad.onRoomChanged();
-    const now = this.context.platform.clock.now();
-    const workers = this.#workers();
-    if (workers >= this.#recent.workers || now - this.#recent.atMs > recentMs)
-      this.#recent = { workers, atMs: now };
+    this.#foreignLoad.onWorkersChanged();
     if (this.#finishing && counts.claimed === 0) void this.#replaceConsent(false, false);
     else this.#offerSoon();
   }
@@ -250,7 +247,6 @@ class ResourcesService implements Service<typeof resourcesContract> {
     const { clock, machine, profileRole } = this.context.platform;
     const nowMs = clock.now();
     const limits = this.#limits();
-    const yields = limits.whenBusy === 'yield';
     return {
       nowMs,
       localMs: this.#localMs(),
@@ -268,13 +264,8 @@ class ResourcesService implements Service<typeof resourcesContract> {
       signals: this.#signals(),
       today: this.#traffic.today(),
       storageFull: this.#quotaBytes > 0 && this.#quotaBytes - this.#usedBytes < freeBytesMin,
-      ownWorkers:
-        nowMs - this.#recent.atMs < recentMs
-          ? Math.max(this.#recent.workers, this.#workers())
-          : this.#workers(),
-      window: yields ? this.#foreignLoad.window : Infinity,
-      windowReason: yields ? this.#foreignLoad.reason : null,
-      takenByOthers: yields ? this.#foreignLoad.taken : null,
+      isWorking: this.#counts.claimed > 0 || nowMs - this.#workedAt < recentMs,
+      load: limits.whenBusy === 'yield' ? this.#foreignLoad.state : noForeignLoad,
     };
   }
 

@@ -53,12 +53,17 @@ export class TrafficMeter {
     };
   }
 
-  async #poll(): Promise<void> {
+  /** Today's traffic in both directions, as of this moment. */
+  async totalBytes(): Promise<number> {
     const reply = await networkClient.listLinks(this.context);
-    if (this.context.scope.isClosed || !reply.ok) return;
-    this.#count(reply.value.body.links);
-    const { day, upBytes, downBytes } = this.#traffic;
-    const stored = `${day} ${Math.floor((upBytes + downBytes) / storeEveryBytes)}`;
+    if (reply.ok && !this.context.scope.isClosed) this.#count(reply.value.body.links);
+    return this.#traffic.upBytes + this.#traffic.downBytes;
+  }
+
+  async #poll(): Promise<void> {
+    const bytes = await this.totalBytes();
+    if (this.context.scope.isClosed) return;
+    const stored = `${this.#traffic.day} ${Math.floor(bytes / storeEveryBytes)}`;
     if (stored === this.#lastStored) return;
     this.#lastStored = stored;
     // If this write is lost, the next reload counts from the last stored totals. No user data is

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { jobId } from '../../lib/ids.ts';
 import type { MachineSignals } from '../../protocol/contracts/resources.ts';
 import { clearMsMin, pressureDelayMs } from './blocking-constraints.ts';
+import { noForeignLoad } from './foreign-load-monitor.ts';
 import { defaultLimits } from '../../protocol/contracts/default-limits.ts';
 import {
   decideWorkers,
@@ -13,6 +14,7 @@ import {
 } from './worker-policy.ts';
 
 const limits = defaultLimits(4, 8_192);
+const loadLeaving = (workers: number) => ({ ...noForeignLoad, soft: workers, hard: workers });
 const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
   nowMs: 1_000_000,
   localMs: 0,
@@ -29,10 +31,8 @@ const facts = (change: Partial<ResourceFacts> = {}): ResourceFacts => ({
   signals: noMachineSignals,
   today: { uploadMiB: 0, downloadMiB: 0 },
   storageFull: false,
-  ownWorkers: 0,
-  window: Infinity,
-  windowReason: null,
-  takenByOthers: null,
+  isWorking: false,
+  load: noForeignLoad,
   ...change,
 });
 const of = (change: Partial<ResourceFacts> = {}) =>
@@ -55,7 +55,7 @@ describe('a forced job', () => {
   test('runs alone while the machine is in use or busy', () => {
     expect(anyway({ quietMs: 0 })).toEqual(['in use', 3, true]);
     expect(anyway({ quietMs: 5_000 })).toEqual(['in use', 3, true]);
-    expect(anyway({ window: 1, windowReason: 'yielding' })).toEqual(['in use', 3, true]);
+    expect(anyway({ load: loadLeaving(1) })).toEqual(['in use', 3, true]);
     const pressed = {
       holds: { by: { pressure: { clearedAtMs: null, clearMs: 1_000 } }, pressedAtMs: 0 },
     };
@@ -164,7 +164,7 @@ describe('consent and user presence', () => {
     const both = { ...limits, coresInUse: 1 };
     expect(short({ limits: both, quietMs: 0 }).slice(0, 3)).toEqual(['in use', 'in-use', 1]);
     expect(short({ limits: both, quietMs: 5_000 }).slice(0, 3)).toEqual(['cooling', 'cooling', 1]);
-    expect(short({ limits: both, quietMs: 0, window: 0, windowReason: 'yielding' })[2]).toBe(0);
+    expect(short({ limits: both, quietMs: 0, load: loadLeaving(0) })[2]).toBe(0);
   });
 
   test('uses at least one core, and no more than the machine has', () => {
@@ -318,23 +318,15 @@ describe('constraints', () => {
     expect(eased.state).toMatchObject({ state: 'constrained', resumesInMs: 15_000 });
     const own = decideWorkers(
       first.memory,
-      facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs, ownWorkers: 3 }),
+      facts({ ...pressed, nowMs: 1_000_000 + pressureDelayMs, isWorking: true }),
     );
     expect(own.state.state).toBe('idle');
   });
 
   test('competing programs reduce the workers, down to none', () => {
-    expect(short({ window: 1, windowReason: 'yielding' }).slice(0, 3)).toEqual([
-      'idle',
-      'yielding',
-      1,
-    ]);
-    expect(short({ window: 0, windowReason: 'yielding' }).slice(0, 3)).toEqual([
-      'constrained',
-      'yielding',
-      0,
-    ]);
-    expect(short({ window: 5, windowReason: 'yielding' }).slice(0, 3)).toEqual(['idle', '', 3]);
+    expect(short({ load: loadLeaving(1) }).slice(0, 3)).toEqual(['idle', 'yielding', 1]);
+    expect(short({ load: loadLeaving(0) }).slice(0, 3)).toEqual(['constrained', 'yielding', 0]);
+    expect(short({ load: loadLeaving(5) }).slice(0, 3)).toEqual(['idle', '', 3]);
   });
 });
 
@@ -349,7 +341,7 @@ describe('under arbitrary signals', () => {
     person: fc.constantFrom('active', 'away', null),
     heapShare: fc.constantFrom(0.5, 0.85, 0.95),
     frozen: fc.constantFrom(false, false, false, true),
-    ownWorkers: fc.integer({ min: 0, max: 4 }),
+    isWorking: fc.boolean(),
   });
 
   test('two starts are a quiet time apart, and input always wins', () => {
@@ -379,7 +371,7 @@ describe('under arbitrary signals', () => {
                 quietMs: nowMs - (touched?.atMs ?? 0),
                 touch: touched?.kind ?? null,
                 limits: chosen,
-                ownWorkers: one.ownWorkers,
+                isWorking: one.isWorking,
                 signals: {
                   battery: { charging: one.charging, level: 0.5 },
                   pressure: pressure as 'nominal',

@@ -27,6 +27,7 @@ import {
   type ActiveConstraint,
   type ConstraintStates,
 } from './blocking-constraints.ts';
+import type { ForeignLoad } from './foreign-load-monitor.ts';
 
 /** How long after the last input the user counts as present. */
 export const inUseMs = 1_000;
@@ -61,10 +62,7 @@ export interface ResourceFacts extends ConstraintFacts {
    * starts immediately, and the first input stops it.
    */
   readonly touch: 'input' | 'view' | null;
-  /** How many workers other programs leave room for, and why not more. */
-  readonly window: number;
-  readonly windowReason: 'yielding' | 'slow-page' | null;
-  readonly takenByOthers: number | null;
+  readonly load: ForeignLoad;
 }
 
 /** What one decision passes on to the next. */
@@ -113,7 +111,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     finishing: false,
     anyway: facts.anyway === null ? null : { job: facts.anyway, alone: false },
     today: facts.today,
-    takenByOthers: facts.takenByOthers,
+    takenByOthers: facts.load.taken,
     signals: facts.signals,
   };
   const state = (
@@ -158,7 +156,7 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
   const presence = presenceOf(before, facts);
   const workersMax = Math.min(
     coresOfMachine,
-    facts.window,
+    facts.load.hard,
     Math.floor(limits.memoryMiB / workerMiB),
   );
   const codes: ReasonCode[] = [
@@ -186,12 +184,12 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
     );
   } else {
     const workers = Math.min(limits.cores, workersMax);
-    const windowed =
-      facts.windowReason !== null && facts.window < Math.min(limits.cores, coresOfMachine)
-        ? [facts.windowReason]
-        : [];
+    const { soft, hard, isPageSlow } = facts.load;
+    if (hard < Math.min(limits.cores, coresOfMachine)) codes.push('yielding');
+    else if (isPageSlow) codes.push('slow-page');
     started = true;
-    decided = state(workers === 0 ? 'constrained' : 'idle', workers, windowed, 0);
+    decided = state(workers === 0 ? 'constrained' : 'idle', workers, codes, 0);
+    if (soft < workers && facts.anyway === null) decided = { ...decided, softLimit: soft };
   }
   decided = withForcedJob(decided);
   const starts = started && !before.started;
