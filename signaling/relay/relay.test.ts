@@ -1,10 +1,11 @@
 // The relay on the real server, with clients that follow no rules.
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
   type RelayFrame,
 } from '../../web/kernel/protocol/signaling/relay.ts';
+import { GuardedSocket } from '../http/guarded-socket.ts';
 import { defaultServerLimits, type ServerLimits } from '../limits.ts';
 import { ServerMetrics } from '../metrics.ts';
 import type { ServerOptions } from '../server.ts';
@@ -177,6 +178,18 @@ test('a tiny frame to another server counts with its envelope', () => {
   });
   send('ann', [Uint8Array.of(1)], remote);
   expect(seen.pausedMs).toBeGreaterThan(200);
+});
+
+test('senders at one address share its rate', async () => {
+  const server = await serve({ relayAddressByteRate: { burst: 1.5 * chunk.length, perSecond: 1 } });
+  const [ann, ben, eve] = [await tab(server), await tab(server), await tab(server)];
+  const pause = vi.spyOn(GuardedSocket.prototype, 'pause').mockReturnValue();
+  onTestFinished(() => pause.mockRestore());
+  for (const sender of [ann, eve]) {
+    sender.send(ben, chunk);
+    await ben.next();
+    expect(pause.mock.calls.some(([ms]) => ms > 0)).toBe(sender === eve);
+  }
 });
 
 test('a fast sender is slowed down, and loses nothing', async () => {
