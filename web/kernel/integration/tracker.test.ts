@@ -1,5 +1,8 @@
 // The tracker with full kernels: the service, the port and the server's core together.
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { hexOf } from '../lib/bytes/bytes.ts';
+import { sha256 } from '@noble/hashes/sha2.js';
+import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import { jobId, type GroupId } from '../lib/ids.ts';
 import { networkIdOf } from '../lib/identity/network-key-derivation.ts';
 import { unwrap } from '../lib/outcome.ts';
@@ -162,6 +165,19 @@ test('networks do not see each other, and hash the same key differently', async 
   for (const tab of [first, insider]) await tab.announce(['a']);
   expect(new Set(directory.tracker.snapshot().flatMap(({ change }) => change.add)).size).toBe(2);
   expect((await first.contacts(insider.group())).contacts).toEqual([]);
+});
+
+test('the name of a private network reveals neither its key nor how it hashes keys', async () => {
+  const networkKey = new Uint8Array(32).fill(7);
+  const name = await networkIdOf(testDigest.sha256, networkKey);
+  expect.soft(name).not.toContain(hexOf(networkKey));
+  const { first, start, directory } = await network(1, {});
+  const insider = await start('insider', { network: { networkKey, network: name } });
+  for (const tab of [first, insider]) await tab.announce(['a']);
+  const seen = directory.tracker.snapshot().flatMap(({ change }) => change.add);
+  const guess = (salt: string) => hexOf(sha256(encodeWire([salt, 'a'])), 0, 16);
+  expect(seen).toContain(guess(first.bus.self.network));
+  expect(seen).not.toContain(guess(name));
 });
 
 test('only differences are sent', async () => {
