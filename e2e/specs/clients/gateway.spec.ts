@@ -3,7 +3,7 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -81,6 +81,7 @@ test('an attached gateway finishes open requests after its parent has gone, then
   const ended = once(gateway, 'exit');
   try {
     await once(gateway.stdout, 'data');
+    expect((await stat(addressFile)).mode & 0o077, 'others’ access to the token').toBe(0);
     const { origin, password } = new URL(
       /^LULL_GATEWAY=(.*)$/m.exec(await readFile(addressFile, 'utf8'))![1]!,
     );

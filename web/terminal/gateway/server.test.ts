@@ -242,7 +242,8 @@ describe('authentication', () => {
       { code: 'unauthorised', message: expect.stringContaining('token') },
     ]);
     expect(without.headers.get('www-authenticate')).toBe('Basic realm="lull", Bearer realm="lull"');
-    expect((await ask('/jobs', { headers: { Authorization: 'Bearer secrets' } })).status).toBe(401);
+    for (const wrong of ['Bearer secrets', 'Bearer secreT'])
+      expect((await ask('/jobs', { headers: { Authorization: wrong } })).status).toBe(401);
   });
 
   test('rejects web pages, since a browser resends a token that it has seen in a URL', async () => {
