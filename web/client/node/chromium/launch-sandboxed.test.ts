@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sandboxedLauncher } from './launch-sandboxed.ts';
 
 /**
@@ -42,6 +42,22 @@ test.each([
     false,
   ]);
   expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(remedy));
+});
+
+test('LULL_NO_SANDBOX=1 opts out', async () => {
+  vi.stubEnv('LULL_NO_SANDBOX', '1');
+  const warn = vi.spyOn(console, 'error');
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    warn.mockRestore();
+  });
+  // The query loads a new copy of the module, which reads the variable.
+  const copy = './launch-sandboxed.ts?opted-out';
+  const { launchSandboxed } = (await import(copy)) as {
+    launchSandboxed: ReturnType<typeof sandboxedLauncher>;
+  };
+  expect(await launchSandboxed(async (on) => on)).toBe(false);
+  expect(warn).not.toHaveBeenCalled();
 });
 
 test('an unrelated launch failure does not turn the sandbox off', async () => {
