@@ -12,6 +12,7 @@ import { apps } from './apps.ts';
 import { calls } from './call-latency.ts';
 import { coding } from './coding.ts';
 import { dask } from './dask.ts';
+import { defaultDonor } from './default-donor.ts';
 import { foreign } from './competing-load.ts';
 import { frames } from './frame-latency.ts';
 import { idle } from './idle-cost.ts';
@@ -40,6 +41,7 @@ const figures = [
   'million',
   'pages',
   'foreign',
+  'donor',
   'frames',
   'idle',
   'faults',
@@ -64,7 +66,8 @@ if (unknown.length > 0) {
 }
 const pairs = 10;
 const efficiencyPairs = 7;
-const needsWheels = wanted.size === 0 || wanted.has('dask') || wanted.has('packages');
+const needsWheels =
+  wanted.size === 0 || ['dask', 'packages', 'donor'].some((name) => wanted.has(name));
 const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
@@ -73,8 +76,8 @@ const open = async () => {
   return { profile, page: await profile.tab(server.url) };
 };
 const measure = async (name: (typeof figures)[number], run: () => Promise<void>) => {
-  // The long line needs root, so it runs only on request.
-  if (!wanted.has(name) && (wanted.size > 0 || name === 'line')) return;
+  // The long line needs root and the default donor takes an hour, so they run only on request.
+  if (!wanted.has(name) && (wanted.size > 0 || name === 'line' || name === 'donor')) return;
   try {
     await run();
   } finally {
@@ -96,6 +99,7 @@ try {
   await measure('million', () => million(server));
   await measure('pages', () => pages(server));
   await measure('foreign', () => foreign(server));
+  await measure('donor', async () => defaultDonor(server.url, (await open()).page));
   await measure('frames', () => frames(server));
   await measure('idle', () => idle(server));
   await measure('faults', () => faults(server));
