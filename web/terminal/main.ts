@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { cacheFolder } from '../client/node/folders.ts';
 import { LullError } from '../client/sdk/errors.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
+import { excludeWorkingFolder } from './program-search.ts';
 import { UsageError } from './commands/definition.ts';
 import { confirm } from './input/confirm.ts';
 import { StdoutWriter, OutputError } from './output/stdout-writer.ts';
@@ -21,6 +22,8 @@ const flushMsMax = 1_000;
 (module as { enableCompileCache?(folder: string): unknown }).enableCompileCache?.(
   join(cacheFolder(process.env), 'node'),
 );
+
+excludeWorkingFolder(process.env);
 
 const shutdown = new AbortController();
 const exitCode = await main();

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import json
 import os
 import pathlib
 import shutil
@@ -16,6 +17,7 @@ from typing import Any
 from lull._errors import LullError
 
 _START_TIMEOUT_SECONDS = 90
+_ENTRY_SCRIPT = "web/terminal/lull.mjs"
 
 
 def _config_folder() -> pathlib.Path:
@@ -52,6 +54,9 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
             env={
                 **os.environ,
                 **settings,
+                # The command is a script, which searches for Node in turn.
+                "PATH": os.pathsep.join(_program_folders()),
+                "NoDefaultCurrentDirectoryInExePath": "1",
                 "XDG_CONFIG_HOME": str(folder),
                 "LULL_URL": site if is_named else "",
             },
@@ -84,11 +89,16 @@ def _shielded_from_ctrl_c() -> dict[str, Any]:
     return {"start_new_session": True}
 
 
+def _program_folders() -> list[str]:
+    """The PATH without the working folder, where donors' files may lie."""
+    return [folder for folder in os.get_exec_path() if os.path.normpath(folder) != "."]
+
+
 def _find_program(name: str) -> str | None:
-    if sys.platform == "win32":
-        # PATHEXT would also match a lull.py or node.js in the working folder.
-        return shutil.which(f"{name}.exe") or shutil.which(f"{name}.cmd")
-    return shutil.which(name)
+    """On Windows, shutil.which would try the working folder first, and accept a lull.py."""
+    names = (f"{name}.exe", f"{name}.cmd") if sys.platform == "win32" else (name,)
+    paths = (os.path.join(folder, file) for file in names for folder in _program_folders())
+    return next((path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK)), None)
 
 
 def _lull_command() -> tuple[list[str], dict[str, str]]:
@@ -105,15 +115,27 @@ def _lull_command() -> tuple[list[str], dict[str, str]]:
 
 
 def _installed_script() -> pathlib.Path | None:
-    """In the npm project around the working folder, or around this file and its environment."""
+    """In the npm project around the working folder, or around this file and its environment.
+
+    Donors can write neither node_modules nor package.json.
+    """
     for start in (pathlib.Path.cwd(), pathlib.Path(__file__).absolute().parent):
         for folder in (start, *start.parents):
-            for package in (folder / "node_modules/lull", folder):
-                if os.path.isfile(script := package / "web/terminal/lull.mjs"):
-                    return script
-            if os.path.exists(folder / "package.json"):
+            if os.path.isfile(script := folder / "node_modules/lull" / _ENTRY_SCRIPT):
+                return script
+            if os.path.isfile(folder / "package.json"):
+                if _is_clone(folder):
+                    return folder / _ENTRY_SCRIPT
                 break
     return None
+
+
+def _is_clone(folder: pathlib.Path) -> bool:
+    try:
+        name = json.loads((folder / "package.json").read_bytes())["name"]
+    except (OSError, ValueError, LookupError):
+        return False
+    return name == "lull" and os.path.isfile(folder / _ENTRY_SCRIPT)
 
 
 def _missing_software(site: str) -> str:

@@ -157,16 +157,27 @@ def test_passes_on_why_the_installed_command_cannot_start(lull, tmp_path):
         lull.submit(abs, [1])
 
 
+@pytest.mark.parametrize("project", [None, "analysis", "lull"])
+def test_the_working_folder_supplies_the_gateway_only_in_a_clone(
+    lull, tmp_path, monkeypatch, project
+):
+    for name in ("bin/node", "lull", "node", "web/terminal/lull.mjs"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text('#!/bin/sh\necho "lull: $0 ran with $PATH" >&2')
+        (tmp_path / name).chmod(0o755)
+    if project:
+        (tmp_path / "package.json").write_text(json.dumps({"name": project}))
+    monkeypatch.setenv("PATH", ".::bin")
+    message = "bin/node ran with bin" if project == "lull" else "npm package is not installed"
+    with pytest.raises(lull.LullError, match=message):
+        lull.job("j")
+
+
 @pytest.fixture
 def windows(lull, monkeypatch):
-    """As far as the client and shutil.which can tell."""
-    for module in (lull, shutil):
-        monkeypatch.setattr(
-            module, "sys", mock.Mock(wraps=sys, platform="win32", modules=sys.modules)
-        )
-    monkeypatch.setattr(shutil, "_winapi", mock.Mock(), raising=False)
+    """As far as the client can tell."""
+    monkeypatch.setattr(lull, "sys", mock.Mock(wraps=sys, platform="win32", modules=sys.modules))
     monkeypatch.setattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0x200, raising=False)
-    monkeypatch.setenv("PATHEXT", ".py:.js:.exe:.cmd")
 
 
 @pytest.mark.parametrize("program", ["lull.cmd", "node.exe", "npx.cmd"])
