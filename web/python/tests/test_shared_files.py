@@ -10,7 +10,6 @@ import pytest
 import lull
 from lull import LullError, _shared_files
 from lull._calls.effects import WORKSPACE_FILE
-from lull._files.output_writer import OutputWriter
 from lull._request_body import job_with_files
 from lull._shared_files import expand_folders
 from lull._typed_json import Attachments
@@ -107,19 +106,3 @@ def test_the_cases_that_every_client_passes(manual, tmp_path, monkeypatch, trait
         said = [text for text in stderr.getvalue().split("lull: ") if str(tmp_path) in text]
         assert len(said) == len(parts := case.get("says", [])), case["name"]
         assert all(part in text for part, text in zip(parts, said)), case["name"]
-
-
-@pytest.mark.parametrize("case", TABLE["outputs"], ids=lambda case: case["path"])
-def test_the_outputs_that_every_client_writes_or_refuses(tmp_path, case):
-    """Pools, `lull.map` and `lull map --outputs` all use this writer."""
-    (out := tmp_path / "out").mkdir()
-    for name in TABLE["executables"]:
-        (out / name).touch(0o755)
-    files = [(0, case["path"], b"0", False)]
-    if case["is"] == "written":
-        OutputWriter().write(files, [str(out)])
-        assert (out / case["path"]).read_text() == "0"
-        assert (out / case["path"]).stat().st_mode & 0o111 == 0
-    else:
-        with pytest.raises(LullError, match="which is refused"):
-            OutputWriter().write(files, [str(out)])

@@ -340,6 +340,23 @@ describe('program output', () => {
     expect(await Promise.all(contents)).toEqual(['A', 'B', 'C']);
   });
 
+  test('a refused or quarantined file costs no other file', async () => {
+    const out = join(folder, 'mixed');
+    const fake = fakeNet(() => [
+      printed(0, '', { '../up': '', 'lull.cmd': '', tree: '' }),
+      printed(1, '', { tree: '', 'tree/below': '' }),
+      printed(2, '', { tree: '' }),
+    ]);
+    const { exitCode, complaints } = await ran(
+      ['run', 'tree {}', '--out', out, ':::', 'x', 'y', 'z'],
+      fake,
+    );
+    for (const item of 'xyz') expect(await readdir(join(out, item))).toEqual(['tree']);
+    expect(complaints).toContain('lull.cmd could be run or loaded here');
+    expect(complaints).toContain('2 of the files could not be written. The job is kept');
+    expect(exitCode).toBe(exitCodes.outputFailed);
+  });
+
   test('a path that escapes the folder is rejected', async () => {
     const { exitCode, complaints } = await ran(argv(), wrote('../../profile'));
     expect(exitCode).toBe(exitCodes.outputFailed);

@@ -50,7 +50,11 @@ import {
   stderrReporter,
   type CommandContext,
 } from '../command-context.ts';
-import { OutputFileWriter, type ItemNames } from '../output/output-file-writer.ts';
+import {
+  OutputFileWriter,
+  RefusedFileError,
+  type ItemNames,
+} from '../output/output-file-writer.ts';
 import { countItems } from '../../kernel/lib/collections/range-list.ts';
 import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
@@ -331,6 +335,7 @@ class JobRunner {
       nameOf,
       renamed: (index, folder) => report.renamed(index, folder),
       backedUp: (index, backup) => report.backedUp(index, backup),
+      quarantined: (index, path, file) => report.quarantined(index, path, file),
       ...(submission === undefined && {
         isNameOfAnother: async (index) =>
           (await (numericNames ??= numericNamesOf(job))).has(String(index)),
@@ -356,15 +361,18 @@ class JobRunner {
               ? withSourceLocations(chunk, failures, submission.program)
               : chunk,
           );
-      for (const file of files) await written?.write(file);
+      for (const file of files)
+        await written?.write(file).catch((error: unknown) => {
+          if (!(error instanceof RefusedFileError)) throw error;
+          report.refused(error.message);
+        });
       report.add(output);
       if (!this.#reduces && !results.hasOmissions) this.#savedItems += countItems(output.ranges);
     }
-    return {
-      isComplete: report.finish(this.net.embedded ? undefined : job.id, job.progress.items),
-      hasOmissions: results.hasOmissions,
-      failures: report.failures,
-    };
+    const isComplete = report.finish(this.net.embedded ? undefined : job.id, job.progress.items);
+    if (report.refusals > 0)
+      throw new OutputError(`${report.refusals} of the files could not be written.`);
+    return { isComplete, hasOmissions: results.hasOmissions, failures: report.failures };
   }
 
   async #printLogs(job: Job): Promise<void> {

@@ -8,6 +8,7 @@ import { sanitizeForTerminal } from './sanitize.ts';
 const failuresMax = 20;
 const renamesMax = 20;
 const backupsMax = 5;
+const fileNoticesMax = 20;
 const logLinesMax = 50;
 /** Keeps one verbose item from hiding the warnings of the others. */
 const logLinesPerItemMax = 10;
@@ -34,6 +35,7 @@ interface ReportOptions {
 
 export class ItemReport {
   failures = 0;
+  refusals = 0;
   readonly #received = new RangeSet();
   /**
    * The runtime's own notices, such as those about the clock, are the same for every item and are
@@ -42,6 +44,7 @@ export class ItemReport {
   readonly #notices = new Set<string>();
   #renames = 0;
   #backups = 0;
+  #fileNotices = 0;
   #logLines = 0;
   #hasOmittedLogs = false;
 
@@ -67,6 +70,16 @@ export class ItemReport {
   backedUp(index: number, backup: string): void {
     if (++this.#backups <= backupsMax)
       this.#reportItem(index, `it replaces an existing file, which is kept as ${backup}.`);
+  }
+
+  quarantined(index: number, path: string, file: string): void {
+    if (++this.#fileNotices <= fileNoticesMax)
+      this.#reportItem(index, `${path} could be run or loaded here, so it is saved as ${file}.`);
+  }
+
+  refused(message: string): void {
+    this.refusals++;
+    if (++this.#fileNotices <= fileNoticesMax) this.options.say(message);
   }
 
   /** Reports what was omitted. Returns whether every item had a result. */

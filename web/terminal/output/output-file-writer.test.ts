@@ -10,11 +10,11 @@ import fs, {
 } from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 import { constants, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, expect, test, vi } from 'vitest';
-import { table } from '../../client/node/testing/shared-folder-cases.ts';
-import { OutputFileWriter } from './output-file-writer.ts';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { OutputFileWriter, RefusedFileError } from './output-file-writer.ts';
+import { quarantinedPath } from './quarantine.ts';
 
 const root = await mkdtemp(join(tmpdir(), 'lull-out-'));
 afterAll(() => rm(root, { recursive: true }));
@@ -26,6 +26,7 @@ const writerOf = (out: string, names: readonly string[]) =>
     nameOf: (index) => names[index],
     renamed: () => undefined,
     backedUp: () => undefined,
+    quarantined: () => undefined,
   });
 
 /** The item that each folder holds. */
@@ -54,20 +55,62 @@ async function written(
 const alias = (target: string, path: string) =>
   symlink(target, path).catch((error: unknown) => expect(error).toMatchObject({ code: 'EEXIST' }));
 
-const refusedOutputs = table.outputs.filter(({ is }) => is === 'refused');
-const otherOutputs = table.outputs.filter(({ is }) => is !== 'refused');
+type Fate = 'written' | 'quarantined' | 'refused';
 
-test.each(refusedOutputs)('$path is refused, as in every client', async ({ path }) => {
-  await expect(writerOf(await newFolder(), []).write(note(0, path))).rejects.toThrow('not valid');
-});
+/** web/python/tests/test_output_writer.py reads it too. A path's first name is the item's. */
+const table = JSON.parse(
+  await readFile(`${import.meta.dirname}/../../client/node/testing/output-cases.json`, 'utf8'),
+) as {
+  files: string[];
+  executables: string[];
+  links: Record<string, string>;
+  variables: Record<string, string>;
+  cases: {
+    name: string;
+    output: string;
+    platform?: NodeJS.Platform;
+    is: Fate;
+    withOut?: Fate;
+    paths: string[];
+  }[];
+};
 
-test.each(otherOutputs)('$path is written, and is not executable', async ({ path }) => {
-  const out = await newFolder();
-  await mkdir(join(out, '0'));
-  for (const name of table.executables) await writeFile(join(out, '0', name), '', { mode: 0o755 });
-  await writerOf(out, []).write(note(0, path));
-  expect(await readFile(join(out, '0', path), 'utf8')).toBe('0');
-  expect((await stat(join(out, '0', path))).mode & 0o111).toBe(0);
+async function enterWorkingFolder(platform = process.platform): Promise<string> {
+  const cwd = await newFolder();
+  for (const name of [...table.files, ...table.executables]) {
+    await mkdir(dirname(join(cwd, name)), { recursive: true });
+    await writeFile(join(cwd, name), '', { mode: table.files.includes(name) ? 0o644 : 0o755 });
+  }
+  for (const [name, target] of Object.entries(table.links)) await symlink(target, join(cwd, name));
+  for (const [name, path] of Object.entries(table.variables)) vi.stubEnv(name, join(cwd, path));
+  vi.spyOn(process, 'cwd').mockReturnValue(cwd);
+  vi.spyOn(process, 'platform', 'get').mockReturnValue(platform);
+  onTestFinished(() => void vi.unstubAllEnvs().restoreAllMocks());
+  return cwd;
+}
+
+/** Whether it has the first item's content, and is not executable. */
+const isPlainNote = async (file: string) =>
+  (await readFile(file, 'utf8').catch(() => '')) === '0' && ((await stat(file)).mode & 0o111) === 0;
+
+test.each(table.cases)('the outputs of every client: $name', async (each) => {
+  const out = join(await enterWorkingFolder(each.platform), each.output);
+  const fate = each.withOut ?? each.is;
+  for (const path of each.paths) {
+    const [item, ...names] = path.split('/');
+    const refused = await writerOf(out, [item!])
+      .write(note(0, names.join('/')))
+      .then(
+        () => false,
+        (error: unknown) => error instanceof RefusedFileError,
+      );
+    expect({
+      path,
+      refused,
+      written: await isPlainNote(join(out, path)),
+      quarantined: await isPlainNote(join(out, quarantinedPath(path))),
+    }).toEqual({ path, refused: false, written: false, quarantined: false, [fate]: true });
+  }
 });
 
 test('a fallback never takes the name of another item', async () => {
@@ -124,6 +167,7 @@ test('lull results does not overwrite what lull run wrote under a numeric name',
     nameOf: () => undefined,
     renamed: () => undefined,
     backedUp: () => undefined,
+    quarantined: () => undefined,
     isNameOfAnother: async () => true,
   });
   await expect(writer.write(note(1))).rejects.toThrow('Use a new folder');

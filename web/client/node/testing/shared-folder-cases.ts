@@ -20,21 +20,12 @@ export interface SharingCase {
   readonly error?: string;
 }
 
-/** A file that a donor returns to a folder with `executables`. What is written is never executable. */
-export interface OutputCase {
-  readonly path: string;
-  /** screened: refused in the user's own folders, but written to the one that `--out` gives an item. */
-  readonly is: 'written' | 'screened' | 'refused';
-}
-
 export const table = JSON.parse(
   readFileSync(`${import.meta.dirname}/shared-folder-cases.json`, 'utf8'),
 ) as {
   files: string[];
   links: Record<string, string>;
   cases: SharingCase[];
-  executables: string[];
-  outputs: OutputCase[];
 };
 
 export const casesFor = (...traits: Trait[]): SharingCase[] =>

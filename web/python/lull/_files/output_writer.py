@@ -6,13 +6,17 @@ import contextlib
 import os
 import re
 import stat
+import sys
 from collections.abc import Sequence
 from typing import Any, Callable
 
 from lull._errors import LullError, warn
+from lull._files.paths import is_within
+from lull._files.quarantine import Quarantine, quarantined_path
 from lull._values.registry import require_type
 
 _FILES_PER_CALL_MAX = 100_000
+_WARNINGS_PER_CALL_MAX = 5
 _PATH_BYTES_MAX = 1024
 _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
 # Drives, streams, devices, and aliases of other names.
@@ -31,6 +35,7 @@ BeginAppend = Callable[[int, str, bytes], bytes]
 class OutputWriter:
     def __init__(self) -> None:
         self.written: set[str] = set()
+        self._quarantine = Quarantine()
 
     def write(
         self, files: Sequence[Any], outputs: list[str], begin_append: BeginAppend | None = None
@@ -38,14 +43,18 @@ class OutputWriter:
         """Writes nothing if any name is refused. `outputs` are absolute, and contain no links."""
         if len(files) > _FILES_PER_CALL_MAX:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
-        checked = [
-            (
-                self._checked_path(outputs[index], below),
-                data and require_type(data, bytes),
-                is_appended,
-            )
-            for index, below, data, is_appended in files
-        ]
+        checked, quarantined = [], []
+        for index, below, data, is_appended in files:
+            path = self._checked_path(outputs[index], below)
+            # A file or folder that is named beside "." is exempt, whichever the donor refers to.
+            nearest = max((top for top in outputs if is_within(path, top)), key=len)
+            names = [name for name in path.removeprefix(nearest).split(os.sep) if name]
+            if self._quarantine.applies(nearest, names, is_file=data is not None):
+                if data is None:
+                    continue
+                path = self._checked_path(outputs[index], quarantined_path(below))
+                quarantined.append((below, path))
+            checked.append((path, data and require_type(data, bytes), is_appended))
         for at, (path, data, is_appended) in enumerate(checked):
             try:
                 if begin_append and is_appended and data:
@@ -53,6 +62,13 @@ class OutputWriter:
                 self._write(path, data, is_appended)
             except OSError as error:
                 raise LullError(f"{path} cannot be written: {error.strerror}.", "storage") from None
+        for below, path in quarantined[:_WARNINGS_PER_CALL_MAX]:
+            # Not through `warnings`: if that is silenced, an older file would pass for this one.
+            print(
+                f"lull: warning: {below[:200]!r} could be run or loaded here, so it is saved as "
+                f"{path}. To allow it, name it in the outputs.",
+                file=sys.stderr,
+            )
 
     def _checked_path(self, path: str, below: str) -> str:
         if fault := _file_fault(path):
@@ -80,7 +96,7 @@ class OutputWriter:
 
 def _name_fault(name: str) -> str:
     is_special = _SPECIAL_CHARACTER.search(name) or (
-        os.name == "nt" and _SPECIAL_ON_WINDOWS.search(name)
+        sys.platform == "win32" and _SPECIAL_ON_WINDOWS.search(name)
     )
     if not name or is_special:
         return "that is not a plain file name"

@@ -1,0 +1,99 @@
+"""Decides which outputs could be started or loaded, and so are saved under a harmless name.
+
+web/terminal/output/quarantine.ts has the same rule. Both pass output-cases.json.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import re
+import sys
+import unicodedata
+from collections.abc import Iterable
+
+from lull._files.paths import is_within
+
+# Tools look for these by name, in whichever folder they are started.
+_SOFTWARE_FOLDER = re.compile(
+    r"\.git|node_modules|(site|dist)-packages|.*\.(dist|egg)-info|conda-meta"
+)
+_SOFTWARE_FILE = re.compile(
+    r"\.npmrc|package(-lock)?\.json|npm-shrinkwrap\.json|lull\.mjs|pyvenv\.cfg|pip\.(conf|ini)"
+    r"|(lull|node|np[mx]|pip|python3?|wasm-opt)\.(bat|cmd|com|exe|ps1)"
+)
+_CODE_FILE = re.compile(
+    r".*\.(py[cdwz]?|_?pth|ipynb|whl|egg|[cm]?[jt]s|[jt]sx|wasm|gyp|so(\.\d+)*|dll|dylib"
+    r"|bat|cmd|exe|ps1)|tsconfig.*\.json|pyproject\.toml|lull.*\.tgz"
+    r"|apt-get|lull|node|np[mx]|pip|python3?|wasm-opt"
+)
+_ENVIRONMENT_FOLDERS = ("bin", "condabin", "etc", "lib", "lib64", "library", "scripts", "share")
+# The file that marks each kind, and the folders to protect if the output is the installation.
+_INSTALLATIONS = {
+    "pyvenv.cfg": _ENVIRONMENT_FOLDERS,
+    "conda-meta/history": _ENVIRONMENT_FOLDERS,
+    "web/terminal/lull.mjs": ("dist", "docs", "public", "signaling", "web", "worker"),
+    "v8_context_snapshot.bin": (),
+}
+_PATH_VARIABLES = ("PATH", "NODE_PATH", "CHROMIUM", "PYTHON", "LULL_IDENTITY", "PIP_CONFIG_FILE")
+_HOME_VARIABLES = ("XDG_CONFIG_HOME", "XDG_CACHE_HOME", "XDG_DATA_HOME", "APPDATA", "LOCALAPPDATA")
+
+
+class Quarantine:
+    def __init__(self) -> None:
+        env = os.environ
+        paths = [path for name in _PATH_VARIABLES for path in env.get(name, "").split(os.pathsep)]
+        settings = [os.path.join(env[name], "lull") for name in _HOME_VARIABLES if env.get(name)]
+        archives = [path for path in sys.path if os.path.isfile(path)]
+        working = _folded_paths(["."])
+        self._protected = _folded_paths([*paths, *settings, *archives, sys.prefix]) - working
+        self._searched = self._protected | working | _folded_paths(sys.path)
+
+    def applies(self, output: str, names: list[str], is_file: bool) -> bool:
+        """To the path `names` below `output`, which the user has named and so is exempt."""
+        folder = output
+        for name in names:
+            if self._is_software(folder, name, is_output=folder == output):
+                return True
+            folder = os.path.join(folder, name)
+        file = _folded_name(names[-1]) if is_file and names else ""
+        if _SOFTWARE_FILE.fullmatch(file):
+            return True
+        is_hidden = any(_folded_name(name).startswith(".") for name in names)
+        return bool(is_hidden or _CODE_FILE.fullmatch(file)) and self._holds_code(output)
+
+    def _is_software(self, folder: str, name: str, is_output: bool) -> bool:
+        path, folded = os.path.join(folder, name), _folded_name(name)
+        if _SOFTWARE_FOLDER.fullmatch(folded) or _folded_path(path) in self._protected:
+            return True
+        # A short name such as NODE_M~1, which Windows drives accept under Linux too.
+        if "~" in name and os.path.exists(path) and name not in os.listdir(folder):
+            return True
+        return any(
+            (not is_output or folded in parts) and os.path.isfile(os.path.join(folder, marker))
+            for marker, parts in _INSTALLATIONS.items()
+        )
+
+    def _holds_code(self, output: str) -> bool:
+        is_project = os.path.isfile(os.path.join(output, "package.json"))
+        return is_project or any(is_within(path, _folded_path(output)) for path in self._searched)
+
+
+def quarantined_path(path: str) -> str:
+    """Both are relative to the output."""
+    label = re.sub(r"[^A-Za-z0-9.-]+", "_", path)[-100:]
+    return f"lull-quarantine/{hashlib.sha256(os.fsencode(path)).hexdigest()[:12]}-{label}.txt"
+
+
+def _folded_name(name: str) -> str:
+    """Equal for spellings that some file system takes for one name."""
+    visible = "".join(char for char in name if unicodedata.category(char) != "Cf")
+    return unicodedata.normalize("NFC", visible).upper().lower().rstrip(". ")
+
+
+def _folded_path(path: str) -> str:
+    return os.sep.join(_folded_name(name) for name in path.split(os.sep))
+
+
+def _folded_paths(paths: Iterable[str]) -> set[str]:
+    return {_folded_path(os.path.realpath(path)) for path in paths if path}
