@@ -3,6 +3,7 @@
 import type { NodeConnectOptions, NodeNet } from '../client/node/connect.ts';
 import type { Environment } from '../client/node/folders.ts';
 import { readOrCreateIdentity } from '../client/node/identity-file.ts';
+import { redact } from '../client/sdk/redact.ts';
 import type { SiteFlagValues } from './commands/site-flags.ts';
 import { sanitizeForTerminal } from './output/sanitize.ts';
 import type { StdoutWriter } from './output/stdout-writer.ts';
@@ -35,7 +36,7 @@ export interface CommandContext {
 export const stderrReporter =
   ({ stderr }: Pick<CommandContext, 'stderr'>) =>
   (message: string): void =>
-    void stderr.write(`lull: ${sanitizeForTerminal(message)}\n`);
+    void stderr.write(`lull: ${sanitizeForTerminal(redact(message))}\n`);
 
 /** Resolves with the exit code when a signal arrives. */
 export const untilInterrupted = (signal: AbortSignal): Promise<number> =>

@@ -1,6 +1,7 @@
 // The errors that the public API throws. The message is for users, the code for programs.
 import type { FaultCode, Outcome } from '../../kernel/lib/outcome.ts';
 import type { ItemFailure } from '../api/types.ts';
+import { redact } from './redact.ts';
 
 export type LullErrorCode = FaultCode | 'bad-input' | 'aborted' | 'job-ended';
 
@@ -11,7 +12,7 @@ export class LullError extends Error {
     message: string,
     options?: { readonly cause?: unknown },
   ) {
-    super(message, options);
+    super(redact(message), options);
   }
 }
 

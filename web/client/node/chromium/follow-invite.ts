@@ -1,10 +1,19 @@
 // Joins a private network as a user would: opens the invite link and confirms the dialog.
 import type { Page } from 'playwright-core';
+import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Profile } from './profile.ts';
 
 /** Returns a tab whose kernel has started in that network. */
 export async function followInvite(profile: Profile, link: string): Promise<Page> {
   const page = await profile.context.newPage();
+  await acceptInvite(page, link).catch((error: unknown) => {
+    // Playwright quotes the link, and a LullError hides its key.
+    throw new LullError('unreachable', messageOf(error));
+  });
+  return page;
+}
+
+async function acceptInvite(page: Page, link: string): Promise<void> {
   await page.goto(link);
   const [join, joined] = [
     page.getByRole('dialog').getByRole('button', { name: 'Join' }),
@@ -15,5 +24,4 @@ export async function followInvite(profile: Profile, link: string): Promise<Page
   // Joining reloads the page, so wait for the new document before evaluating anything.
   await joined.waitFor();
   await page.evaluate(() => globalThis.lull.ready);
-  return page;
 }
