@@ -10,6 +10,7 @@ from typing import Any
 
 from lull._errors import LullError
 from lull._gateway import Gateway, current_gateway
+from lull._secrets import Sensitive, load_secret, save_secret
 from lull._submit import with_uploads
 from lull._typed_json import dump_fields, load_typed, to_typed
 
@@ -21,8 +22,19 @@ class App:
         self.id = id
         self._gateway = current_gateway()
         self._path = f"/apps/{urllib.parse.quote(id, safe='')}"
-        query = {"form": "typed", **({"credential": credential} if credential else {})}
-        self._query = urllib.parse.urlencode(query)
+        self._credential = Sensitive(credential or "")
+        self._saved_credential = ""
+
+    def __getstate__(self) -> dict[str, Any]:
+        saved = save_secret(self._credential) if self._credential else self._saved_credential
+        return {**vars(self), "_credential": "", "_saved_credential": saved}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state)
+        # Pickles of 0.3.0 and earlier have the credential itself.
+        if query := vars(self).pop("_query", None):
+            self._credential = Sensitive(dict(urllib.parse.parse_qsl(query)).get("credential", ""))
+            self._saved_credential = ""
 
     def __repr__(self) -> str:
         return f"<App {self.id}>"
@@ -30,7 +42,7 @@ class App:
     def call(self, value: Any) -> Any:
         """Returns the app's response. Raises LullError if it throws or cannot be reached."""
         body = json.dumps(to_typed(value, "The call")).encode()
-        with self._gateway.open("POST", f"{self._path}/call?{self._query}", body) as response:
+        with self._gateway.open("POST", self._call_path(), body) as response:
             return load_typed(response.read())
 
     def info(self) -> Any:
@@ -56,6 +68,17 @@ class App:
 
     def end(self) -> None:
         self._post("end")
+
+    def _call_path(self) -> str:
+        saved = self._saved_credential
+        if (credential := load_secret(saved) if saved else self._credential) is None:
+            raise LullError(
+                "This app was pickled without its credential. "
+                "Set LULL_CREDENTIAL, or call lull.app(id, credential).",
+                "refused",
+            )
+        query = {"form": "typed", **({"credential": credential} if credential else {})}
+        return Sensitive(f"{self._path}/call?{urllib.parse.urlencode(query)}")
 
     def _post(self, action: str, body: bytes | None = None) -> Any:
         return self._gateway.request("POST", f"{self._path}/{action}", body)

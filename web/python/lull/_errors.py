@@ -6,6 +6,8 @@ import sys
 import warnings
 from typing import Any
 
+from lull._secrets import redact
+
 UNPICKLE_REMEDY = "On your own cores or in a private network, unpickle=True accepts more types."
 
 
@@ -13,7 +15,7 @@ class LullError(Exception):
     """A request was refused or could not be completed. `code` identifies the cause."""
 
     def __init__(self, message: str, code: str = "bad-input") -> None:
-        super().__init__(message)
+        super().__init__(redact(message) if isinstance(message, str) else message)
         self.code = code
         self.results: list[Any] | None = None
         """If a job ended early: its results, with an ItemError for each unfinished item."""
@@ -22,12 +24,19 @@ class LullError(Exception):
 class ItemError(Exception):
     """An item failed for good. `results` has all results, with an ItemError for each failure."""
 
-    def __init__(self, index: int, error: dict[str, Any]) -> None:
+    def __init__(self, index: int, error: dict[str, Any] | None = None) -> None:
+        if error is None:
+            # pickle passes the message alone, and then sets the attributes.
+            super().__init__(index)
+            return
         super().__init__(f"Item {index}: {describe_failure(error)}")
         self.index = index
         self.input = error.get("input")
         self.results: list[Any] | None = None
         self.__cause__ = RemoteTraceback(error["stack"])
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), self.args[:1], {**vars(self), "__cause__": self.__cause__}
 
 
 def describe_failure(error: dict[str, Any]) -> str:

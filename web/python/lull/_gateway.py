@@ -18,6 +18,7 @@ from typing import Any
 from lull._errors import PACKAGE, LullError
 from lull._gateway_process import advertised_gateway, start_gateway
 from lull._interruptible import InterruptibleConnection
+from lull._secrets import Sensitive, load_secret, save_secret
 from lull._unknown_names import notice_near_misses
 
 _JSON = "application/json"
@@ -32,15 +33,21 @@ class DefaultSite(str):
 
 
 class Gateway:
-    def __init__(self, site: str) -> None:
-        self._site = site
+    def __init__(self, site: str, network: str | None = None, saved_link: str = "") -> None:
+        """A pickle has the network's digest and a reference to the invite link, but no key."""
+        self._site = site if isinstance(site, DefaultSite) else Sensitive(site)
+        self._network = network or _network_digest(site)
+        self._saved_link = saved_link
         self._lock = threading.Lock()
         self._address: str | None = None
         self._info: dict[str, Any] = {}
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Jobs and apps can be handed to another process, which connects by itself."""
-        return Gateway, (self._site,)
+        site = re.sub(r"#.*|(?<=//)[^/#]*@", "", str(self._site))
+        if self._network is None:
+            return Gateway, (self._site if isinstance(self._site, DefaultSite) else site,)
+        return Gateway, (site, self._network, self._saved_link or save_secret(self._site))
 
     def has(self, feature: str) -> bool:
         """By its name in web/terminal/gateway/gateway-info.ts. Older gateways have fewer."""
@@ -94,7 +101,8 @@ class Gateway:
             return self._address
 
     def _find(self) -> tuple[str, dict[str, Any]]:
-        if address := os.environ.get("LULL_GATEWAY"):
+        address: str | None
+        if address := Sensitive(os.environ.get("LULL_GATEWAY", "")):
             info = _probe(address)
             if not self._is_served_by(info):
                 raise LullError(
@@ -108,17 +116,31 @@ class Gateway:
                 info = _probe(address)
                 if self._is_served_by(info) and not info.get("attached"):
                     return address, info
-        if self._info and not _serves(self._info, self._site, exactly=True):
+        if self._info and not _serves(self._info, self._site, self._network, exactly=True):
             # A new gateway would silently move the work to another site or network.
             raise LullError(
                 f"The gateway for {self._info['site']} has stopped. Start it again.", "unreachable"
             )
         is_named = not isinstance(self._site, DefaultSite)
-        address = start_gateway(self._site, is_named, is_local=sys.modules[PACKAGE].local)
-        return address, {"network": _network_digest(self._site), **_probe(address)}
+        address = start_gateway(self._link(), is_named, is_local=sys.modules[PACKAGE].local)
+        return address, {"network": self._network, **_probe(address)}
+
+    def _link(self) -> str:
+        """Never the bare site of a private network, which would lead to its public one."""
+        if not self._saved_link:
+            return self._site
+        link = load_secret(self._saved_link) or current_gateway()._site
+        if _network_digest(link) != self._network:
+            raise LullError(
+                f"This was pickled in a private network at {self._site}, without its key. "
+                "Set LULL_URL or lull.site to the invite link.",
+                "refused",
+            )
+        return link
 
     def _is_served_by(self, info: dict[str, Any]) -> bool:
-        return isinstance(self._site, DefaultSite) or _serves(info, self._site, exactly=False)
+        is_default = isinstance(self._site, DefaultSite)
+        return is_default or _serves(info, self._site, self._network, exactly=False)
 
 
 _gateways: dict[tuple[Any, ...], Gateway] = {}
@@ -139,9 +161,8 @@ def current_gateway() -> Gateway:
     return _gateways.setdefault((site, type(site), os.environ.get("LULL_GATEWAY")), Gateway(site))
 
 
-def _serves(info: dict[str, Any], site: str, exactly: bool) -> bool:
+def _serves(info: dict[str, Any], site: str, network: str | None, exactly: bool) -> bool:
     """A site named without an invite accepts a gateway that the user opened with one."""
-    network = _network_digest(site)
     is_same_network = info.get("network", "unknown") == network or not (network or exactly)
     return is_same_network and _origin(info["site"]) == _origin(site)
 
@@ -166,6 +187,24 @@ def _probe(address: str) -> dict[str, Any]:
         raise LullError(f"The gateway does not respond: {error}", "unreachable") from None
 
 
+def _connection_to(address: str, timeout: float | None) -> http.client.HTTPConnection:
+    parts = urllib.parse.urlsplit(address)
+    try:
+        port = parts.port or 80
+    except ValueError:
+        # Its message would quote what stands in the port's place, which may be the token.
+        raise ValueError("its address has an invalid port") from None
+    connect = InterruptibleConnection if sys.platform == "win32" else http.client.HTTPConnection
+    return connect(parts.hostname or "", port, timeout)
+
+
+def _headers_for(address: str, type: str | None) -> dict[str, str]:
+    parts = urllib.parse.urlsplit(address)
+    token = base64.b64encode(f"{parts.username}:{parts.password}".encode()).decode()
+    headers = {"Authorization": f"Basic {token}", "Accept": _ACCEPT, "Connection": "close"}
+    return headers if type is None else {**headers, "Content-Type": type}
+
+
 def _send(
     address: str,
     method: str,
@@ -174,14 +213,8 @@ def _send(
     type: str = _JSON,
     timeout: float | None = None,
 ) -> http.client.HTTPResponse:
-    parts = urllib.parse.urlsplit(address)
-    token = base64.b64encode(f"{parts.username}:{parts.password}".encode()).decode()
-    headers = {"Authorization": f"Basic {token}", "Accept": _ACCEPT, "Connection": "close"}
-    if body is not None:
-        headers["Content-Type"] = type
-    connect = InterruptibleConnection if sys.platform == "win32" else http.client.HTTPConnection
-    connection = connect(parts.hostname or "", parts.port or 80, timeout)
-    connection.request(method, path, body, headers)
+    connection = _connection_to(address, timeout)
+    connection.request(method, path, body, _headers_for(address, None if body is None else type))
     response = connection.getresponse()
     if response.status >= 400:
         with response:

@@ -15,22 +15,18 @@ import urllib.parse
 from typing import Any
 
 from lull._errors import LullError
+from lull._secrets import Sensitive, config_folder
 
 _START_TIMEOUT_SECONDS = 90
 _ENTRY_SCRIPT = "web/terminal/lull.mjs"
 
 
-def _config_folder() -> pathlib.Path:
-    base = os.environ.get("XDG_CONFIG_HOME") or os.environ.get("APPDATA")
-    return pathlib.Path(base or pathlib.Path.home() / ".config", "lull")
-
-
 def advertised_gateway(folder: pathlib.Path | None = None) -> str | None:
     try:
-        line = ((folder or _config_folder()) / "gateway").read_text()
+        line = ((folder or config_folder()) / "gateway").read_text()
     except OSError:
         return None
-    return line.strip().partition("=")[2] if line.endswith("\n") else None
+    return Sensitive(line.strip().partition("=")[2]) if line.endswith("\n") else None
 
 
 def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
@@ -45,7 +41,7 @@ def start_gateway(site: str, is_named: bool, is_local: bool) -> str:
     # A settings folder of its own keeps its address from other programs, which may outlive it.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="lull-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
-    identity = os.environ.get("LULL_IDENTITY") or str(_config_folder() / "identity")
+    identity = os.environ.get("LULL_IDENTITY") or str(config_folder() / "identity")
     flags = ["--local"] if is_local else []
     with open(folder / "log", "wb") as log:
         child = subprocess.Popen(
@@ -156,8 +152,9 @@ def _missing_software(site: str) -> str:
 
 
 def _start_failure(cause: str, site: str) -> LullError:
+    url = "<your invite link>" if "#" in site else site
     return LullError(
         f"Could not start a gateway: {cause}.\n"
-        f'Or run this where Lull is installed, and leave it open: npx lull gateway --url "{site}"',
+        f'Or run this where Lull is installed, and leave it open: npx lull gateway --url "{url}"',
         "unreachable",
     )
