@@ -16,12 +16,25 @@ from stub_gateway import StubGateway
 
 import lull
 from lull._calls.open_job import job_registry
+from lull._shipping.local_packages import _LocalPackage
 from lull._typed_json import dump_fields
 
 HERE = pathlib.Path(__file__).parent
 SCIENTIFIC_PACKAGES = {"numpy", "pandas", "scipy", "scikit_learn", "matplotlib"}
 # No test may download from the internet.
 os.environ.update(PYTHON_MIRROR="off", PIP_NO_INDEX="1")
+
+
+@pytest.fixture(autouse=True)
+def no_pip_for_the_environments_packages(monkeypatch):
+    """Without an index, pip would fail anew for every job that mentions NumPy."""
+    wheel = _LocalPackage.wheel
+
+    def unless_in_environment(package):
+        is_in_environment = package._distribution.locate_file("").is_relative_to(sys.prefix)
+        return None if is_in_environment and not package.is_pure else wheel(package)
+
+    monkeypatch.setattr(_LocalPackage, "wheel", unless_in_environment)
 
 
 @contextlib.contextmanager

@@ -106,8 +106,9 @@ def test_a_compiled_package_is_downloaded_for_pyodide_in_the_local_version(
         [content] = donor_wheel(name, version, f"import tiny\nBUILD = {version}").values()
         (tmp_path / f"{name}-{version}-{tag}.whl").write_bytes(content)
     monkeypatch.setenv("PIP_FIND_LINKS", str(tmp_path))
-    install("quick", {"quick/__init__.py": "", "quick/fast.so": ""}, ["tiny"], from_index=True)
-    install("private", {"private.so": ""})
+    source = "import tiny\nBUILD = 1.0"
+    install("quick", {"quick.py": source, "_quick.so": ""}, ["tiny"], from_index=True)
+    install("private", {"private.py": source, "_private.so": ""})
     install("tiny", {"tiny.py": ""})
     code = "import quick\ndef run(_): return quick.BUILD\ndef unused(): import private"
     assert lull.map(code, [0]) == [1.0]

@@ -16,9 +16,8 @@ from typing import Callable
 
 from lull._errors import warn
 from lull._modules import is_standard_module
-from lull._shipping.published_wheels import published_wheel
+from lull._shipping.published_wheels import COMPILED_FILE, WheelError, published_wheel
 
-_COMPILED_FILE = re.compile(r"\.(so(\.\d+)*|pyd|dll|dylib)$")
 # RECORD and direct_url.json are left out: they name folders of this machine.
 _METADATA_FILES = ("entry_points.txt", "top_level.txt")
 _WHEEL_INFO = "Wheel-Version: 1.0\nGenerator: lull\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
@@ -34,7 +33,9 @@ class _LocalPackage:
         self.version = distribution.version
         self._files = _installed_files(distribution)
         self._packed: tuple[object, tuple[str, bytes]] | None = None
-        self.is_pure = not any(_COMPILED_FILE.search(name) for name in self._files)
+        self._published: tuple[str, bytes] | None = None
+        self._is_unpublished = False
+        self.is_pure = not any(COMPILED_FILE.search(name) for name in self._files)
 
     def requirements(self) -> Iterator[_LocalPackage]:
         """One that is not installed applies to other systems only."""
@@ -46,10 +47,14 @@ class _LocalPackage:
     def wheel(self) -> tuple[str, bytes] | None:
         if self.is_pure:
             return self._own_wheel()
-        # One from a folder or a URL may share its name with a stranger's. conda marks all that way.
-        read = self._distribution.read_text
-        is_published = not read("direct_url.json") or "conda" in (read("INSTALLER") or "")
-        return published_wheel(self.name, self.version) if is_published else None
+        if self._published is None and not self._is_unpublished:
+            try:
+                self._published = published_wheel(self._distribution, self._files)
+            except WheelError as error:
+                self._is_unpublished = error.is_final
+                # No error or warning, since the job may not need it.
+                _report_once(f"no wheel of {self.name} {self.version} is sent: {error}")
+        return self._published
 
     def _own_wheel(self) -> tuple[str, bytes]:
         """Packed again after an edit, since a notebook may have reloaded it."""
@@ -113,6 +118,11 @@ def local_wheels(
     _announce(wheels.keys() - downloaded, "from your Python environment")
     _announce(downloaded, "for Pyodide, downloaded with pip")
     return wheels
+
+
+@functools.cache
+def _report_once(message: str) -> None:
+    print(f"lull: {message}. If the job needs one, pass it in packages=.", file=sys.stderr)
 
 
 def _announce(wheels: set[str], origin: str) -> None:

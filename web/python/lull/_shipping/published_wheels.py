@@ -1,18 +1,31 @@
-"""Downloads the builds for Pyodide that packages publish, through pip and its settings."""
+"""Downloads the builds for Pyodide that packages publish, through pip and its settings.
+
+Installers do not record a package's index, and anyone can publish under a private package's name.
+So a download counts only if the installed files vouch for it.
+"""
 
 from __future__ import annotations
 
-import functools
+import hashlib
+import importlib.metadata
+import io
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
+import urllib.parse
+import zipfile
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
+
+from lull._secrets import redact
 
 DONOR_PYTHON, DONOR_PLATFORM = "3.14", "pyemscripten_2026_0_wasm32"
+COMPILED_FILE = re.compile(r"\.(so(\.\d+)*|pyd|dll|dylib)$")
 
+_DONOR_OPTIONS = (f"--python-version={DONOR_PYTHON}", f"--platform={DONOR_PLATFORM}")
 _PIP_OPTIONS = (
-    f"--python-version={DONOR_PYTHON}",
-    f"--platform={DONOR_PLATFORM}",
     # A source archive would run code during the download.
     "--only-binary=:all:",
     "--no-deps",
@@ -20,17 +33,103 @@ _PIP_OPTIONS = (
     "--disable-pip-version-check",
     "--retries=1",
     "--timeout=15",
+    "--dest=.",
+    "--log=log",
 )
+_FOUND_LINK = re.compile(r"Found link (\S+)/(\S+\.whl)(#\w+=\w+)?(?: \(from (\S+)\))?")
 
 
-@functools.cache
-def published_wheel(name: str, version: str) -> tuple[str, bytes] | None:
-    """Its file name and content. None if there is none, or if pip or its index is unavailable."""
+class WheelError(Exception):
+    """Its message says why there is no wheel. `is_final`: the index was read, and has none."""
+
+    def __init__(self, reason: str, is_final: bool = False) -> None:
+        super().__init__(reason)
+        self.is_final = is_final
+
+
+class _Download(NamedTuple):
+    name: str
+    data: bytes
+    sources: set[str]
+    """The index pages and folders that offer these very bytes."""
+
+    def files(self) -> dict[str, bytes]:
+        """Those that are installed in site-packages, without metadata."""
+        skipped = re.compile(r"^[^/]+\.(dist-info|data/(data|headers|scripts))/|/$")
+        with zipfile.ZipFile(io.BytesIO(self.data)) as archive:
+            names = [name for name in archive.namelist() if not skipped.search(name)]
+            return {re.sub(r"^[^/]+\.data/\w+/", "", name): archive.read(name) for name in names}
+
+
+def published_wheel(
+    distribution: importlib.metadata.Distribution, installed: list[str]
+) -> tuple[str, bytes]:
+    """Its file name and content. `installed` are the package's files. Raises WheelError."""
+    # conda marks all its packages as installed from a folder.
+    is_from_conda = "conda" in (distribution.read_text("INSTALLER") or "")
+    if distribution.read_text("direct_url.json") and not is_from_conda:
+        raise WheelError("it was installed from a folder or a URL, not from an index")
+    root = pathlib.Path(str(distribution.locate_file("")))
+    requirement = f"{distribution.metadata['Name']}=={distribution.version}"
+    wheel = _download(requirement, _DONOR_OPTIONS)
+    files = wheel.files()
+    plain = {name: data for name, data in files.items() if not COMPILED_FILE.search(name)}
+    modules = [name for name in installed if name.endswith(".py")]
+    has_same_source = _is_installed_at(root, plain, modules) and any(plain[m] for m in modules)
+    # conda compiles for itself, so no index has its binaries.
+    if has_same_source and (is_from_conda or plain == files):
+        return wheel.name, wheel.data
+
+    # Compiled code cannot be compared, so its publisher must also offer the installed build.
+    tags = re.findall(r"^Tag: \S+-(\S+)", distribution.read_text("WHEEL") or "", re.MULTILINE)
+    platforms = [f"--platform={platform}" for tag in tags for platform in tag.split(".")]
+    binaries = [name for name in installed if COMPILED_FILE.search(name)]
+    try:
+        native = _download(requirement, platforms)
+    except WheelError as error:
+        raise WheelError(f"{wheel.name} cannot be compared with your build ({error})") from None
+    has_same_publisher = bool(native.sources & wheel.sources)
+    if not has_same_publisher or not _is_installed_at(root, native.files(), binaries):
+        raise WheelError(f"{wheel.name} may be a stranger's package of the same name")
+    return wheel.name, wheel.data
+
+
+def _is_installed_at(root: pathlib.Path, files: Mapping[str, bytes], required: list[str]) -> bool:
+    """Builds for Windows may have other line ends."""
+    return files.keys() >= set(required) and all(
+        (root / name).is_file() and (root / name).read_bytes().splitlines() == data.splitlines()
+        for name, data in files.items()
+    )
+
+
+def _download(requirement: str, options: Iterable[str]) -> _Download:
+    command = [sys.executable, "-m", "pip", "download", *_PIP_OPTIONS, *options, "--", requirement]
     with tempfile.TemporaryDirectory() as folder:
-        download = ["-m", "pip", "download", *_PIP_OPTIONS, "--", f"{name}=={version}"]
         # In an empty folder, no file of the user's can shadow pip's modules.
-        subprocess.run(
-            [sys.executable, *download], cwd=folder, stdin=subprocess.DEVNULL, capture_output=True
-        )
+        pip = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, capture_output=True)
+        log_file = pathlib.Path(folder, "log")
+        log = log_file.read_text("utf-8", "replace") if log_file.exists() else ""
         path = next(pathlib.Path(folder).glob("*.whl"), None)
-        return None if path is None else (path.name, path.read_bytes())
+        if path is None or pip.returncode != 0:
+            raise _pip_failure(pip.stderr.decode(errors="replace"), log)
+        data = path.read_bytes()
+        return _Download(path.name, data, _sources_in(log, path.name, data))
+
+
+def _sources_in(log: str, file: str, data: bytes) -> set[str]:
+    """Only pip's log says which indexes list a file. If several do, their hashes decide."""
+    hashes = {
+        page or folder: fragment
+        for folder, name, fragment, page in _FOUND_LINK.findall(log)
+        if urllib.parse.unquote(name) == file
+    }
+    expected = f"#sha256={hashlib.sha256(data).hexdigest()}"
+    return {source for source in hashes if len(hashes) == 1 or hashes[source] == expected}
+
+
+def _pip_failure(stderr: str, log: str) -> WheelError:
+    """pip ends with "No matching distribution" even if it could not read the index."""
+    unread = re.findall(r"Could not fetch URL \S+ (?!404).*", log)
+    message = (unread or stderr.strip().splitlines() or ["it failed"])[-1].removeprefix("ERROR: ")
+    is_final = message.startswith("No matching distribution") and "Fetched page http" in log
+    return WheelError(f"pip: {redact(message)[:300]}", is_final)
