@@ -124,7 +124,7 @@ def _differences(
             return
         left, right = _comparable(one), _comparable(other)
         keys: Any
-        if isinstance(left, dict) and isinstance(right, dict) and left.keys() == right.keys():
+        if isinstance(left, dict) and isinstance(right, dict) and set(left) == set(right):
             keys = left
         elif isinstance(left, list) and isinstance(right, list) and len(left) == len(right):
             keys = range(len(left))
@@ -142,12 +142,16 @@ def _differences(
 def _comparable(value: Any) -> Any:
     if type(value) in (int, float, str) or isinstance(value, (dict, type)):
         return value
-    if hasattr(value, "iloc") and hasattr(value, "columns"):
-        return {"index": value.index, "columns": value.columns, "values": value.to_numpy(object)}
-    if hasattr(value, "iloc"):
-        return {"index": value.index, "values": value.tolist()}
-    if hasattr(value, "tolist"):
-        return _comparable(value.tolist()) if getattr(value, "ndim", 1) == 0 else value.tolist()
+    # Methods come from the class, since a donor chooses the attributes of the instance.
+    cls: Any = type(value)
+    if hasattr(cls, "iloc") and hasattr(cls, "columns"):
+        cells = cls.to_numpy(value, object)
+        return {"index": value.index, "columns": value.columns, "values": cells}
+    if hasattr(cls, "iloc"):
+        return {"index": value.index, "values": cls.tolist(value)}
+    if hasattr(cls, "tolist"):
+        elements = cls.tolist(value)
+        return _comparable(elements) if getattr(value, "ndim", 1) == 0 else elements
     if isinstance(value, (list, tuple, deque)):
         return list(value)
     if isinstance(value, BaseException):

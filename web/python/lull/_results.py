@@ -71,7 +71,7 @@ class Results(list[Any]):
             rows = [_as_row(value) for value in values]
             if all(row is not None for row in rows):
                 for name in dict.fromkeys(name for row in rows for name in row):
-                    add(str(name), f"{label}_", [row.get(name) for row in rows])
+                    add(str(name), f"{label}_", [type(row).get(row, name) for row in rows])
             else:
                 add(label, f"{label}_", [None if isinstance(v, ItemError) else v for v in values])
         if any(isinstance(value, ItemError) for value in self):
@@ -87,6 +87,8 @@ def _as_row(value: Any) -> Any:
         return {}
     if dataclasses.is_dataclass(value):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
-    if type(value).__name__ == "Series" and value.index.is_unique:
-        return None if type(value.index).__name__ == "RangeIndex" else value.to_dict()
+    # Methods come from the class, since a donor chooses the attributes of the instance.
+    cls = type(value)
+    if cls.__name__ == "Series" and hasattr(cls, "to_dict") and value.index.is_unique:
+        return None if type(value.index).__name__ == "RangeIndex" else cls.to_dict(value)
     return value if isinstance(value, dict) else None
