@@ -8,23 +8,27 @@ from __future__ import annotations
 
 import collections
 import functools
+import math
 import types
 from typing import Any, Callable, NamedTuple
 
 from lull._calls.effects import WITH_EFFECTS
 from lull._errors import warn
 from lull._modules import is_own_module, is_standard_module
+from lull._values.budget import Budget
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
 from lull._values.library_results import reduce_library_result
-from lull._values.registry import Reduced, UnsupportedValue
+from lull._values.registry import Reduced, UnsupportedValue, register
 from lull._values.result_pickles import dump_result
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath
 from lull_worker.loader import Loader
 from lull_worker.notices import log_once
+
+register("input-path", InputPath, str)
 
 _HOOKS_NOTICE = "Lull: {} is returned with all its attributes. Only unpickle=True calls its {}."
 
@@ -56,9 +60,6 @@ class PeerDecoder(Decoder):
     def permits(self, cls: type) -> bool:
         return _is_restorable(cls)
 
-    def build(self, tag: str, parts: list[Any]) -> Any:
-        return InputPath(*parts) if tag == "input-path" else super().build(tag, parts)
-
 
 class InputDecoder(PeerDecoder):
     """For items and args, which the author of the code wrote."""
@@ -66,6 +67,10 @@ class InputDecoder(PeerDecoder):
     def __init__(self, loader: Loader, files: InputFiles) -> None:
         super().__init__(loader.objects)
         self._loader, self._files = loader, files
+
+    def admit(self, tree: list[Any], encoded_bytes: int) -> Budget:
+        """Any part may be a pickle, so there is nothing to validate."""
+        return Budget(math.inf)
 
     def build(self, tag: str, parts: list[Any]) -> Any:
         if tag == "file-path":

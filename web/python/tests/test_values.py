@@ -19,7 +19,6 @@ import lull
 from lull._values.decoder import Decoder
 from lull._values.encoder import DICT, LIST, TUPLE, Encoder
 from lull._values.msgpack import pack
-from lull._values.registry import build
 
 
 def test_aliases_and_cycles_survive(network):
@@ -141,8 +140,8 @@ def test_hostile_results_are_refused(tree, tmp_path, monkeypatch):
     ],
 )
 def test_results_cannot_point_outside_their_data_or_claim_memory(parts):
-    with pytest.raises(ValueError, match="malformed|indices must|unexpected dtype"):
-        build(*parts)
+    with pytest.raises(ValueError, match="malformed|indices must|expands to"):
+        Decoder({}).decode(pack([Encoder({}).tree(part) for part in parts]))
 
 
 @pytest.mark.filterwarnings("ignore")

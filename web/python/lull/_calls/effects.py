@@ -39,22 +39,35 @@ def has_only(value: Any, key: str) -> bool:
     return type(value) is dict and len(value) == 1 and key in value
 
 
+def require_sequence(value: Any) -> Any:
+    """A tuple that has passed through JavaScript is a list."""
+    return require_type(value, tuple, list)
+
+
 def split_effects(result: Any, encoded_bytes: int = RESULT_BYTES_MAX) -> tuple[Any, Effects]:
     if not has_only(result, WITH_EFFECTS):
         return result, NO_EFFECTS
     try:
-        value, fields = result[WITH_EFFECTS]
+        value, fields = require_sequence(result[WITH_EFFECTS])
         return value, _parse_effects(fields, encoded_bytes)
-    except TypeError:
+    except (TypeError, ValueError):
         raise ValueError("Its list of files is malformed.") from None
 
 
 def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     """Bounds the work that a donor can cause: through aliases, a small result could be huge."""
-    effects = Effects(**fields)
-    paths = [path for kind in fields.keys() - {"stdout", "written"} for path in fields[kind]]
-    lengths = [len(require_type(path, str)) for path in paths]
-    written = sum(len(below) + len(data or b"") for _, below, data, _ in effects.written)
+    effects = Effects(**{require_type(k, str): v for k, v in require_type(fields, dict).items()})
+    stdout, files, *path_lists = effects
+    require_type(stdout, bytes)
+    lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]
+    written = sum(_written_bytes(file) for file in require_sequence(files))
     if max(lengths, default=0) > PATH_CHARS_MAX or written > encoded_bytes:
         raise ValueError("Its list of files is malformed.")
     return effects
+
+
+def _written_bytes(file: Any) -> int:
+    index, below, data, is_appended = require_sequence(file)
+    require_type(index, int)
+    require_type(is_appended, bool)
+    return len(require_type(below, str)) + (0 if data is None else len(require_type(data, bytes)))

@@ -2,22 +2,38 @@
 
 from __future__ import annotations
 
+import abc
 import errno
 import pathlib
 import re
 from typing import Any, Callable
 
 from lull._calls.effects import NO_EFFECTS, Effects, has_only
-from lull._calls.report import RAISED, Report
+from lull._calls.report import RAISED, Report, parse_report
 from lull._display import printable
 from lull._errors import UNPICKLE_REMEDY, ItemError, LullError, RemoteTraceback, describe_failure
 from lull._result_decoder import ResultDecoder
 from lull._shipping.bundle import Bundle
-from lull._values.instances import class_kind, find_class, new_instance, set_attribute
+from lull._values.instances import class_kind, find_class, new_instance, receive_attribute
 from lull._values.registry import require_type
+from lull._values.shapes import exact_str
 
 # Donors run a newer Python.
 _RENAMED_EXCEPTIONS = {("re", "PatternError"): re.error}
+
+
+class _Quiet:
+    __slots__ = ()
+
+    def __init_subclass__(cls) -> None:
+        """Does not call those of the other bases."""
+
+
+def _quiet_subclass(name: str, bases: list[Any], namespace: dict[str, Any]) -> Any:
+    """Runs neither their `__init_subclass__` nor their metaclass, which might register it."""
+    metaclass = max((type(base) for base in bases), key=lambda one: len(one.__mro__))
+    standard: Any = abc.ABCMeta if issubclass(metaclass, abc.ABCMeta) else type
+    return standard.__new__(metaclass, name, (_Quiet, *bases), namespace)
 
 
 class OutcomeDecoder(ResultDecoder):
@@ -40,7 +56,7 @@ class OutcomeDecoder(ResultDecoder):
                 return None, self._item_error(line["index"], line["error"], name), NO_EFFECTS
             value, effects = self.result(line.get("value"))
             if has_only(value, RAISED):
-                return None, self._exception(Report(*value[RAISED])), effects
+                return None, self._exception(parse_report(value[RAISED])), effects
             if chunk_size is not None and len(require_type(value, list)) != chunk_size:
                 raise ValueError("It has the wrong number of values.")
             return value, None, effects
@@ -54,8 +70,9 @@ class OutcomeDecoder(ResultDecoder):
     def build(self, tag: str, parts: list[Any]) -> Any:
         value = super().build(tag, parts)
         if tag == "class" and not isinstance(value, type) and parts[3] != "namedtuple":
+            module, qualname = parts[1], exact_str(parts[2])
             raise LullError(
-                f"{parts[1]}.{parts[2]} is not one of the classes that results may have. "
+                f"{module}.{qualname} is not one of the classes that results may have. "
                 f"Define it outside the function, or return plain values. {UNPICKLE_REMEDY}"
             )
         if tag == "path":
@@ -78,8 +95,12 @@ class OutcomeDecoder(ResultDecoder):
             arguments = (getattr(errno, str(report.errno_name)), *arguments[1:])
         error: Exception = new_instance(self._exception_class(report.classes), arguments)
         for name, value in report.attributes.items():
-            set_attribute(error, name, value)
-        error.__cause__ = RemoteTraceback(self.traceback(require_type(report.traceback, str)))
+            receive_attribute(error, name, value)
+        # Libraries call these methods when they raise it again.
+        if any(callable(report.attributes.get(name)) for name in ("add_note", "with_traceback")):
+            raise ValueError("Its exception is malformed.")
+        cause = RemoteTraceback(self.traceback(report.traceback))
+        BaseException.__setattr__(error, "__cause__", cause)
         if not report.in_initializer:
             return error
         # Imported late, because it loads multiprocessing.
@@ -92,13 +113,13 @@ class OutcomeDecoder(ResultDecoder):
     def _exception_class(self, names: list[tuple[int | None, str, str]]) -> Any:
         """Never one like SystemExit, with which a donor could end the program unnoticed."""
         found = [self._find(*name) for name in names]
-        bases = [cls for cls in found if isinstance(cls, type) and issubclass(cls, Exception)]
+        bases = [cls for cls in found if issubclass(type(cls), type) and issubclass(cls, Exception)]
         if bases and bases[0] is found[0]:
             return bases[0]
         # No handler can name a class that is not loaded here, but one can name its bases.
         _, module, qualname = names[0]
         name, namespace = printable(qualname.rpartition(".")[2]), {"__module__": printable(module)}
-        return type(name, (*bases,) or (Exception,), namespace)
+        return _quiet_subclass(name, bases or [Exception], namespace)
 
     def _find(self, number: int | None, module: str, qualname: str) -> Any:
         if number is not None:

@@ -1,28 +1,60 @@
-"""Decodes values that may come from strangers, and so have a closed list of types."""
+"""Decodes values that may come from strangers: validates the whole tree, and then builds it.
+
+Validation admits the job's functions and classes only in parts that builders do not use.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import types
+from collections.abc import Iterator, Mapping
 from typing import Any, Callable
 
 from lull._errors import LullError, warn
-from lull._values.encoder import DICT, LIST, TUPLE
+from lull._modules import is_own_module
+from lull._values.budget import Budget, expansion_max
 from lull._values.instances import (
     class_kind,
+    copied_bytes,
     field_names,
     find_class,
     is_record_class,
     new_instance,
-    set_attribute,
+    receive_attribute,
     substitute_class,
+    without_hooks,
 )
 from lull._values.library_results import register_library_results
 from lull._values.msgpack import unpack
 from lull._values.nans import nan_for
-from lull._values.registry import build, require_type
+from lull._values.registry import (
+    CHARGES,
+    add_signature,
+    build,
+    require_subclass,
+    require_type,
+)
 from lull._values.result_pickles import load_result
+from lull._values.shapes import (
+    DICT,
+    LIST,
+    OPAQUE,
+    STR_SUBCLASS,
+    TUPLE,
+    Elements,
+    NoneType,
+    exact_str,
+)
+from lull._values.validation import validate_tree
 
 register_library_results()
+# `Decoder.build` makes these, because they depend on the job.
+add_signature("reference", int, str)
+add_signature(
+    "class", (int, NoneType), (str, NoneType), STR_SUBCLASS, str, Elements(TUPLE, STR_SUBCLASS)
+)
+add_signature("method", "reference", OPAQUE)
+add_signature("nan", (int, str), kind=float)
+add_signature("pickle", bytes, str)
 
 ENCODED_VALUE = "lull:python"
 _TABLE_ROW = "lull:row"
@@ -31,6 +63,7 @@ _TABLE_ROW = "lull:row"
 class _MissingClass:
     def __init__(self, qualname: str, kind: str, fields: tuple[str, ...]) -> None:
         self.name, self.kind, self.fields = qualname.rpartition(".")[2], kind, fields
+        self._substitutes: dict[type, type] = {}
 
     def __repr__(self) -> str:
         return f"<unavailable class {self.name!r}>"
@@ -40,7 +73,9 @@ class _MissingClass:
             warn(f"The enum {self.name!r:.40} is not available here, so members arrive as values.")
             return content
         base: type = type(content)
-        return new_instance(substitute_class(self.name, self.kind, self.fields, base), content)
+        if base not in self._substitutes:
+            self._substitutes[base] = substitute_class(self.name, self.kind, self.fields, base)
+        return new_instance(self._substitutes[base], content)
 
 
 class Decoder:
@@ -54,7 +89,10 @@ class Decoder:
     def decode(self, data: bytes) -> Any:
         """Raises ImportError if a library is missing, and ValueError if the data is malformed."""
         try:
-            return self._value(unpack(data), {})
+            tree = unpack(data)
+            if type(tree) is not list:
+                return tree
+            return _Assembly(self, self.admit(tree, len(data))).run(tree)
         except (ImportError, LullError, Warning):
             raise
         except Exception as error:
@@ -66,6 +104,10 @@ class Decoder:
             return {name: float(v) if is_float else v for name, v, is_float in value[_TABLE_ROW]}
         is_encoded = isinstance(value, dict) and ENCODED_VALUE in value
         return self.decode(value[ENCODED_VALUE]) if is_encoded else value
+
+    def admit(self, tree: list[Any], encoded_bytes: int) -> Budget:
+        validate_tree(tree)
+        return Budget(expansion_max(encoded_bytes))
 
     def permits(self, cls: type) -> bool:
         return is_record_class(cls)
@@ -83,51 +125,96 @@ class Decoder:
             return nan_for(parts[0], self._objects)
         if tag == "class":
             return self._class(*parts)
+        if tag == "method":
+            return self._method(*parts)
         return build(tag, *parts)
 
     def _class(self, number: Any, module: str, qualname: str, kind: str, fields: Any) -> Any:
         if number in self._objects:
-            return self._objects[number]
+            return require_subclass(self._objects[number], type)
+        qualname, fields = exact_str(qualname), tuple(exact_str(name) for name in fields)
         cls = find_class(module, qualname)
-        if cls and self.permits(cls) and (class_kind(cls), field_names(cls)) == (kind, fields):
+        if (
+            cls is not None
+            and self.permits(cls)
+            and (class_kind(cls), field_names(cls)) == (kind, fields)
+        ):
             return cls
-        return _MissingClass(qualname, kind, require_type(fields, tuple))
+        return _MissingClass(qualname, kind, fields)
 
-    def _value(self, node: Any, shared: dict[int | None, Any], number: int | None = None) -> Any:
-        """Containers enter `shared` before they are filled, so that cycles resolve."""
-        if type(node) is not list:
-            return node
-        tag = node[0]
-        if tag == "shared":
-            return self._value(node[2], shared, node[1])
+    def _method(self, function: Any, receiver: Any) -> types.MethodType:
+        """Any function bound to any data would be a call that waits for `result.anything()`."""
+        code = require_type(function, types.FunctionType).__code__
+        if code.co_varnames[:1] not in (("self",), ("cls",)):
+            owner = receiver if issubclass(type(receiver), type) else type(receiver)
+            was_sent = any(one is owner for one in list(self._objects.values()))
+            if not was_sent or not is_own_module(owner.__module__):
+                raise ValueError(f"{function.__name__} is not a method of {owner.__name__}")
+        return types.MethodType(function, receiver)
+
+
+class _Assembly:
+    """Builds the objects of one admitted tree."""
+
+    def __init__(self, decoder: Decoder, budget: Budget) -> None:
+        self._decoder, self._budget = decoder, budget
+        self._shared: dict[int | None, Any] = {}
+        self._aliased_dicts: list[tuple[Any, Any]] = []
+
+    def run(self, tree: list[Any]) -> Any:
+        value = self._value(tree)
+        # Only now are these complete, so that they can be checked.
+        for instance, attributes in self._aliased_dicts:
+            object.__setattr__(instance, "__dict__", without_hooks(attributes))
+        return value
+
+    def _value(self, node: list[Any]) -> Any:
+        """Containers are shared before they are filled, so that cycles resolve."""
+        number = None
+        if node[0] == "shared":
+            _, number, node = node
+        tag, shared, budget = node[0], self._shared, self._budget
         if tag == "alias":
-            return shared[require_type(node[1], int)]
-        parts = (self._value(part, shared) if type(part) is list else part for part in node[1:])
+            return shared[node[1]]
+        parts = (self._value(part) if type(part) is list else part for part in node[1:])
         if tag == TUPLE:
             return tuple(parts)
         if tag == "frozenset":
-            return frozenset(parts)
+            return frozenset(budget.key(part) for part in list(parts))
         value: Any
         if tag == LIST:
             value = shared[number] = []
             value.extend(parts)
         elif tag == DICT:
             value = shared[number] = {}
-            value.update(zip(parts, parts))
+            for key, entry in zip(parts, parts):
+                value[key if type(key) is str else budget.key(key)] = entry
         elif tag == "set":
             value = shared[number] = set()
-            value.update(parts)
+            for part in parts:
+                value.add(budget.key(part))
         elif tag == "instance":
-            cls, content = next(parts), next(parts)
-            is_missing = isinstance(cls, _MissingClass)
-            value = cls.instantiate(content) if is_missing else new_instance(cls, content)
-            shared[number] = value
-            # Enum members exist already, and a result must not modify them.
-            if (cls.kind if is_missing else class_kind(cls)) != "enum":
-                for _ in range((len(node) - 3) // 2):
-                    set_attribute(value, next(parts), next(parts))
-                for aliased in parts:
-                    object.__setattr__(value, "__dict__", require_type(aliased, dict))
+            value = self._instance(parts, (len(node) - 3) // 2, number)
         else:
-            value = shared[number] = self.build(tag, list(parts))
+            arguments = list(parts)
+            if tag in CHARGES:
+                CHARGES[tag](budget, *arguments)
+            value = shared[number] = self._decoder.build(tag, arguments)
+        return value
+
+    def _instance(self, parts: Iterator[Any], attribute_count: int, number: int | None) -> Any:
+        cls, content = next(parts), next(parts)
+        is_missing = type(cls) is _MissingClass
+        is_enum = (cls.kind if is_missing else class_kind(cls)) == "enum"
+        if content is not None and not is_enum:
+            self._budget.spend(copied_bytes(cls, content))
+        value = cls.instantiate(content) if is_missing else new_instance(cls, content)
+        self._shared[number] = value
+        # Enum members exist already, and a result must not modify them.
+        if not is_enum:
+            for _ in range(attribute_count):
+                receive_attribute(value, next(parts), next(parts))
+                self._budget.invalidate(value)
+            for attributes in parts:
+                self._aliased_dicts.append((value, attributes))
         return value

@@ -15,15 +15,14 @@ from lull._values.msgpack import FloatBuffer, pack
 from lull._values.nans import nan_key
 from lull._values.numpy_values import reduce_numpy
 from lull._values.pandas_values import reduce_pandas
-from lull._values.registry import NoneType, Reduced, UnsupportedValue, with_article
+from lull._values.registry import Reduced, UnsupportedValue, with_article
+from lull._values.shapes import DICT, LIST, TUPLE, NoneType
 from lull._values.standard import reduce_standard
 
 DEPTH_MAX = 200
 SAFE_INTEGER_MAX = 2**53 - 1
 
 _SCALARS = frozenset((NoneType, bool, float, bytes, FloatBuffer))
-# The commonest containers get one-byte tags.
-LIST, TUPLE, DICT = 0, 1, 2
 _SURROGATE = re.compile("[\ud800-\udfff]")
 
 

@@ -6,6 +6,7 @@ Rebuilding one never imports a module, and never calls `__init__`, `__setstate__
 from __future__ import annotations
 
 import abc
+import builtins
 import collections
 import contextlib
 import dataclasses
@@ -18,7 +19,8 @@ from typing import Any, Callable
 
 from lull._errors import warn
 from lull._modules import is_own_module
-from lull._values.registry import require_type
+from lull._values.registry import require_subclass, require_type
+from lull._values.shapes import NoneType
 
 # Each base with a way to copy its content that ignores overrides. Subclasses come first.
 _CONTENT: dict[Any, Callable[[Any], Any]] = {
@@ -41,8 +43,16 @@ _CONTENT: dict[Any, Callable[[Any], Any]] = {
 _STATELESS_BASES = (object, abc.ABC, typing.Generic, typing.Protocol, types.SimpleNamespace)
 # Library classes that are nothing but dictionaries with attribute access.
 _RECORD_CLASSES = {("scipy", "OptimizeResult"), ("scipy", "OdeResult"), ("sklearn", "Bunch")}
+# Looked up on the instance when NumPy compares it with a scalar. The interface is a raw pointer.
+_INSTANCE_HOOKS = frozenset(
+    ("__array__", "__array_interface__", "__array_prepare__", "__array_wrap__")
+)
+_ENUM_SCALARS = (NoneType, bool, int, float, str, bytes)
+# These iterate over their second argument.
+_ITERATING_ERRORS = (SyntaxError, getattr(builtins, "BaseExceptionGroup", SyntaxError))
 
 
+@functools.lru_cache(256)
 def _base_of(cls: type) -> Any:
     return next(base for base in _CONTENT if issubclass(cls, base))
 
@@ -50,6 +60,7 @@ def _base_of(cls: type) -> Any:
 @functools.lru_cache(256)
 def class_kind(cls: type) -> str | None:
     """None if instances may have state that attributes do not show."""
+    builtin_base = _base_of(cls)
     if issubclass(cls, enum.Enum):
         return "enum"
     if issubclass(cls, tuple) and hasattr(cls, "_fields"):
@@ -58,7 +69,7 @@ def class_kind(cls: type) -> str | None:
         return "exception"
     if dataclasses.is_dataclass(cls):
         return "dataclass"
-    if _base_of(cls) not in (object, types.SimpleNamespace):
+    if builtin_base not in (object, types.SimpleNamespace):
         return "container"
     bases = [base for base in cls.__mro__ if base not in _STATELESS_BASES]
     modules = {base.__module__ for base in bases} - {"collections", "collections.abc", "numbers"}
@@ -88,7 +99,13 @@ def content_of(value: Any) -> Any:
     if isinstance(value, OSError):
         # Unlike `args`, this includes the file name.
         return OSError.__reduce__(value)[1]
-    return _CONTENT[_base_of(type(value))](value)
+    cls: type = type(value)
+    return _CONTENT[_base_of(cls)](value)
+
+
+def sequence_of(value: Any) -> Any:
+    """A plain copy of a list or tuple, which ignores the overrides of its class."""
+    return _CONTENT[list if issubclass(type(value), list) else tuple](value)
 
 
 def _instance_dict(value: Any) -> Any:
@@ -122,25 +139,88 @@ def set_attribute(instance: Any, name: str, value: Any) -> None:
     if member := _slots(cls).get(name):
         member.__set__(instance, value)
     else:
-        _instance_dict(instance)[require_type(name, str)] = value
+        _instance_dict(instance)[name] = value
+
+
+def receive_attribute(instance: Any, name: Any, value: Any) -> None:
+    if require_subclass(name, str) in _INSTANCE_HOOKS:
+        without_hooks({name: value})
+    set_attribute(instance, name, value)
+
+
+def without_hooks(attributes: dict[Any, Any]) -> dict[Any, Any]:
+    for name in _INSTANCE_HOOKS:
+        value = dict.get(attributes, name)
+        if callable(value) or issubclass(type(value), dict):
+            raise ValueError(f"an instance cannot have its own {name}")
+    return attributes
+
+
+def _enum_member(cls: Any, value: Any) -> Any:
+    """Flags and open enums make members in `_missing_`, which therefore gets only scalars."""
+    if all(type(part) in _ENUM_SCALARS for part in (value if type(value) is tuple else [value])):
+        return enum.Enum.__new__(cls, value)
+    for member in cls.__members__.values():
+        own = member._value_
+        if own is value or (type(own) is type(value) and own == value):
+            return member
+    raise ValueError(f"no such member of {cls.__name__}")
+
+
+def _new_exception(cls: Any, arguments: tuple[Any, ...]) -> Any:
+    base: Any = next(one for one in cls.__mro__ if _is_builtin(one))
+    arguments = _inert_arguments(base, arguments)
+    error = base.__new__(cls, *arguments)
+    base.__init__(error, *arguments)
+    return error
+
+
+def _inert_arguments(base: type, arguments: tuple[Any, ...]) -> tuple[Any, ...]:
+    """Most built-in exceptions only store their arguments."""
+    if issubclass(base, _ITERATING_ERRORS) and len(arguments) == 2:
+        message, details = arguments
+        if type(details) not in (list, tuple, str, collections.deque):
+            return message, sequence_of(details)
+    reads_numbers = issubclass(base, (OSError, UnicodeError))
+    if reads_numbers and any(_converts_itself(argument) for argument in arguments[1:]):
+        raise ValueError(f"malformed {base.__name__}")
+    return arguments
+
+
+def _is_builtin(cls: type) -> bool:
+    """Not by `__module__`, which the donor chooses for a class that is missing here."""
+    return vars(builtins).get(cls.__name__) is cls
+
+
+def _converts_itself(value: Any) -> bool:
+    hooks = (getattr(type(value), name, None) for name in ("__index__", "__buffer__"))
+    return any(type(hook) is types.FunctionType for hook in hooks)
+
+
+def copied_bytes(cls: Any, content: Any) -> int:
+    """What `new_instance` copies, which may be an alias."""
+    if type(content) is tuple and isinstance(cls, type) and issubclass(cls, _ITERATING_ERRORS):
+        content = content[-1] if content else None
+    kind: type = type(content)
+    return int(_base_of(kind).__sizeof__(content))
 
 
 def new_instance(cls: Any, content: Any) -> Any:
     if class_kind(cls) is None or hasattr(cls, "__del__"):
         raise ValueError(f"instances of {cls.__name__} cannot be received")
     if issubclass(cls, enum.Enum):
-        return cls(content)
+        return _enum_member(cls, content)
     base = _base_of(cls)
     if base is BaseException:
-        base = next(parent for parent in cls.__mro__ if parent.__module__ == "builtins")
-        error = base.__new__(cls, *require_type(content, tuple))
-        base.__init__(error, *content)
-        return error
+        return _new_exception(cls, require_type(content, tuple))
     if base in (object, types.SimpleNamespace):
         return base.__new__(cls)
     require_type(content, base)
     if base in (frozenset, tuple, int, float, str, bytes):
         return base.__new__(cls, content)
+    if issubclass(base, dict):
+        # Its class may offer the entries as attributes.
+        without_hooks(content)
     instance = base.__new__(cls)
     if base is collections.OrderedDict:
         for key, value in content.items():
@@ -158,8 +238,12 @@ def find_class(module: str, qualname: str) -> type | None:
     """Looks only among modules that are imported already."""
     found: Any = sys.modules.get(module)
     for name in qualname.split("."):
-        found = vars(found).get(name) if isinstance(found, (type, types.ModuleType)) else None
-    return found if isinstance(found, type) and found.__module__ == module else None
+        # `isinstance` would wake a lazy proxy, and `vars` a lazily loaded module.
+        if issubclass(type(found), types.ModuleType):
+            found = _instance_dict(found).get(name)
+        else:
+            found = vars(found).get(name) if issubclass(type(found), type) else None
+    return found if issubclass(type(found), type) and found.__module__ == module else None
 
 
 def is_record_class(cls: type) -> bool:

@@ -7,7 +7,21 @@ import re
 import sys
 from typing import Any
 
-from lull._values.registry import NoneType, Reduced, register, require_type
+from lull._values.budget import Budget
+from lull._values.numpy_values import PLAIN_ARRAY, PLAIN_VIEW, charge_arrays
+from lull._values.registry import (
+    Reduced,
+    register,
+    require_type,
+)
+from lull._values.shapes import (
+    INTEGER_TUPLE,
+    LIST,
+    OPAQUE_DICT,
+    TUPLE,
+    Elements,
+    NoneType,
+)
 
 _SPARSE_CLASS = re.compile(r"(coo|csc|csr)_(array|matrix)")
 
@@ -34,10 +48,6 @@ def _is_plain(value: Any) -> bool:
 
 
 def _build_sparse(name: str, shape: tuple[int, ...], data: Any, indices: tuple[Any, ...]) -> Any:
-    if not _SPARSE_CLASS.fullmatch(name):
-        raise ValueError("malformed sparse matrix")
-    for part in (data, *indices):
-        require_type(part, importlib.import_module("numpy").ndarray)
     cls = getattr(importlib.import_module("scipy.sparse"), name)
     if name.startswith("coo"):
         return cls((data, indices), shape)
@@ -51,7 +61,7 @@ def _build_sparse(name: str, shape: tuple[int, ...], data: Any, indices: tuple[A
 
 
 def _build_image(mode: str, size: Any, pixels: bytes, palette: Any, info: Any) -> Any:
-    width, height = (require_type(side, int) for side in size)
+    width, height = size
     # Pillow allocates the image, with a pointer to each row, before it looks at the data.
     if max(width, 1) * max(height, 1) > 8 * len(pixels) + 2**20:
         raise ValueError("malformed image")
@@ -62,6 +72,19 @@ def _build_image(mode: str, size: Any, pixels: bytes, palette: Any, info: Any) -
     return image
 
 
+def _charge_sparse(budget: Budget, _name: str, _shape: Any, data: Any, indices: Any) -> None:
+    charge_arrays(budget, data, *indices)
+
+
+def _charge_image(budget: Budget, _mode: str, size: tuple[int, int], *_: Any) -> None:
+    width, height = size
+    budget.spend((width + 8) * height)
+
+
 def register_library_results() -> None:
-    register("sparse matrix", _build_sparse, str, tuple, object, tuple)
-    register("image", _build_image, str, tuple, bytes, (tuple, NoneType), dict)
+    numbers = (PLAIN_ARRAY, PLAIN_VIEW)
+    sparse = _SPARSE_CLASS, INTEGER_TUPLE, numbers, Elements(TUPLE, numbers)
+    register("sparse matrix", _build_sparse, *sparse, charge=_charge_sparse)
+    palette = (Elements(TUPLE, (str, Elements(LIST, int))), NoneType)
+    image = str, INTEGER_TUPLE, bytes, palette, OPAQUE_DICT
+    register("image", _build_image, *image, charge=_charge_image)

@@ -23,7 +23,7 @@ def nan_key(value: float, references: Mapping[int, int]) -> str | int | None:
 
 def nan_for(key: str | int, objects: Mapping[int, Any]) -> Any:
     if isinstance(key, int):
-        return objects.get(key, float("nan"))
+        return objects[key] if is_nan(objects.get(key)) else float("nan")
     return {"math": math.nan, "numpy": _numpy_nan()}[key]
 
 

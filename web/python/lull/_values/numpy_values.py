@@ -2,20 +2,46 @@
 
 from __future__ import annotations
 
+import array
 import math
+import re
 import sys
 from typing import Any
 
 from lull._errors import warn
 from lull._modules import is_installed
+from lull._values.budget import Budget
+from lull._values.instances import sequence_of
 from lull._values.msgpack import FloatBuffer
-from lull._values.registry import NoneType, Reduced, UnsupportedValue, register, require_type
+from lull._values.registry import (
+    Reduced,
+    UnsupportedValue,
+    add_signature,
+    register,
+    require_type,
+)
+from lull._values.shapes import (
+    INTEGER_TUPLE,
+    LIST,
+    OPAQUE,
+    OPAQUE_LIST,
+    STR_SUBCLASS,
+    Elements,
+    Entries,
+    NoneType,
+    exact_str,
+)
 
 _BIT_GENERATORS = ("MT19937", "PCG64", "PCG64DXSM", "Philox", "SFC64")
 # A string dtype can claim far more memory than its encoding takes.
 _ARRAY_BYTES_MAX = 2**30
+# These take about as long as copying so many bytes.
+_SEED_WORD_COST, _FIELD_COST = 1024, 2048
 # A donor's default integer, which becomes the receiver's. Pages and older clients read an int32.
 _DEFAULT_INTEGER = "=i4"
+
+# Kinds of value. NumPy may convert a plain array, but an object array has opaque elements.
+PLAIN_ARRAY, OBJECT_ARRAY, PLAIN_VIEW = "plain array", "object array", "plain view"
 
 
 def has_builtin_equivalent(dtype: str) -> bool:
@@ -132,14 +158,20 @@ def _checked_dtype(name: str, count: int = 1) -> Any:
     return dtype
 
 
+def array_of(elements: list[Any], dtype: Any) -> Any:
+    """Unlike `numpy.array`, this stores objects without asking whether they are sequences."""
+    result = _numpy().empty(len(elements), dtype)
+    for index, element in enumerate(elements):
+        result[index] = element
+    return result
+
+
 def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -> Any:
     numpy = _numpy()
     if isinstance(elements, dict):
-        result = _build_records(name, shape, elements)
+        result = _build_records(name, shape, {exact_str(k): v for k, v in elements.items()})
     elif isinstance(elements, list):
-        result = numpy.empty(len(elements), _checked_dtype(name, len(elements)))
-        for index, element in enumerate(elements):
-            result[index] = element
+        result = array_of(elements, _checked_dtype(name, len(elements)))
     else:
         # frombuffer refuses dtypes that hold pointers.
         dtype = _checked_dtype(name)
@@ -150,7 +182,7 @@ def _build_array(name: str, shape: tuple[int, ...], elements: Any, order: str) -
 
 def _build_records(layout: str, shape: tuple[int, ...], fields: dict[str, Any]) -> Any:
     numpy = _numpy()
-    if any(require_type(f, numpy.ndarray).shape[: len(shape)] != shape for f in fields.values()):
+    if any(field.shape[: len(shape)] != shape for field in fields.values()):
         raise ValueError("the fields differ in shape")
     dtype = [(name, field.dtype, field.shape[len(shape) :]) for name, field in fields.items()]
     records = numpy.zeros(shape, _with_layout(numpy.dtype(dtype), layout, math.prod(shape)))
@@ -181,9 +213,8 @@ def _build_scalar(name: str, item: Any) -> Any:
 
 def _build_view(base: Any, kind: str) -> Any:
     numpy = _numpy()
-    require_type(base, numpy.ndarray)
     if kind == "void":
-        return base[()]
+        return require_type(base[()], numpy.void)
     if kind == "read-only":
         base.flags.writeable = False
         return base
@@ -191,10 +222,11 @@ def _build_view(base: Any, kind: str) -> Any:
     return base.view(classes[kind])
 
 
-def _build_masked(*parts: Any) -> Any:
-    numpy = _numpy()
-    data, mask, fill = (require_type(p, (numpy.ndarray, numpy.generic, str)) for p in parts)
-    return numpy.ma.MaskedArray(data, mask, fill_value=fill)
+def _build_masked(data: Any, mask: Any, fill: Any) -> Any:
+    # A cast would call the methods of the objects.
+    if type(fill) is not str and fill.dtype.hasobject and fill.dtype != data.dtype:
+        raise ValueError("malformed fill value")
+    return _numpy().ma.MaskedArray(data, mask, fill_value=fill)
 
 
 def _build_bit_generator(state: dict[str, Any], seeds: Any = None) -> Any:
@@ -203,14 +235,9 @@ def _build_bit_generator(state: dict[str, Any], seeds: Any = None) -> Any:
     position, buffered = state["state"].get("pos", 0), state.get("buffer_pos", 0)
     if name not in _BIT_GENERATORS or position not in range(625) or buffered not in range(5):
         raise ValueError("malformed generator")
-    require_type(seeds, (_numpy().random.SeedSequence, NoneType))
     generator = getattr(_numpy().random, name)(seeds or 0)
     generator.state = state
     return generator
-
-
-def _build_generator(bits: Any) -> Any:
-    return _numpy().random.Generator(require_type(bits, _numpy().random.BitGenerator))
 
 
 def _build_random_state(state: dict[str, Any]) -> Any:
@@ -223,17 +250,112 @@ def _build_seed_sequence(entropy: Any, key: Any, pool_size: int, spawned: int) -
     if pool_size > 256:
         raise ValueError("malformed seed sequence")
     return _numpy().random.SeedSequence(
-        entropy, spawn_key=key, pool_size=pool_size, n_children_spawned=spawned
+        _plain_seed(entropy),
+        spawn_key=_plain_seed(key),
+        pool_size=pool_size,
+        n_children_spawned=spawned,
     )
 
 
-register("numpy.array", _build_array, str, tuple, (bytes, list, dict), str)
-register("numpy.scalar", _build_scalar, str, (int, float, complex, str, bytes))
-register("numpy.view", _build_view, object, str)
-register("numpy.masked", _build_masked, object, object, object)
+def _plain_seed(seed: Any) -> Any:
+    """An equal seed of exact types. It may be any nest of integers, such as a named tuple."""
+    numpy, cls = _numpy(), type(seed)
+    if cls is numpy.ndarray:
+        return _plain_seed(seed.tolist()) if seed.dtype.hasobject else seed
+    if cls in (bool, range, bytes, bytearray, array.array) or issubclass(cls, numpy.integer):
+        return seed
+    if issubclass(cls, (list, tuple)):
+        words = sequence_of(seed)
+        return type(words)(_plain_seed(word) for word in words)
+    return exact_str(seed) if issubclass(cls, str) else int.__int__(seed)
+
+
+def _charge_seeds(budget: Budget, *seeds: Any) -> None:
+    for seed in seeds:
+        cls = type(seed)
+        budget.spend(_SEED_WORD_COST)
+        if issubclass(cls, (list, tuple)):
+            _charge_seeds(budget, *sequence_of(seed))
+        elif cls is _numpy().ndarray:
+            budget.spend(_SEED_WORD_COST * math.prod(side or 1 for side in seed.shape))
+            charge_arrays(budget, seed)
+            if seed.dtype.hasobject:
+                _charge_seeds(budget, seed.tolist())
+        elif cls in (range, bytes, bytearray, array.array):
+            budget.spend(_SEED_WORD_COST * len(seed))
+        elif issubclass(cls, int):
+            # NumPy splits it by repeated division.
+            budget.spend((int.bit_length(seed) // 16) ** 2)
+
+
+def charge_arrays(budget: Budget, *arrays: Any) -> None:
+    """Pays for copies of them, since each may be an alias."""
+    for values in arrays:
+        if hasattr(values, "itemsize"):
+            budget.spend(max(values.size, 1) * max(values.itemsize, 1))
+            _charge_fields(budget, values.dtype)
+        else:
+            budget.spend(8 * len(values))
+
+
+def _charge_fields(budget: Budget, dtype: Any) -> None:
+    """Records of aliased records have exponentially many, even if they are empty."""
+    for name in getattr(dtype, "names", None) or ():
+        budget.spend(_FIELD_COST + math.prod(dtype[name].shape))
+        _charge_fields(budget, dtype[name].base)
+
+
+def _charge_array(budget: Budget, name: str, shape: Any, elements: Any, _order: str) -> None:
+    if type(elements) is list:
+        budget.spend(len(elements) * _checked_dtype(name).itemsize)
+    elif type(elements) is dict:
+        budget.spend(math.prod(shape) * max(_checked_dtype(name.split()[0]).itemsize, 1))
+        charge_arrays(budget, *elements.values())
+
+
+def _charge_scalar(budget: Budget, name: str, _item: Any) -> None:
+    if name[1] in "SU":
+        budget.spend(4 * int(name[2:]))
+
+
+_SCALAR_DTYPE = re.compile(r"[<>|=]([biufcSU]\d+|[Mm]8(\[([1-9]\d*)?[a-zA-Z]+\])?)")
+_PLAIN_DTYPE = (_SCALAR_DTYPE, re.compile(r"[<>|]V\d+"))
+_STRING_DTYPE = re.compile(r"[<>|][SU]\d+|T")
+_OBJECT_DTYPE = re.compile(r"\|O")
+_RECORD_DTYPE = re.compile(r"\|V\d+( [\d,]*( aligned)?)?")
+_STRING_LIST = Elements(LIST, (str, bytes, float, NoneType, "pandas.missing"))
+_ANY_ARRAY = (PLAIN_ARRAY, OBJECT_ARRAY)
+_MASK = (PLAIN_ARRAY, PLAIN_VIEW, "numpy.scalar")
+_FILL_VALUE = (str, *_MASK, OBJECT_ARRAY, "object record")
+_GENERATOR_STATE = Entries(str, (str, int, float, PLAIN_ARRAY, Entries(str, (int, PLAIN_ARRAY))))
+
+
+def _array_signature(dtype: Any, elements: Any, kind: str) -> None:
+    shapes = dtype, INTEGER_TUPLE, elements, str
+    register("numpy.array", _build_array, *shapes, kind=kind, charge=_charge_array)
+
+
+_array_signature(_PLAIN_DTYPE, bytes, PLAIN_ARRAY)
+_array_signature(_STRING_DTYPE, _STRING_LIST, PLAIN_ARRAY)
+_array_signature(_OBJECT_DTYPE, OPAQUE_LIST, OBJECT_ARRAY)
+_array_signature(_RECORD_DTYPE, Entries(STR_SUBCLASS, PLAIN_ARRAY), PLAIN_ARRAY)
+_array_signature(_RECORD_DTYPE, Entries(STR_SUBCLASS, _ANY_ARRAY), OBJECT_ARRAY)
+register(
+    "numpy.scalar",
+    _build_scalar,
+    _SCALAR_DTYPE,
+    (bool, int, float, "complex", str, bytes),
+    charge=_charge_scalar,
+)
+register("numpy.view", _build_view, PLAIN_ARRAY, str, kind=PLAIN_VIEW)
+add_signature("numpy.view", OBJECT_ARRAY, re.compile("void"), kind="object record")
+add_signature("numpy.view", (OBJECT_ARRAY, PLAIN_VIEW), str)
+register("numpy.masked", _build_masked, _ANY_ARRAY, _MASK, _FILL_VALUE, charge=charge_arrays)
 register("numpy.masked-constant", lambda: _numpy().ma.masked)
-register("numpy.dtype", _checked_dtype, str)
-register("numpy.Generator", _build_generator, object)
-register("numpy.RandomState", _build_random_state, dict)
-register("numpy.BitGenerator", _build_bit_generator, dict, object)
-register("numpy.SeedSequence", _build_seed_sequence, object, tuple, int, int)
+register("numpy.dtype", _checked_dtype, (_PLAIN_DTYPE, _STRING_DTYPE, _OBJECT_DTYPE))
+register("numpy.Generator", lambda bits: _numpy().random.Generator(bits), "numpy.BitGenerator")
+register("numpy.RandomState", _build_random_state, _GENERATOR_STATE)
+register(
+    "numpy.BitGenerator", _build_bit_generator, _GENERATOR_STATE, ("numpy.SeedSequence", NoneType)
+)
+register("numpy.SeedSequence", _build_seed_sequence, OPAQUE, OPAQUE, int, int, charge=_charge_seeds)

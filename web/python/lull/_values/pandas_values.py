@@ -9,7 +9,25 @@ from typing import Any, Callable
 
 from lull._errors import warn
 from lull._modules import is_installed
-from lull._values.registry import NoneType, Reduced, build, register, require_type
+from lull._values.budget import Budget
+from lull._values.numpy_values import OBJECT_ARRAY, PLAIN_ARRAY, PLAIN_VIEW, array_of, charge_arrays
+from lull._values.registry import (
+    Reduced,
+    add_signature,
+    build,
+    register,
+    require_subclass,
+)
+from lull._values.shapes import (
+    LIST,
+    OPAQUE,
+    OPAQUE_DICT,
+    OPAQUE_LIST,
+    STR_SUBCLASS,
+    Elements,
+    NoneType,
+)
+from lull._values.standard import TIME_ZONE
 
 _EXTENSION_DTYPE = re.compile(
     r"U?Int\d+|Float\d+|boolean|str|string|(period|interval|Sparse)\[[\w\[\],./+: -]*\]"
@@ -81,29 +99,40 @@ def _pandas() -> Any:
 
 
 def _require_column(values: Any) -> Any:
-    extension = _pandas().api.extensions.ExtensionArray
-    return require_type(values, (sys.modules["numpy"].ndarray, extension))
+    if values.ndim != 1 or values.dtype.kind == "V":
+        raise ValueError("malformed column")
+    return values
+
+
+def _explicit_dtype(values: Any) -> Any:
+    """Keeps pandas from inspecting the elements of an object column to infer another."""
+    return values.dtype if isinstance(values, sys.modules["numpy"].ndarray) else None
+
+
+def _require_zone(zone: Any) -> Any:
+    """A reference can be to any of the job's objects."""
+    return require_subclass(zone, datetime.tzinfo)
 
 
 def _build_series(values: Any, index: Any, name: Any, attrs: dict[Any, Any]) -> Any:
-    # An explicit dtype keeps pandas from inferring another for object columns.
-    series = _pandas().Series(_require_column(values), dtype=values.dtype, name=name)
-    series.index = require_type(index, _pandas().Index)
+    series = _pandas().Series(_require_column(values), dtype=_explicit_dtype(values), name=name)
+    series.index = index
     series.attrs = attrs
     return series
 
 
 def _build_frame(columns: list[Any], index: Any, labels: Any, attrs: dict[Any, Any]) -> Any:
     pandas = _pandas()
-    rows = pandas.RangeIndex(len(require_type(index, pandas.Index)))
+    rows = pandas.RangeIndex(len(index))
     series = {at: _build_series(values, rows, None, {}) for at, values in enumerate(columns)}
     frame = pandas.DataFrame(series, index=rows)
-    frame.index, frame.columns, frame.attrs = index, require_type(labels, pandas.Index), attrs
+    frame.index, frame.columns, frame.attrs = index, labels, attrs
     return frame
 
 
 def _build_index(values: Any, name: Any, frequency: str | None) -> Any:
-    index = _pandas().Index(_require_column(values), values.dtype, name=name, tupleize_cols=False)
+    dtype = _explicit_dtype(values)
+    index = _pandas().Index(_require_column(values), dtype, name=name, tupleize_cols=False)
     if frequency is not None:
         try:
             index = type(index)(index, freq=frequency)
@@ -113,24 +142,30 @@ def _build_index(values: Any, name: Any, frequency: str | None) -> Any:
 
 
 def _build_multi_index(levels: list[Any], codes: list[Any], names: list[Any]) -> Any:
-    levels = [require_type(level, _pandas().Index) for level in levels]
+    # pandas would report this with the repr of every label.
+    if not all(level.is_unique for level in levels):
+        raise ValueError("malformed index")
     return _pandas().MultiIndex(levels, [_require_column(level) for level in codes], names=names)
 
 
 def _build_categorical(codes: Any, categories: Any, ordered: bool) -> Any:
-    require_type(categories, _pandas().Index)
     return _pandas().Categorical.from_codes(_require_column(codes), categories, ordered)
 
 
 def _build_times(values: Any, zone: datetime.tzinfo | None) -> Any:
     times = _pandas().array(_require_column(values))
-    return times if zone is None else times.tz_localize("UTC").tz_convert(zone)
+    return times if zone is None else times.tz_localize("UTC").tz_convert(_require_zone(zone))
 
 
 def _build_extension_array(values: list[Any], dtype: str) -> Any:
     pandas = _pandas()
-    if not _EXTENSION_DTYPE.fullmatch(dtype):
-        raise ValueError("unexpected dtype")
+    if _SPARSE_OBJECTS.fullmatch(dtype):
+        return pandas.array(array_of(values, object), dtype=dtype)
+    if _TEXT_DTYPE.fullmatch(dtype):
+        for value in values:
+            if type(value) not in (float, NoneType, type(pandas.NA)):
+                require_subclass(value, str)
+        values = array_of(values, object)
     if dtype == "str" and pandas.Series([""]).dtype == object:
         # Before pandas 3, text is an object column.
         return pandas.Series(values, dtype=object).to_numpy()
@@ -140,7 +175,7 @@ def _build_extension_array(values: list[Any], dtype: str) -> Any:
 def _build_timestamp(moment: datetime.datetime, nanosecond: int, unit: str, zone: Any) -> Any:
     def exact(pandas: Any) -> Any:
         stamp = pandas.Timestamp(moment)
-        stamp = stamp if zone is None else stamp.tz_convert(zone)
+        stamp = stamp if zone is None else stamp.tz_convert(_require_zone(zone))
         stamp = stamp.as_unit(unit) if hasattr(stamp, "as_unit") else stamp
         return stamp + pandas.Timedelta(nanosecond, "ns") if nanosecond else stamp
 
@@ -149,6 +184,18 @@ def _build_timestamp(moment: datetime.datetime, nanosecond: int, unit: str, zone
 
 def _build_timedelta(delta: datetime.timedelta, count: int, dtype: str) -> Any:
     return _with_pandas(lambda pd: pd.Timedelta(build("numpy.scalar", dtype, count)), delta)
+
+
+def _build_interval(left: Any, right: Any, closed: str) -> Any:
+    return _pandas().Interval(_plain_endpoint(left), _plain_endpoint(right), closed)
+
+
+def _plain_endpoint(value: Any) -> Any:
+    """A member of an IntEnum, for example, becomes its number."""
+    pandas, cls = _pandas(), type(value)
+    if cls in (pandas.Timestamp, pandas.Timedelta) or issubclass(cls, sys.modules["numpy"].number):
+        return value
+    return float.__float__(value) if issubclass(cls, float) else int.__int__(value)
 
 
 def _build_missing(name: str) -> Any:
@@ -163,18 +210,99 @@ def _with_pandas(make: Callable[[Any], Any], otherwise: Any) -> Any:
     return otherwise
 
 
-register("pandas.DataFrame", _build_frame, list, object, object, dict)
-register("pandas.Series", _build_series, object, object, object, dict)
-register("pandas.Index", _build_index, object, object, (str, NoneType))
-register("pandas.RangeIndex", lambda of, name: _pandas().RangeIndex(of, name=name), range, object)
-register("pandas.MultiIndex", _build_multi_index, list, list, list)
-register("pandas.Categorical", _build_categorical, object, object, bool)
-register("pandas.times", _build_times, object, (datetime.tzinfo, NoneType))
-register("pandas.array", _build_extension_array, list, str)
-register("pandas.missing", _build_missing, str)
-register(
-    "pandas.Timestamp", _build_timestamp, datetime.datetime, int, str, (datetime.tzinfo, NoneType)
+def _charge_series(budget: Budget, values: Any, _index: Any, name: Any, _attrs: Any) -> None:
+    _charge_index(budget, values, name)
+
+
+def _charge_index(budget: Budget, values: Any, name: Any, *_: Any) -> None:
+    charge_arrays(budget, values)
+    budget.key(name)
+
+
+def _charge_multi_index(budget: Budget, levels: Any, codes: Any, names: Any) -> None:
+    charge_arrays(budget, *codes)
+    budget.key(tuple(names))
+    for level in levels:
+        budget.labels(level)
+
+
+def _charge_categorical(budget: Budget, codes: Any, categories: Any, _ordered: bool) -> None:
+    charge_arrays(budget, codes)
+    budget.labels(categories)
+
+
+# Not a string subtype, which can claim any width, nor a zone of dateutil, which can be any file.
+_TYPED_EXTENSION = re.compile(
+    r"(?!.*dateutil)(U?Int\d+|Float\d+|boolean|period\[[\w-]+\]|(interval|Sparse)\["
+    r"(bool|(u?int|float|complex|datetime|timedelta)\d+)([\[,][\w\[\],./+: -]*)?\])"
 )
-register("pandas.Timedelta", _build_timedelta, datetime.timedelta, int, str)
+_TEXT_DTYPE = re.compile("str|string")
+_SPARSE_OBJECTS = re.compile(r"Sparse\[object(, [\w.+-]*)?\]")
+_ENDPOINT = (int, float, "numpy.scalar", "pandas.Timestamp", "pandas.Timedelta")
+_MISSING_CELL = (float, NoneType, "pandas.missing")
+_TYPED_CELL = (
+    *_ENDPOINT,
+    *_MISSING_CELL,
+    bool,
+    "complex",
+    "datetime",
+    "timedelta",
+    "pandas.Period",
+    "pandas.Interval",
+)
+_COLUMN = (
+    PLAIN_ARRAY,
+    PLAIN_VIEW,
+    OBJECT_ARRAY,
+    "pandas.Categorical",
+    "pandas.times",
+    "pandas.array",
+)
+_INDEX = ("pandas.Index", "pandas.RangeIndex", "pandas.MultiIndex")
+
+register(
+    "pandas.DataFrame",
+    _build_frame,
+    Elements(LIST, _COLUMN),
+    _INDEX,
+    _INDEX,
+    OPAQUE_DICT,
+    charge=lambda budget, columns, *_: charge_arrays(budget, *columns),
+)
+register(
+    "pandas.Series", _build_series, _COLUMN, _INDEX, OPAQUE, OPAQUE_DICT, charge=_charge_series
+)
+register("pandas.Index", _build_index, _COLUMN, OPAQUE, (str, NoneType), charge=_charge_index)
+register(
+    "pandas.RangeIndex",
+    lambda of, name: _pandas().RangeIndex(of, name=name),
+    "range",
+    OPAQUE,
+    charge=lambda budget, _, name: budget.key(name),
+)
+register(
+    "pandas.MultiIndex",
+    _build_multi_index,
+    Elements(LIST, _INDEX),
+    Elements(LIST, PLAIN_ARRAY),
+    OPAQUE_LIST,
+    charge=_charge_multi_index,
+)
+register(
+    "pandas.Categorical", _build_categorical, PLAIN_ARRAY, _INDEX, bool, charge=_charge_categorical
+)
+register(
+    "pandas.times",
+    _build_times,
+    PLAIN_ARRAY,
+    TIME_ZONE,
+    charge=lambda budget, values, _: charge_arrays(budget, values),
+)
+register("pandas.array", _build_extension_array, Elements(LIST, _TYPED_CELL), _TYPED_EXTENSION)
+add_signature("pandas.array", Elements(LIST, (*STR_SUBCLASS, *_MISSING_CELL)), _TEXT_DTYPE)
+add_signature("pandas.array", OPAQUE_LIST, _SPARSE_OBJECTS)
+register("pandas.missing", _build_missing, str)
+register("pandas.Timestamp", _build_timestamp, "datetime", int, str, TIME_ZONE)
+register("pandas.Timedelta", _build_timedelta, "timedelta", int, re.compile(r"<m8\[[mun]?s\]"))
 register("pandas.Period", lambda _, at, of: _pandas().Period(ordinal=at, freq=of), str, int, str)
-register("pandas.Interval", lambda *parts: _pandas().Interval(*parts), object, object, str)
+register("pandas.Interval", _build_interval, *[(*_ENDPOINT, "instance")] * 2, str)

@@ -17,8 +17,24 @@ import uuid
 from typing import Any, Callable
 
 from lull._file import File
+from lull._values.instances import without_hooks
 from lull._values.msgpack import FloatBuffer
-from lull._values.registry import NoneType, Reduced, register
+from lull._values.registry import (
+    Reduced,
+    register,
+)
+from lull._values.shapes import (
+    INTEGER_TUPLE,
+    LIST,
+    OPAQUE,
+    OPAQUE_DICT,
+    OPAQUE_LIST,
+    STR_SUBCLASS,
+    TUPLE,
+    Elements,
+    NoneType,
+    exact_str,
+)
 
 _FACTORIES: dict[str, Any] = {
     kind.__name__: kind
@@ -126,7 +142,16 @@ def _build_zone(key: str) -> datetime.tzinfo:
     # Imported late, because it reads its search path from the environment when it is imported.
     import zoneinfo
 
-    return zoneinfo.ZoneInfo(key)
+    return zoneinfo.ZoneInfo(exact_str(key))
+
+
+def _build_timezone(arguments: tuple[Any, ...]) -> datetime.timezone:
+    offset, *name = arguments
+    return datetime.timezone(offset, *(exact_str(text) for text in name))
+
+
+def _build_file(name: str, data: bytes, media_type: str) -> File:
+    return File(exact_str(name), data, exact_str(media_type))
 
 
 def _build_random(state: tuple[Any, ...]) -> random.Random:
@@ -140,39 +165,55 @@ _PATHS = {
     "PurePosixPath": pathlib.PurePosixPath,
     "PureWindowsPath": pathlib.PureWindowsPath,
 }
-_ZONE = (datetime.tzinfo, NoneType)
+TIME_ZONE = ("timezone", "zone", "reference", NoneType)
+# Never a new bound method, through which a missing key would pass on a stranger's argument.
+_DEFAULT_FACTORY = ("type", "class", "reference", "instance", NoneType)
 
-register("int", lambda digits: int(digits, 16), str)
-register("str", lambda data: data.decode("utf-16-le", "surrogatepass"), bytes)
-register("utf-32", lambda data: data.decode("utf-32-le", "surrogatepass"), bytes)
+register("int", lambda digits: int(digits, 16), str, kind=int)
+register("str", lambda data: data.decode("utf-16-le", "surrogatepass"), bytes, kind=str)
+register("utf-32", lambda data: data.decode("utf-32-le", "surrogatepass"), bytes, kind=str)
 register("floats", lambda data: array.array("d", data).tolist(), bytes)
 register("complex", complex, float, float)
 register("bytearray", bytearray, bytes)
 register("memoryview", lambda code, data: memoryview(data).cast(code), str, bytes)
-register("range", range, int, int, int)
-register("slice", slice, object, object, object)
-register("array", array.array, str, (bytes, list, str))
-register("Counter", collections.Counter, dict)
-register("OrderedDict", collections.OrderedDict, dict)
-register("defaultdict", lambda items, make: collections.defaultdict(make, items), dict, object)
-register("deque", collections.deque, list, (int, NoneType))
-register("namespace", lambda items: types.SimpleNamespace(**items), dict)
+register("range", range, *[(int, bool)] * 3)
+register("slice", slice, OPAQUE, OPAQUE, OPAQUE)
+register("array", array.array, str, (bytes, str, Elements(LIST, int)))
+register("Counter", collections.Counter, OPAQUE_DICT)
+register("OrderedDict", collections.OrderedDict, OPAQUE_DICT)
+register(
+    "defaultdict",
+    lambda items, make: collections.defaultdict(make, items),
+    OPAQUE_DICT,
+    _DEFAULT_FACTORY,
+)
+register("deque", collections.deque, OPAQUE_LIST, (int, NoneType))
+register("namespace", lambda items: types.SimpleNamespace(**without_hooks(items)), OPAQUE_DICT)
 register("date", datetime.date, int, int, int)
-register("time", _build_time, *[int] * 5, _ZONE)
-register("datetime", _build_datetime, *[int] * 8, _ZONE, object)
+register("time", _build_time, *[int] * 5, TIME_ZONE)
+register("datetime", _build_datetime, *[int] * 8, TIME_ZONE, (float, NoneType))
 register("timedelta", datetime.timedelta, int, int, int)
-register("timezone", lambda arguments: datetime.timezone(*arguments), tuple)
-register("iso-week", lambda parts: datetime.date.fromisocalendar(*parts).isocalendar(), tuple)
-register("struct_time", lambda at, *zone: time.struct_time((*at, *zone)), tuple, object, object)
-register("zone", _build_zone, str)
+register(
+    "timezone", _build_timezone, Elements(TUPLE, ("timedelta", "pandas.Timedelta", STR_SUBCLASS))
+)
+register(
+    "iso-week", lambda parts: datetime.date.fromisocalendar(*parts).isocalendar(), INTEGER_TUPLE
+)
+register(
+    "struct_time",
+    lambda at, *zone: time.struct_time((*at, *zone)),
+    Elements(TUPLE, OPAQUE),
+    OPAQUE,
+    OPAQUE,
+)
+register("zone", _build_zone, STR_SUBCLASS)
 register("Decimal", decimal.Decimal, str)
 register("Fraction", fractions.Fraction, int, int)
 register("UUID", uuid.UUID, str)
-register("Random", _build_random, tuple)
-register("File", File, str, bytes, str)
+register("Random", _build_random, Elements(TUPLE, (int, INTEGER_TUPLE, float, NoneType)))
+register("File", _build_file, STR_SUBCLASS, bytes, STR_SUBCLASS)
 register("file-path", lambda text, data: File(text.rpartition("/")[2], data), str, bytes)
 register("path", lambda text, kind: _PATHS[kind](text), str, str)
 register("javascript", lambda _: "<JavaScript value>", bytes)
 register("json", lambda text, _shown: json.loads(text), str, str)
 register("type", _FACTORIES.__getitem__, str)
-register("method", types.MethodType, types.FunctionType, object)

@@ -1,0 +1,102 @@
+"""Limits what a value may cost beyond its encoding: padding, copies of aliases, and hashing."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+from collections.abc import Iterable
+from typing import Any
+
+_KEY_DEPTH_MAX = 2000
+_SIMPLE_KEYS = frozenset((type(None), bool, float, str, bytes))
+
+
+def expansion_max(encoded_bytes: int) -> int:
+    """The first term admits any array of up to 1 GiB that is as wide as its longest string."""
+    return min(2**24 + 2**15 * encoded_bytes, 2**31 + 64 * encoded_bytes)
+
+
+class Budget:
+    """In bytes that are allocated or read."""
+
+    def __init__(self, limit: float) -> None:
+        self._left = limit
+        # By id: the cost, the depth, and the key itself, so that its id is not reused.
+        self._keys: dict[int, tuple[int, int, Any]] = {}
+        self._label_sets: dict[int, Any] = {}
+        self._range_bytes, self._has_numpy_key = 0, False
+
+    def spend(self, amount: int) -> None:
+        self._left -= abs(amount)
+        if self._left < 0:
+            raise ValueError("it expands to far more than its encoded size")
+
+    def key(self, value: Any) -> Any:
+        """Pays for hashing and comparing it: forty aliased pairs hold 2**40 elements."""
+        if type(value) not in _SIMPLE_KEYS and type(value) is not int:
+            self.spend(self._measure(value)[0])
+            # To compare its scalar with a range, NumPy makes an array of that.
+            if self._has_numpy_key:
+                self.spend(self._range_bytes)
+                self._range_bytes = 0
+        return value
+
+    def labels(self, index: Any) -> None:
+        """pandas hashes an index once, however many values share it."""
+        if id(index) not in self._label_sets:
+            self._label_sets[id(index)] = index
+            self.spend(8 * len(index))
+            for label in index if index.dtype == object else ():
+                # Refuses arrays and lists, which pandas would first compare, at any cost.
+                hash(self.key(label))
+
+    def invalidate(self, instance: Any) -> None:
+        """In a cycle, an instance can be a key before it has all its attributes."""
+        if id(instance) in self._keys:
+            self._keys.clear()
+
+    def _measure(self, value: Any) -> tuple[int, int, Any]:
+        if id(value) in self._keys:
+            return self._keys[id(value)]
+        cls: type = type(value)
+        if cls is range:
+            self._range_bytes += 64 * max(0, (value.stop - value.start) // value.step)
+        elif cls is not tuple and cls.__module__ == "numpy":
+            self._has_numpy_key = True
+        cost, depth = 64, 0
+        for part in _hashed_parts(value):
+            if type(part) in _SIMPLE_KEYS:
+                cost += 8
+            elif type(part) is int:
+                cost += 8 + part.bit_length() // 8
+            else:
+                inner_cost, inner_depth, _ = self._measure(part)
+                cost, depth = cost + inner_cost, max(depth, inner_depth + 1)
+        # Tuples are hashed by recursion in C, without a limit.
+        if depth > _KEY_DEPTH_MAX:
+            raise ValueError("a key is nested too deeply")
+        measured = cost, depth, value
+        # A plain tuple is never an alias.
+        if cls is not tuple:
+            self._keys[id(value)] = measured
+        return measured
+
+
+def _hashed_parts(value: Any) -> Iterable[Any]:
+    """Empty for a class with a handwritten `__hash__`, whose cost is its author's choice."""
+    cls: Any = type(value)
+    if cls.__hash__ is tuple.__hash__:
+        return tuple.__iter__(value)
+    if cls.__hash__ is frozenset.__hash__:
+        return frozenset.__iter__(value)
+    if cls is slice:
+        return value.start, value.stop, value.step
+    return [getattr(value, name, None) for name in _hashed_fields(cls)]
+
+
+@functools.lru_cache(256)
+def _hashed_fields(cls: type) -> list[str]:
+    code = getattr(cls.__hash__, "__code__", None)
+    if code is None or code.co_filename != "<string>" or not dataclasses.is_dataclass(cls):
+        return []
+    return [field.name for field in dataclasses.fields(cls) if field.name in code.co_names]
