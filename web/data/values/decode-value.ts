@@ -1,30 +1,40 @@
 // Decodes values (kernel/lib/encoding/value-codec.ts), and converts those of Python to JavaScript.
 import { createValueDecoder } from '../../kernel/lib/encoding/value-codec.ts';
-import { toJavaScript } from './python/to-javascript.ts';
+import { conversionBudget, toJavaScript, type ConversionBudget } from './python/to-javascript.ts';
 
-const convertPython = (data: Uint8Array) =>
-  toJavaScript(decodeUnbounded(data), data.length, decodeUnbounded);
+/** The Python values within share `budget`, or many small ones could each expand to the limit. */
+function decodeWithin(bytes: Uint8Array, budget?: ConversionBudget): unknown {
+  const decodeNested = (data: Uint8Array) => decodeWithin(data, budget);
+  const convertPython = (data: Uint8Array) =>
+    toJavaScript(decodeNested(data), budget ?? conversionBudget(data.length), decodeNested);
+  // Calls nest, so each needs its own decoder.
+  return createValueDecoder({ decodeNested, convertPython, isBounded: false })(bytes);
+}
 
 /**
  * Without limits on the length of lists, maps and arrays: for bytes that the same sandbox's code
  * has produced.
  */
-export function decodeUnbounded(bytes: Uint8Array): unknown {
-  // Calls nest, so each needs its own decoder.
-  return createValueDecoder({ decodeNested: decodeUnbounded, convertPython, isBounded: false })(
-    bytes,
-  );
+export const decodeUnbounded = (bytes: Uint8Array): unknown => decodeWithin(bytes);
+
+function boundedDecoder(convertsPython: boolean): (bytes: Uint8Array) => unknown {
+  let budget: ConversionBudget;
+  const decodeNested = (data: Uint8Array) => decodeWithin(data, budget);
+  const convertPython = (data: Uint8Array) =>
+    toJavaScript(decodeNested(data), budget, decodeNested);
+  const decode = createValueDecoder({
+    decodeNested,
+    ...(convertsPython && { convertPython }),
+    isBounded: true,
+  });
+  return (bytes) => {
+    budget = conversionBudget(bytes.length);
+    return decode(bytes);
+  };
 }
 
 /** @throws Error when the bytes are not an encoded value */
-export const decodeValue = createValueDecoder({
-  decodeNested: decodeUnbounded,
-  convertPython,
-  isBounded: true,
-});
+export const decodeValue = boundedDecoder(true);
 
 /** Like `decodeValue`, but Python values stay encoded, so that they keep their types. */
-export const decodeForPython = createValueDecoder({
-  decodeNested: decodeUnbounded,
-  isBounded: true,
-});
+export const decodeForPython = boundedDecoder(false);

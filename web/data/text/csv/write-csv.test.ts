@@ -1,6 +1,6 @@
 import { parse } from 'csv-parse/sync';
 import { expect, it } from 'vitest';
-import { toJavaScript } from '../../values/python/to-javascript.ts';
+import { conversionBudget, toJavaScript } from '../../values/python/to-javascript.ts';
 import { csvLine } from './write-csv.ts';
 
 it.each([
@@ -37,7 +37,8 @@ it.each([
   expect(parse(csvLine([text], { formulaGuard: false }))).toEqual([[text]]);
 });
 
-const fromPython = (...node: unknown[]) => toJavaScript(node, 100, () => undefined);
+const fromPython = (...node: unknown[]) =>
+  toJavaScript(node, conversionBudget(100), () => undefined);
 
 it("writes Python's dates exactly, which remain ordinary Dates", () => {
   const day = fromPython('date', 2024, 1, 2);

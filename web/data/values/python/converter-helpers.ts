@@ -4,11 +4,16 @@ import { decodeTimestampExtension } from '@msgpack/msgpack';
 /** Creates a list. Lengths are untrusted, so the total is bounded. */
 export type Allocate = <T>(length: number, element: (index: number) => T) => T[];
 
+/** Returns a value that is used once more, after counting its whole size. */
+export type Repeat = <T>(value: T) => T;
+
 /**
  * By tag. The parts are converted already. They are not validated: a wrong type throws, or garbles
  * only its own result.
  */
-export type Converters = Readonly<Record<string, (parts: never, allocate: Allocate) => unknown>>;
+export type Converters = Readonly<
+  Record<string, (parts: never, allocate: Allocate, repeat: Repeat) => unknown>
+>;
 
 export type Entry = readonly [key: unknown, value: unknown];
 

@@ -84,6 +84,7 @@ function records(
   allocate: Allocate,
 ): unknown {
   if (length === undefined) return fields.map(scalar);
+  if (inner.length > 64) throw new RangeError('too many dimensions');
   const fieldsAt = (at: number) =>
     allocate(fields.length, (field) => (fields[field] as Elements)[at]);
   return allocate(length, (at) => records(fieldsAt(at), inner, allocate));

@@ -7,6 +7,7 @@ import {
   type Allocate,
   type Converters,
   type Entry,
+  type Repeat,
 } from './converter-helpers.ts';
 
 type Column = ArrayLike<unknown>;
@@ -26,9 +27,13 @@ export const pandasConverters: Converters = {
     const labels = allocate(values.length, (at) => scalar(values[at]));
     return index(labels, [[name, labels]]);
   },
-  'pandas.MultiIndex': ([categories, codes, names]: [Column[], Column[], unknown[]], allocate) => {
+  'pandas.MultiIndex': (
+    [categories, codes, names]: [Column[], Column[], unknown[]],
+    allocate,
+    repeat,
+  ) => {
     const levels = categories.map(
-      (level, at) => [names[at], categorical([codes[at]!, level], allocate)] as const,
+      (level, at) => [names[at], categorical([codes[at]!, level], allocate, repeat)] as const,
     );
     const labels = allocate(codes[0]!.length, (row) =>
       allocate(levels.length, (level) => levels[level]![1][row]),
@@ -51,8 +56,12 @@ function index(labels: Column, levels: NonNullable<ReturnType<typeof levelsOf.ge
   return labels;
 }
 
-function categorical([codes, categories]: [Column, Column], allocate: Allocate): unknown[] {
-  return allocate(codes.length, (at) => categories[Number(codes[at])] ?? null);
+function categorical(
+  [codes, categories]: [Column, Column],
+  allocate: Allocate,
+  repeat: Repeat,
+): unknown[] {
+  return allocate(codes.length, (at) => repeat(categories[Number(codes[at])] ?? null));
 }
 
 /**

@@ -10,6 +10,7 @@ import {
   type Allocate,
   type Converters,
   type Entry,
+  type Repeat,
 } from './converter-helpers.ts';
 import { dateOnly, withNanoseconds } from './exact-date.ts';
 import { numpyConverters, typedArray } from './numpy-converters.ts';
@@ -26,18 +27,31 @@ const hexDigitsMax = 8_400;
 
 class TooLarge extends Error {}
 
+/** What is left for lists and aliases, for repeated categories, and for the finished values. */
+export type ConversionBudget = Record<'allocated' | 'repeated' | 'converted', number>;
+
+export function conversionBudget(bytes: number): ConversionBudget {
+  const size = sizeMax(bytes);
+  return { allocated: size, repeated: size, converted: size };
+}
+
 /**
- * `tree` is the unpacked MessagePack of `bytes` bytes. `decode` reads a JavaScript value inside it.
+ * `tree` is the unpacked MessagePack. `decode` reads a JavaScript value inside it.
  * @throws Error if it is malformed
  */
 export function toJavaScript(
   tree: unknown,
-  bytes: number,
+  budget: ConversionBudget,
   decode: (bytes: Uint8Array) => unknown,
 ): unknown {
   if (!Array.isArray(tree)) return tree;
   const shared = new Map<unknown, unknown>();
-  const spend = budget(sizeMax(bytes));
+  const spend = spender(budget, 'allocated');
+  const spendOnRepeats = spender(budget, 'repeated');
+  const repeat: Repeat = (value) => {
+    measure(value, spendOnRepeats);
+    return value;
+  };
   const allocate: Allocate = (length, element) => {
     spend(length);
     return Array.from({ length }, (_, at) => element(at));
@@ -54,12 +68,12 @@ export function toJavaScript(
     if (tag === 'javascript') return decode(bytesIn(parts[0])!);
     const converted = parts.map(convert);
     return Object.hasOwn(converters, tag)
-      ? converters[tag]!(converted as never, allocate)
+      ? converters[tag]!(converted as never, allocate, repeat)
       : `<${tag}>`;
   };
   try {
     const value = convert(tree);
-    measure(value, budget(sizeMax(bytes)));
+    measure(value, spender(budget, 'converted'));
     return value;
   } catch (error) {
     if (error instanceof TooLarge) return tooLargeToConvert;
@@ -67,10 +81,14 @@ export function toJavaScript(
   }
 }
 
-function budget(left: number): (amount: number) => void {
+function spender(
+  budget: ConversionBudget,
+  account: keyof ConversionBudget,
+): (amount: number) => void {
   return (amount) => {
     if (!(amount >= 0)) throw new RangeError('invalid length');
-    if ((left -= amount) < 0) throw new TooLarge();
+    if (amount > budget[account]) throw new TooLarge();
+    budget[account] -= amount;
   };
 }
 

@@ -4,7 +4,6 @@
 // between them only moves the bytes.
 import {
   decodeTimestampExtension,
-  Decoder,
   encodeTimestampExtension,
   Encoder,
   EXT_TIMESTAMP,
@@ -21,6 +20,7 @@ import {
 } from './file-values.ts';
 import { fromFloat16 } from '../bytes/float16.ts';
 import { encodedPythonValue, pythonBytesOf, pythonExtension } from './encoded-python-value.ts';
+import { FrugalDecoder } from './frugal-decoder.ts';
 import { unsendableKindOf, unsendable } from './unsendable-values.ts';
 
 const bigintDigitsMax = 10_000;
@@ -191,13 +191,7 @@ class ExactEncoder extends (Encoder as unknown as new (options: object) => Encod
     else super.encodeNumber(value);
   }
 }
-interface DecoderInternals {
-  readonly bytes: Uint8Array;
-  readonly pos: number;
-  decode(bytes: Uint8Array): unknown;
-  decodeUtf8String(byteLength: number, headerOffset: number): string;
-}
-class ExactDecoder extends (Decoder as unknown as new (options: object) => DecoderInternals) {
+class ExactDecoder extends FrugalDecoder {
   override decodeUtf8String(byteLength: number, headerOffset: number): string {
     const at = this.pos + headerOffset;
     const { bytes } = this;
@@ -222,7 +216,6 @@ const options = { extensionCodec: codec, maxDepth: 100, ignoreUndefined: true } 
 let encoder = new ExactEncoder(options);
 /** An encoder's buffer never shrinks, so the shared one is replaced after a larger value. */
 const retainedBytesMax = 16 * 1024 * 1024;
-/** Only these are allocated before their contents are read. */
 const limits = { maxArrayLength: 16_777_216, maxMapLength: 1_048_576 };
 
 // The shared encoder is in use during a nested encode, so that needs its own.
@@ -319,8 +312,7 @@ export const decodeUnconverted: Decode = (bytes) =>
  */
 export function isWellFormed(bytes: Uint8Array): boolean {
   try {
-    new Decoder({
-      maxArrayLength: bytes.length,
+    new FrugalDecoder({
       extensionCodec: { tryToEncode: () => null, decode: () => null },
     }).decode(bytes);
     return true;

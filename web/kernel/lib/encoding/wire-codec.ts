@@ -1,10 +1,11 @@
 // The only place that encodes and decodes MessagePack for signed data and for the wire: maps with
 // string keys, no extensions.
-import { Decoder, Encoder } from '@msgpack/msgpack';
+import { Encoder } from '@msgpack/msgpack';
+import { FrugalDecoder } from './frugal-decoder.ts';
 
 const encoding = { ignoreUndefined: true, maxDepth: 32 };
 const encoder = new Encoder(encoding);
-const decoder = new Decoder({
+const decoder = new FrugalDecoder({
   maxStrLength: 8 * 1024 * 1024,
   maxBinLength: 64 * 1024 * 1024,
   maxArrayLength: 1_048_576,
