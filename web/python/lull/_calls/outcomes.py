@@ -6,6 +6,7 @@ import abc
 import errno
 import pathlib
 import re
+import sys
 from typing import Any, Callable
 
 from lull._calls.effects import NO_EFFECTS, Effects, has_only
@@ -94,6 +95,7 @@ class OutcomeDecoder(ResultDecoder):
         if report.errno_name in errno.errorcode.values():
             arguments = (getattr(errno, str(report.errno_name)), *arguments[1:])
         error: Exception = new_instance(self._exception_class(report.classes), arguments)
+        _mark_source_as_remote(error, report.attributes)
         for name, value in report.attributes.items():
             receive_attribute(error, name, value)
         # Libraries call these methods when they raise it again.
@@ -125,3 +127,14 @@ class OutcomeDecoder(ResultDecoder):
         if number is not None:
             return self._objects.get(number)
         return find_class(module, qualname) or _RENAMED_EXCEPTIONS.get((module, qualname))
+
+
+def _mark_source_as_remote(error: Exception, attributes: dict[str, Any]) -> None:
+    """IPython shows a line of the file that a SyntaxError names, unless the name is in brackets."""
+    if "IPython" in sys.modules and issubclass(type(error), SyntaxError):
+        attributes.pop("filename", None)
+        # The descriptor itself, so that no method of a subclass runs.
+        filename = vars(SyntaxError)["filename"]
+        name = filename.__get__(error)
+        if issubclass(type(name), str):
+            filename.__set__(error, f"<{str.strip(name, '<>')}>")
