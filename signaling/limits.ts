@@ -99,6 +99,8 @@ export interface ServerLimits {
 
   /** 0 turns the relay off. */
   readonly relayBytesPerDayMax: number;
+  /** The memory of all frames that wait for quota. */
+  readonly relayDelayedBytesMax: number;
   readonly relayPeerByteRate: Rate;
   readonly relayAddressByteRate: Rate;
   /** To the other servers. Redis disconnects a subscriber that falls 32 MB behind. */
@@ -167,6 +169,7 @@ export const defaultServerLimits: ServerLimits = {
   turnSeconds: 24 * 3_600,
 
   relayBytesPerDayMax: 3 * 2 ** 30,
+  relayDelayedBytesMax: 64 * 2 ** 20,
   relayPeerByteRate: { burst: 4 * 2 ** 20, perSecond: 4 * 2 ** 20 },
   relayAddressByteRate: { burst: 8 * 2 ** 20, perSecond: 16 * 2 ** 20 },
   relayBrokerByteRate: { burst: 4 * 2 ** 20, perSecond: 32 * 2 ** 20 },

@@ -41,6 +41,7 @@ const counters = {
   lull_broker_losses_total: 'Lost connections to the broker.',
   lull_stun_answers_total: 'STUN responses sent.',
   lull_relay_bytes_total: 'Bytes that the relay has accepted.',
+  lull_relay_delayed_bytes_total: 'Relayed bytes that had to wait for quota.',
   lull_relay_drops_total: 'Frames that the relay has dropped, by reason.',
   lull_http_requests_total: 'HTTP requests, by status.',
 } as const;

@@ -240,7 +240,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         ],
         [
           'lull_relay_quota_bytes',
-          'What the relay may still forward today.',
+          'What is left of the relay quota, which refills continuously.',
           {},
           directory.relay.quotaLeftBytes,
         ],

@@ -104,7 +104,6 @@ export class GroupDirectory implements SocketHandler {
       limits,
       metrics,
       nowMs,
-      wallMs: Date.now,
       report,
       cluster: others,
       locate: (peer) => {

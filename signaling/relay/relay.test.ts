@@ -139,7 +139,6 @@ function onFakeSockets(limits: Partial<ServerLimits>) {
     limits: { ...defaultServerLimits, ...limits },
     metrics: new ServerMetrics(),
     nowMs: () => seen.nowMs,
-    wallMs: () => 0,
     report: () => undefined,
     locate: (peer) => ({ network: 'public', server: peer === remote ? 'other' : undefined }),
     cluster: { forwardRelayFrame: () => true },
@@ -202,7 +201,22 @@ test('a fast sender is slowed down, and loses nothing', async () => {
   expect(ann.frames).toEqual([]);
 });
 
-test('both ends and the operator learn that the quota is used up, and a close still passes', async () => {
+test('a sender that is short of quota loses nothing, and its closed links hold up nothing', async () => {
+  const server = await serve({ relayBytesPerDayMax: 300_000 });
+  const [ann, ben] = [await tab(server), await tab(server)];
+  ann.send(ben, chunk);
+  ann.send(ben, undefined, 'close');
+  expect(await ben.next()).toMatchObject({ kind: 'close' });
+  const payloads = [new Uint8Array(9_500).fill(1), Uint8Array.of(2)];
+  for (const payload of payloads) ann.send(ben, payload);
+  for (const payload of payloads) expect((await ben.next()).payload).toEqual(payload);
+  expect(await server.metric('lull_relay_delayed_bytes_total')).toBeGreaterThan(
+    chunk.length + 9_500,
+  );
+  expect(ann.frames).toEqual([]);
+});
+
+test('both ends and the operator learn of a frame that cannot wait for quota, and a close still passes', async () => {
   const server = await serve({ relayBytesPerDayMax: 100_000 });
   const [ann, ben] = [await tab(server), await tab(server)];
   ann.send(ben, chunk);

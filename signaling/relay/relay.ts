@@ -1,5 +1,5 @@
 // Forwards encrypted frames between peers of one network that cannot connect over WebRTC
-// (web/kernel/protocol/signaling/relay.ts). It keeps no state for a link.
+// (web/kernel/protocol/signaling/relay.ts). It keeps nothing of a link but its queued frames.
 //
 // A fast sender is slowed down by not reading its socket. A slow reader never slows its senders,
 // whose other links would stall: their windows bound its queue, and frames beyond that are dropped.
@@ -9,6 +9,7 @@ import { linksMax } from '../../web/kernel/limits.ts';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
+  hasPayload,
   isRelayNotice,
   type RelayFrame,
   type RelayNotice,
@@ -17,7 +18,7 @@ import type { ServerCluster } from '../cluster/server-cluster.ts';
 import type { GuardedSocket } from '../http/guarded-socket.ts';
 import type { ServerLimits } from '../limits.ts';
 import type { ServerMetrics } from '../metrics.ts';
-import { DailyQuota } from './daily-quota.ts';
+import { QuotaShaper, type Flow } from './quota-shaper.ts';
 
 export type RelaySocket = Pick<GuardedSocket, 'onBinary' | 'sendBinary' | 'pause' | 'terminate'>;
 
@@ -25,7 +26,6 @@ export interface RelayOptions {
   readonly limits: ServerLimits;
   readonly metrics: ServerMetrics;
   readonly nowMs: () => number;
-  readonly wallMs: () => number;
   readonly report: (message: string) => void;
   /** A connected peer's network, and its server's id unless that is this one. */
   readonly locate: (peer: PeerId) => { network: string; server: string | undefined } | undefined;
@@ -56,15 +56,15 @@ export class Relay {
   readonly #clients = new Map<PeerId, Client>();
   /** The inverse of `Client.partners`. */
   readonly #watchers = new Map<PeerId, Set<Client>>();
-  readonly #quota: DailyQuota;
+  readonly #quota: QuotaShaper;
   readonly #addressRates: TokenBuckets;
   readonly #brokerRate: TokenBucket;
   #queuedBytes = 0;
   #reportedAt = -Infinity;
 
   constructor(private readonly options: RelayOptions) {
-    const { limits, nowMs, wallMs } = options;
-    this.#quota = new DailyQuota(limits.relayBytesPerDayMax, wallMs);
+    const { limits, nowMs } = options;
+    this.#quota = new QuotaShaper(limits, nowMs);
     this.#addressRates = new TokenBuckets(limits.relayAddressByteRate, nowMs);
     this.#brokerRate = new TokenBucket(limits.relayBrokerByteRate, nowMs);
   }
@@ -118,7 +118,7 @@ export class Relay {
   }
 
   #receive(sender: Client, bytes: Uint8Array): void {
-    const { locate, metrics } = this.options;
+    const { locate } = this.options;
     const frame = decodeRelayFrame(bytes);
     if (frame === undefined || isRelayNotice(frame.kind)) return sender.socket.terminate('binary');
     const to = frame.peer;
@@ -134,21 +134,46 @@ export class Relay {
     const forwarded = { ...frame, peer: sender.peer };
     if (recipient === undefined || recipient.network !== locate(sender.peer)?.network)
       return this.#bounce(to, forwarded, 'gone');
-    if (frame.kind !== 'close' && !this.#quota.take(sender.address, bytes.length)) {
-      this.#reportQuota();
-      // The recipient may still have quota, and would not know why its link fails.
-      if (frame.kind === 'data')
-        this.#route(to, { kind: 'quota', peer: sender.peer, link: frame.link });
-      return this.#bounce(to, forwarded, 'quota');
-    }
-    metrics.count('lull_relay_bytes_total', {}, bytes.length);
     this.#watch(sender, to);
-    this.#bounce(to, forwarded, this.#route(to, forwarded));
+    // Only the recipient's own server knows its address.
+    const toAddress = this.#clients.get(to)?.address ?? to;
+    const plane = frame.kind === 'bulk' ? 'data' : 'control';
+    const flow: Flow = [sender.address, toAddress, sender.peer + to + frame.link, plane];
+    if (frame.kind === 'close') this.#quota.discard(flow);
+    else if (!this.#quota.take(flow, bytes.length)) {
+      // A view would keep the socket's whole read buffer alive.
+      const copy = { ...forwarded, payload: new Uint8Array(frame.payload) };
+      return this.#delay(flow, to, copy, bytes.length);
+    }
+    this.#forward(to, forwarded, bytes.length);
+  }
+
+  #forward(to: PeerId, frame: RelayFrame, bytes: number): void {
+    this.options.metrics.count('lull_relay_bytes_total', {}, bytes);
+    this.#bounce(to, frame, this.#route(to, frame));
+  }
+
+  /** Forwards a frame when the quota allows, or ends its link if too much is waiting. */
+  #delay(flow: Flow, to: PeerId, frame: RelayFrame, bytes: number): void {
+    const { locate, metrics } = this.options;
+    this.#reportQuota();
+    const network = locate(to)?.network;
+    const isQueued = this.#quota.delay(flow, bytes, () => {
+      // The recipient may have left meanwhile, or joined another network.
+      if (locate(to)?.network === network) this.#forward(to, frame, bytes);
+      this.#dropSlowestReaders();
+    });
+    if (isQueued) return metrics.count('lull_relay_delayed_bytes_total', {}, bytes);
+    this.#quota.discard(flow);
+    // The recipient would not know why its link fails.
+    if (frame.kind !== 'open')
+      this.#route(to, { kind: 'quota', peer: frame.peer, link: frame.link });
+    this.#bounce(to, frame, 'quota');
   }
 
   /** Tells the sender of a frame for `to` why it was dropped, if it was. */
   #bounce(to: PeerId, frame: RelayFrame, notice: RelayNotice | undefined): void {
-    if (notice === undefined || (frame.kind !== 'open' && frame.kind !== 'data')) return;
+    if (notice === undefined || !hasPayload(frame.kind)) return;
     this.options.metrics.count('lull_relay_drops_total', { reason: notice });
     this.#route(frame.peer, { kind: notice, peer: to, link: frame.link });
   }
@@ -220,7 +245,7 @@ export class Relay {
     if (nowMs() - this.#reportedAt < reportEveryMs) return;
     this.#reportedAt = nowMs();
     report(
-      'The relay has used up its quota until midnight UTC, so some tabs cannot reach each other. Raise RELAY_GIB_PER_DAY to allow more.',
+      'The relay is low on quota, and is slowing down its heaviest users. Raise RELAY_GIB_PER_DAY to allow more.',
     );
   }
 }

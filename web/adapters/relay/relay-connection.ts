@@ -6,35 +6,41 @@ import { relayWindowBytes } from '../../kernel/protocol/signaling/relay.ts';
 const unreadBytesMax = 4 * relayWindowBytes;
 const payloadOverheadBytes = 64;
 
+type Kind = 'data' | 'bulk';
+interface Received {
+  readonly payload: Uint8Array;
+  readonly kind: Kind;
+}
+
 export class RelayConnection {
   /** Why it ended; undefined while it is open. */
   fault: Fault | undefined;
-  readonly #unread: Uint8Array[] = [];
+  readonly #unread: Received[] = [];
   #unreadBytes = 0;
   #wakeReader: (() => void) | undefined;
 
   constructor(
-    private readonly post: (payload: Uint8Array) => void,
+    private readonly post: (payload: Uint8Array, kind: Kind) => void,
     private readonly onEnd: () => void,
   ) {}
 
-  send(payload: Uint8Array): void {
-    if (this.fault === undefined) this.post(payload);
+  send(payload: Uint8Array, kind: Kind = 'data'): void {
+    if (this.fault === undefined) this.post(payload, kind);
   }
 
   /** One call at a time. Rejects once the connection has ended and all payloads have been read. */
-  async receive(): Promise<Uint8Array> {
+  async receive(): Promise<Received> {
     if (this.#unread.length === 0 && this.fault === undefined)
       await new Promise<void>((resolve) => (this.#wakeReader = resolve));
-    const payload = this.#unread.shift();
-    if (payload === undefined) throw new Error(this.fault?.message);
-    this.#unreadBytes -= payload.length + payloadOverheadBytes;
-    return payload;
+    const next = this.#unread.shift();
+    if (next === undefined) throw new Error(this.fault?.message);
+    this.#unreadBytes -= next.payload.length + payloadOverheadBytes;
+    return next;
   }
 
   /** A payload has arrived. */
-  push(payload: Uint8Array): void {
-    this.#unread.push(payload);
+  push(payload: Uint8Array, kind: Kind = 'data'): void {
+    this.#unread.push({ payload, kind });
     this.#unreadBytes += payload.length + payloadOverheadBytes;
     if (this.#unreadBytes > unreadBytesMax)
       this.end({ code: 'overloaded', message: 'The other tab sent too much data at once.' });

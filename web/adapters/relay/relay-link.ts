@@ -6,17 +6,18 @@ import { concatBytes } from '../../kernel/lib/bytes/bytes.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Link } from '../../kernel/platform.ts';
 import type { LinkRoute } from '../../kernel/protocol/contracts/network.ts';
-import type { Cipher } from './key-exchange.ts';
+import type { LinkCiphers } from './key-exchange.ts';
 import type { RelayConnection } from './relay-connection.ts';
 import { WindowedChannel } from './windowed-channel.ts';
 
 const planes = 2;
+const dataPlane = 1;
 
 export class RelayLink implements Link {
   readonly isFallback = true;
   readonly binding: Uint8Array;
   readonly control = this.#channel(0);
-  readonly data = this.#channel(1);
+  readonly data = this.#channel(dataPlane);
   #closed = false;
   /** Resolves when all records so far have been sent. */
   #sent: Promise<void> = Promise.resolve();
@@ -24,11 +25,11 @@ export class RelayLink implements Link {
 
   constructor(
     private readonly connection: RelayConnection,
-    private readonly cipher: Cipher,
+    private readonly ciphers: LinkCiphers,
     readonly remote: PeerId,
     readonly dialled: boolean,
   ) {
-    this.binding = cipher.binding;
+    this.binding = ciphers.binding;
     void this.#read();
   }
 
@@ -66,8 +67,9 @@ export class RelayLink implements Link {
 
   #write(type: number, body: Uint8Array): void {
     const record = concatBytes([Uint8Array.of(type), body]);
+    const kind = type === dataPlane ? 'bulk' : 'data';
     this.#sent = this.#sent
-      .then(async () => this.connection.send(await this.cipher.seal(record)))
+      .then(async () => this.connection.send(await this.ciphers[kind].seal(record), kind))
       .catch(() => this.close());
   }
 
@@ -76,7 +78,7 @@ export class RelayLink implements Link {
       // A record that does not open was altered, replayed or reordered, or follows a lost one.
       const record = await this.connection
         .receive()
-        .then((payload) => this.cipher.open(payload))
+        .then(({ payload, kind }) => this.ciphers[kind].open(payload))
         .catch(() => new Uint8Array(0));
       const [type = Infinity] = record;
       const channel = type % planes === 0 ? this.control : this.data;

@@ -170,6 +170,7 @@ test.each<
   ['alters', (second, third) => [flipped(second), third], [1]],
   ['replays', (second, third) => [second, second, third], [1, 2]],
   ['reorders', (second, third) => [third, second], [1]],
+  ['relabels', (second, third) => [{ ...second, kind: 'data' }, third], [1]],
   ['drops', (_, third) => [third], [1]],
 ])(
   'a server that %s a frame ends the link, and nothing wrong is delivered',
@@ -186,6 +187,18 @@ test.each<
     expect(received).toEqual(delivered);
   },
 );
+
+test('a control message overtakes data that waits for quota', async () => {
+  const small = await serverUnderTest({ relayBytesPerDayMax: 140_000 });
+  onTestFinished(() => small.close());
+  const [near, far] = await connect(await tab(small), await tab(small));
+  near.data.send(new Uint8Array(130_000));
+  near.control.send(Uint8Array.of(1));
+  const first = await new Promise<Uint8Array>((resolve) => {
+    for (const channel of [far.data, far.control]) channel.onMessage(resolve);
+  });
+  expect([...first]).toEqual([1]);
+});
 
 test('a server that swaps the keys can read the hellos, but passes neither handshake', async () => {
   const [ann, ben] = await Promise.all([tab(), tab()]);

@@ -9,6 +9,7 @@ import type { Obstacle } from '../../kernel/protocol/contracts/network.ts';
 import {
   decodeRelayFrame,
   encodeRelayFrame,
+  hasPayload,
   relayLinkIdBytes,
   type RelayFrame,
   type RelayNotice,
@@ -38,7 +39,7 @@ const faults: Readonly<Record<RelayNotice | 'close', Fault>> = {
   close: { code: 'unreachable', message: 'The other tab closed the connection.' },
   gone: { code: 'unreachable', message: 'The other tab is offline.' },
   overloaded: { code: 'overloaded', message: 'The site’s relay is overloaded.' },
-  quota: { code: 'overloaded', message: 'The site’s relay has used up its quota for today.' },
+  quota: { code: 'overloaded', message: 'The site’s relay has used up its quota for now.' },
 };
 
 export class RelayTransport implements Transport {
@@ -78,7 +79,7 @@ export class RelayTransport implements Transport {
     if (this.#opening.dialled >= openingMax)
       return failure('overloaded', 'Too many connections are being opened.');
     const link = hexOf(this.options.random.bytes(relayLinkIdBytes));
-    return this.#open(this.#connect(remote, link, 'open'), remote, 'dialled');
+    return this.#open(this.#connect(remote, link, true), remote, 'dialled');
   }
 
   /** Members introduce tabs only while the server is down. */
@@ -101,8 +102,8 @@ export class RelayTransport implements Transport {
     const connection = this.#connections.get(peer + link);
     if (kind === 'quota' && connection !== undefined) this.#obstacle = 'relay-quota';
     if (kind === 'gone') this.#endAll(peer, faults.gone);
-    else if (kind !== 'open' && kind !== 'data') connection?.end(faults[kind]);
-    else if (connection !== undefined) connection.push(payload);
+    else if (!hasPayload(kind)) connection?.end(faults[kind]);
+    else if (connection !== undefined) connection.push(payload, kind === 'bulk' ? kind : 'data');
     else if (kind === 'open' && this.#admits(peer)) void this.#accept(frame);
     else this.#post({ kind: 'close', peer, link });
   }
@@ -116,18 +117,18 @@ export class RelayTransport implements Transport {
   }
 
   async #accept({ peer, link, payload }: Required<RelayFrame>): Promise<void> {
-    const connection = this.#connect(peer, link, 'data');
+    const connection = this.#connect(peer, link, false);
     connection.push(payload);
     const opened = await this.#open(connection, peer, 'inbound');
     if (opened.ok) this.#started?.onLink(opened.value);
   }
 
-  /** @param kind that of the first frame to be sent */
-  #connect(peer: PeerId, link: string, kind: 'open' | 'data'): RelayConnection {
+  /** @param opens whether the next frame to be sent is the link's first */
+  #connect(peer: PeerId, link: string, opens: boolean): RelayConnection {
     const connection = new RelayConnection(
-      (payload) => {
-        this.#post({ kind, peer, link, payload });
-        kind = 'data';
+      (payload, kind) => {
+        this.#post({ kind: opens ? 'open' : kind, peer, link, payload });
+        opens = false;
       },
       () => {
         this.#connections.delete(peer + link);
@@ -147,14 +148,14 @@ export class RelayTransport implements Transport {
     const cancel = this.options.clock.after(openMsMax, () =>
       connection.end({ code: 'too-late', message: 'Connecting through the relay timed out.' }),
     );
-    const cipher = await exchangeKeys(connection, side === 'dialled').catch(() =>
+    const ciphers = await exchangeKeys(connection, side === 'dialled').catch(() =>
       connection.end({ code: 'malformed', message: 'The key exchange through the relay failed.' }),
     );
     cancel();
     this.#opening[side]--;
     if (connection.fault !== undefined) return { ok: false, fault: connection.fault };
     this.#obstacle = null;
-    const link = new RelayLink(connection, cipher!, remote, side === 'dialled');
+    const link = new RelayLink(connection, ciphers!, remote, side === 'dialled');
     if (this.#links++ === 0) this.#onLastLinkClosed = this.options.whileLinked?.();
     link.onClose(() => {
       if (--this.#links === 0) this.#onLastLinkClosed?.();

@@ -70,7 +70,7 @@ test('a sound site passes every check, in the network of the invite link', async
       'donors',
     ].map((check) => [check, 'ok']),
   );
-  expect(output).toContain("of today's quota is left");
+  expect(output).toContain('of its quota is left');
   expect(output).not.toContain(key);
   expect([exitCode, joined?.address.networkKey]).toEqual([0, key]);
 });

@@ -38,11 +38,11 @@ export async function checkRelay({ address, health }: SiteFacts): Promise<Findin
   try {
     await Promise.race([peers.failure, passMessage(peers)]);
     const left = health.relayQuotaBytes;
-    const quota = left === undefined ? '' : ` ${formatBytes(left)} of today's quota is left.`;
+    const quota = left === undefined ? '' : ` ${formatBytes(left)} of its quota is left.`;
     return passed(`It passed a message of ${formatBytes(relayMessageBytesMax)}.${quota}`);
   } catch (error) {
     return peers.isOverQuota
-      ? failed('Its quota is used up until midnight UTC.', 'Raise RELAY_GIB_PER_DAY.')
+      ? failed('Its quota is used up.', 'Raise RELAY_GIB_PER_DAY.')
       : failed(
           `It passed no message. ${messageOf(error)}`,
           `Make the proxy pass binary WebSocket messages of over ${formatBytes(relayMessageBytesMax)}. Several servers need the same REDIS_URL.`,

@@ -19,6 +19,12 @@ export class TokenBucket {
     this.#at = nowMs();
   }
 
+  /** Negative while in debt. */
+  get tokens(): number {
+    this.#fill();
+    return this.#tokens;
+  }
+
   /** Takes `count` tokens and returns true, or returns false and changes nothing. */
   take(count = 1): boolean {
     this.#fill();
@@ -59,8 +65,8 @@ export class TokenBuckets {
     private readonly nowMs: () => number,
   ) {}
 
-  take(key: string): boolean {
-    return this.#bucketOf(key).take();
+  take(key: string, count = 1): boolean {
+    return this.#bucketOf(key).take(count);
   }
 
   /** See `TokenBucket.reserve`. */

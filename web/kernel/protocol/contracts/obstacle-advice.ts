@@ -8,7 +8,7 @@ export const obstacleAdvice: Readonly<Record<Obstacle, string>> = {
   'no-udp': `This network seems to block UDP, which tabs use to connect. ${tryAnotherNetwork} The site’s operator can fix this with its relay or with a TURN server.`,
   'no-turn': `The routers in between block direct connections. ${tryAnotherNetwork} The site’s operator can fix this with its relay or with a TURN server.`,
   'turn-silent': `The routers in between block direct connections, and the site’s TURN server is not responding. ${tryAnotherNetwork} The site’s operator should check it.`,
-  'relay-quota': `There is no direct route, and the site’s relay has used up its quota until midnight UTC. ${tryAnotherNetwork} The site’s operator can raise the quota.`,
+  'relay-quota': `There is no direct route, and the site’s relay has used up its quota for now. ${tryAnotherNetwork} The site’s operator can raise the quota.`,
   'far-side':
     'This tab’s connection is fine, so the problem is at the other end. Another network may help there.',
 };

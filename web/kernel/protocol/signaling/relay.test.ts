@@ -11,7 +11,7 @@ const [peer, link] = [peerId(`${'a'.repeat(32)}-${'b'.repeat(16)}`), 'c'.repeat(
 
 test('every frame decodes to what was encoded', () => {
   const frames = fc.oneof(
-    fc.record({ kind: fc.constantFrom('open', 'data'), payload: fc.uint8Array() }),
+    fc.record({ kind: fc.constantFrom('open', 'data', 'bulk'), payload: fc.uint8Array() }),
     fc.record({
       kind: fc.constantFrom('close', 'gone', 'overloaded', 'quota'),
       payload: fc.constant(new Uint8Array(0)),

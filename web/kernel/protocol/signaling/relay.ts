@@ -5,14 +5,17 @@
 import { hexInto, hexOf } from '../../lib/bytes/bytes.ts';
 import { peerId, type PeerId } from '../../lib/ids.ts';
 
-/** What a peer sends. `close` has no payload. */
-const peerKinds = ['open', 'data', 'close'] as const;
 /**
  * What only the server sends. `gone`: the peer is not connected, which ends all links to it.
  * `overloaded` and `quota`: a frame of this link was dropped.
  */
 const noticeKinds = ['gone', 'overloaded', 'quota'] as const;
-const kinds = [...peerKinds, ...noticeKinds];
+/**
+ * In the order of their codes. `bulk` is like `data`, but may be overtaken by it, so that probes and
+ * calls do not wait behind a transfer that the server slows down.
+ */
+const kinds = ['open', 'data', 'close', ...noticeKinds, 'bulk'] as const;
+export type PayloadKind = 'open' | 'data' | 'bulk';
 export type RelayNotice = (typeof noticeKinds)[number];
 
 export interface RelayFrame {
@@ -49,7 +52,7 @@ export function encodeRelayFrame({
 /** undefined if the bytes are no frame. The payload is a view of them. */
 export function decodeRelayFrame(bytes: Uint8Array): Required<RelayFrame> | undefined {
   const kind = kinds[bytes[0] ?? -1];
-  const bytesMax = kind === 'open' || kind === 'data' ? relayFrameBytesMax : headerBytes;
+  const bytesMax = kind !== undefined && hasPayload(kind) ? relayFrameBytesMax : headerBytes;
   if (kind === undefined || bytes.length < headerBytes || bytes.length > bytesMax) return undefined;
   return {
     kind,
@@ -58,6 +61,9 @@ export function decodeRelayFrame(bytes: Uint8Array): Required<RelayFrame> | unde
     payload: bytes.subarray(headerBytes),
   };
 }
+
+export const hasPayload = (kind: RelayFrame['kind']): kind is PayloadKind =>
+  kind === 'open' || kind === 'data' || kind === 'bulk';
 
 export const isRelayNotice = (kind: RelayFrame['kind']): kind is RelayNotice =>
   (noticeKinds as readonly string[]).includes(kind);
