@@ -116,6 +116,7 @@ def traps() -> list[Tree]:
     methods = [part for name in names.split() for part in (name, call)]
     return [
         *(call, wired, tree_of(WIRED[object]), reference(OBJECTS[2]), ["nan", 2]),
+        instance(WIRED[int], 1),
         ["class", 2, "", "", "plain", [TUPLE]],
         ["defaultdict", [DICT], call],
         ["defaultdict", [DICT], ["method", call, "the donor's argument"]],

@@ -246,13 +246,14 @@ def unusual_values() -> list[Any]:
         *(np.array(["", "a" * 3000] + [""] * 3000), np.zeros(1, "i1,(2,3)f8")),
         *(frame, frame.kind, pd.Series([City.BERLIN, None])),
         pd.DataFrame(index=range(10**12)),
+        pd.arrays.SparseArray(["a", None, Level.LOW, (1, 2)], dtype=object),
         dt.timezone(pd.Timedelta(hours=1), "A"),
     ]
 
 
 def test_honest_values_that_resemble_forgeries_are_accepted() -> None:
     for value in unusual_values():
-        assert tree_of(decode(tree_of(value))) == tree_of(value)
+        assert pack(tree_of(decode(tree_of(value)))) == pack(tree_of(value))
     assert decode(tree_of(np.zeros(1, [(np.str_("a"), "f8")]))).dtype.names == ("a",)
     seeds = np.random.SeedSequence([np.int64(1), 2**70]).spawn(2)
     assert repr(decode(tree_of(seeds))) == repr(seeds)

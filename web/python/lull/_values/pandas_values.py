@@ -160,7 +160,7 @@ def _build_times(values: Any, zone: datetime.tzinfo | None) -> Any:
 def _build_extension_array(values: list[Any], dtype: str) -> Any:
     pandas = _pandas()
     if _SPARSE_OBJECTS.fullmatch(dtype):
-        return pandas.array(array_of(values, object), dtype=dtype)
+        return _build_sparse_objects(array_of(values, object), dtype)
     if _TEXT_DTYPE.fullmatch(dtype):
         for value in values:
             if type(value) not in (float, NoneType, type(pandas.NA)):
@@ -170,6 +170,15 @@ def _build_extension_array(values: list[Any], dtype: str) -> Any:
         # Before pandas 3, text is an object column.
         return pandas.Series(values, dtype=object).to_numpy()
     return pandas.array(values, dtype=dtype)
+
+
+def _build_sparse_objects(values: Any, dtype: str) -> Any:
+    """pandas tries to convert the elements, so it gets placeholders."""
+    placeholders = values.copy()
+    placeholders[~_pandas().isna(values)] = object()
+    sparse = _pandas().array(placeholders, dtype=dtype)
+    sparse.sp_values[:] = values[sparse.sp_index.indices]
+    return sparse
 
 
 def _build_timestamp(moment: datetime.datetime, nanosecond: int, unit: str, zone: Any) -> Any:
