@@ -241,7 +241,7 @@ const layers: readonly {
   {
     layer: 'worker',
     files: /^worker\//,
-    uses: ['lib', 'values', 'protocol', 'text', 'seeding'],
+    uses: ['lib', 'values', 'protocol', 'text', 'seeding', 'rewriter'],
   },
   { layer: 'signaling', files: /^signaling\//, uses: ['lib', 'values', 'protocol'] },
 ];
@@ -518,7 +518,7 @@ const recorded = {
     abuse: 'aa77b9cfc61a1ba1',
     blocks: 'b8038b78133990f7',
     directory: '382f2875509d7448',
-    executor: '492e0e622fdb28b4',
+    executor: '08c6481e18f33418',
     frame: 'adc6ccc76cf94abc',
     gossip: 'f323161034d9294f',
     groups: 'f69d18166cece6db',
@@ -531,7 +531,7 @@ const recorded = {
     queue: 'a59e25f4902143c7',
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
-    scheduler: 'b62d18106f1b335e',
+    scheduler: 'd53b0d446a8b8b7f',
     signed: '5c14b39079ad1c02',
     usage: '10470af9394ff89e',
   },

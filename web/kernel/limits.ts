@@ -351,6 +351,8 @@ export const sandboxCrashesMax = 3;
 export const pausedItemMsMin = 2_000;
 /** A run that stays paused for this long is dropped. Most owners leave again within minutes. */
 export const pausedRunMsMax = 3_600_000;
+/** Chromium lets a killed Worker that never yields go on for 2 s. This adds a margin. */
+export const killedWorkerMsMax = 2_500;
 /**
  * After this many interruptions an item goes only to members that usually stay idle for longer than
  * it has run.

@@ -8,6 +8,7 @@ import type { MachineSignals } from './protocol/contracts/resources.ts';
 import type { SignedDenyList, SignedReport } from './protocol/operator/deny-list.ts';
 import type { ListKind } from './protocol/operator/signed-lists.ts';
 import type { Layer } from './lib/jobs/syscall-layer-types.ts';
+import type { MemoryUse } from './protocol/sandbox/memory-use.ts';
 import type {
   FileRange,
   ProbeMeasurement,
@@ -290,12 +291,12 @@ export interface SandboxInstance {
    */
   throttle?(onSuspended: (() => void) | undefined): void;
   /**
-   * Suspends the running span, and estimates the memory that it holds. Undefined if it has not
+   * Suspends the running span. False if it has not
    * verifiably stopped in time: it is then killed, as by `kill`. Events may arrive until this
    * resolves. While paused, no job code runs, no time counts for the item, and `save` still works.
    * A paused sandbox that shows activity or is lost ends with a 'dead' event.
    */
-  pause(): Promise<{ readonly memoryBytes: number } | undefined>;
+  pause(): Promise<boolean>;
   /** Continues after `pause` has resolved. */
   resume(): void;
   /**
@@ -326,6 +327,11 @@ export interface SandboxHost {
    * the job has none.
    */
   read?(range: FileRange): Promise<Outcome<readonly Uint8Array[]>>;
+  /**
+   * The sandbox takes more memory. With `grant`, it is blocked until that is called, and no time
+   * counts for its item. Absent: everything is granted.
+   */
+  grow?(use: MemoryUse, grant?: () => void): void;
   /** Sandboxes with the same key share compiled code, so they must trust each other. */
   readonly codeCacheKey?: string | undefined;
 }

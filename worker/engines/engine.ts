@@ -47,8 +47,6 @@ export interface Program {
   readonly meter?: Meter;
   /** The size of a memory that all items share. It is metered after each item. */
   memoryBytes?(): number;
-  /** The memory that the running item holds, if it is known. */
-  heldBytes?(): number;
   /** While the promise from `run` is pending, the code can be expected to yield. */
   readonly canPause?: boolean;
   /**

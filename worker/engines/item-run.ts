@@ -48,8 +48,6 @@ export class ItemRun {
   missed: PackedFile | undefined;
   /** Whether standard input was read since this run began or resumed. */
   hasReadStdin = false;
-  /** The size of its memories and files after the latest time slice. */
-  heldBytes = 0;
   readonly #scheduler: Scheduler;
   readonly #snapshots: Snapshots;
   readonly #stderr = new Map<number, StderrBuffer>();
@@ -179,10 +177,10 @@ export class ItemRun {
     });
     const sizes = live.map((process) => this.#scheduler.memoryBytes(process));
     // Removing packed files frees names that were never counted.
-    this.heldBytes =
+    const heldBytes =
       Math.max(0, room.held) +
       sizes.reduce((all, size) => (sideBySide ? all + size : Math.max(all, size)), 0);
-    meter.recordMemory(this.heldBytes, context.elapsed() - began);
+    meter.recordMemory(heldBytes, context.elapsed() - began);
     return end;
   }
 

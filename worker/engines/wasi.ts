@@ -25,6 +25,7 @@ import { changeLayers, formatFileUsage } from '../machine/syscall-layers.ts';
 import { filesBelow, type Process } from '../machine/machine-state.ts';
 import type { Interceptors } from '../machine/interceptor-types.ts';
 import type { MachineProgram } from '../machine/thread-scheduler.ts';
+import { withGrowthHook } from '../rewriter/growth-hook.ts';
 import { CommandApp } from './command-app.ts';
 import { commandInputOf } from './command-input.ts';
 import { machineFor, type SharedData } from './build-command-machine.ts';
@@ -81,7 +82,9 @@ const engine: Engine = {
 export default engine;
 
 async function programOf(bytes: Uint8Array<ArrayBuffer>): Promise<MachineProgram> {
-  const module = await WebAssembly.compile(bytes);
+  const module = await WebAssembly.compile(
+    WebAssembly.validate(bytes) ? withGrowthHook(bytes) : bytes,
+  );
   const facts = readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection));
   if (facts !== undefined && facts.version !== stoppableVersion)
     throw new LoadError(
@@ -160,10 +163,6 @@ class CommandProgram implements Program {
 
   get canPause(): boolean {
     return this.#concurrent;
-  }
-
-  heldBytes(): number {
-    return this.#currentRun?.heldBytes ?? 0;
   }
 
   setLayers(layers: readonly Layer[]): void {

@@ -6,6 +6,7 @@
 //
 // Each thread is a separate instance over its process's memory. Between calls of `run` all threads
 // are suspended, so the state is consistent.
+import { setGrowthHook } from '../rewriter/growth-hook.ts';
 import {
   hiddenPages,
   machineModule,
@@ -264,6 +265,10 @@ export class Scheduler {
     this.#starting = false;
     if (!this.#memories.has(process.id))
       this.#memories.set(process.id, exports['memory'] as WebAssembly.Memory);
+    // The sandbox meters a memory whenever it is read, and waits there if the donor has no room.
+    const meterMemory = () => void this.memoryBytes(process);
+    setGrowthHook(exports, meterMemory);
+    meterMemory();
     const globals = (facts?.globals ?? []).map((name) => exports[name] as WebAssembly.Global);
     const counter = facts && (exports[facts.counter] as WebAssembly.Global);
     const instance = { exports, globals, counter, armed: 0 };

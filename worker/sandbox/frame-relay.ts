@@ -20,9 +20,11 @@ import {
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
 import { isCodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
+import { memoryReportsMax } from '../../web/kernel/protocol/sandbox/memory-use.ts';
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
 import { CodeCacheWriter } from './code-cache-writer.ts';
+import { TicketIssuer } from './memory-tickets.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { PauseVerifier } from './pause-verifier.ts';
 import { WorkerThrottle } from './worker-throttle.ts';
@@ -35,8 +37,10 @@ const awaitedBytesMin = 64 * 1024;
 function relay(host: MessagePort): void {
   const worker = new Worker(blobUrl([taskRuntime]));
   const clock = new PausableClock(() => performance.now());
+  /** Also stands still while the Worker waits for memory. */
+  const unblockedClock = new PausableClock(clock.now);
   /** For time limits. It also stands still during a throttle. */
-  const itemClock = new PausableClock(clock.now);
+  const itemClock = new PausableClock(unblockedClock.now);
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;
@@ -65,6 +69,7 @@ function relay(host: MessagePort): void {
   let unreadBytes = 0;
   let tokens = chatterBurstMax;
   let refilledAt = clock.now();
+  let memoryReports = 0;
   let dead = false;
 
   const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) =>
@@ -76,6 +81,7 @@ function relay(host: MessagePort): void {
   const throttle = new WorkerThrottle(itemClock, sendToWorker, () =>
     sendToPage({ t: 'suspended' }),
   );
+  const tickets = new TicketIssuer(sendToWorker);
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -188,6 +194,11 @@ function relay(host: MessagePort): void {
       case 'log':
         if (exceedsRateLimit()) return die('flood', 'The code wrote to its log too often.');
         return emit({ type: 'log', lines: message.lines });
+      case 'memory':
+        if (++memoryReports > memoryReportsMax || unblockedClock.isPaused)
+          return die('flood', 'The code sent too many reports.');
+        if (message.waits) unblockedClock.pause();
+        return sendToPage(message);
       case 'pausable':
       case 'probe':
         if (exceedsRateLimit()) return die('flood', 'The code sent too many reports.');
@@ -243,9 +254,9 @@ function relay(host: MessagePort): void {
       case 'throttle':
         return throttle.set(message.on);
       case 'pause':
-        return verifier.challenge(message.forGood, (memoryBytes) => {
+        return verifier.challenge(message.forGood, () => {
           clock.pause();
-          sendToPage({ t: 'paused', memoryBytes });
+          sendToPage({ t: 'paused' });
         });
       case 'resume':
         clock.resume();
@@ -257,6 +268,9 @@ function relay(host: MessagePort): void {
         const buffers = inputs.kind === 'range' ? [] : [inputs.bytes.buffer as ArrayBuffer];
         return sendToWorker({ t: 'run', span: message.span }, buffers);
       }
+      case 'grant':
+        unblockedClock.resume();
+        return tickets.revokeNext();
       case 'taken':
         // A Worker without credits has to wait for the page, so that time does not count as its
         // own.

@@ -54,6 +54,9 @@ import { PausableClock } from './pausable-clock.ts';
 import { pausableTimers, type StartTimer } from './pausable-timers.ts';
 import { queueTask } from './task-queue.ts';
 import { provideImportStandIn, replaceDynamicImports } from './replace-dynamic-imports.ts';
+import { MemoryMeter, type Allocation } from './memory-meter.ts';
+import { TicketHolder } from './memory-tickets.ts';
+import { watchAllocations } from './watch-allocations.ts';
 import { ItemTimeout } from './item-timeout.ts';
 import { Meter } from '../item/usage-meter.ts';
 
@@ -139,6 +142,22 @@ const gate = new ActivityGate(logThrown, throttleGate);
 const timers = pausableTimers(nativeTimer, clock, throttleGate);
 let isThrottled = false;
 
+const tickets = new TicketHolder(scope.importScripts.bind(scope));
+const finalizers = new FinalizationRegistry<Allocation>((freed) => memory.onCollected(freed));
+const memory: MemoryMeter = new MemoryMeter({
+  after: nativeTimer,
+  register: finalizers.register.bind(finalizers),
+  report(use, isGrowing) {
+    // A stopped program allocates only to save its state, which must not be held up.
+    const waits = isGrowing && tickets.canWait && !clock.isPaused && !stopping;
+    if (!waits) return pauseGate.run(() => post({ t: 'memory', use, waits }));
+    post({ t: 'memory', use, waits });
+    clock.pause();
+    tickets.wait();
+    return clock.resume();
+  },
+});
+
 const NativePromise = Promise;
 const BrowserBlob = Blob;
 const createObjectURL = URL.createObjectURL.bind(URL);
@@ -158,21 +177,18 @@ function onMessage(event: MessageEvent): void {
   const message = apply(dataOf, event, []) as FrameToWorker;
   if (message.t === 'pause') pause(message);
   else if (message.t === 'resume') resume();
+  else if (message.t === 'tickets') tickets.receive(message);
   else if (message.t === 'throttle') throttle(message.on);
   else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
   else pauseGate.run(() => handle(message));
 }
 
 function pause({ token, forGood }: Extract<FrameToWorker, { t: 'pause' }>): void {
-  const wasPaused = !pauseGate.isOpen;
   clock.pause();
   pauseGate.close();
-  // Measuring may call the job's code, so the proof comes from a later task.
-  const measured = wasPaused ? 0 : task?.program.heldBytes?.();
-  const memoryBytes = typeof measured === 'number' ? measured : 0;
   const prove = (): void => {
     if (isCompiling()) return void nativeTimer(sliceMs, prove);
-    post({ t: 'paused', token, memoryBytes });
+    post({ t: 'paused', token });
     if (forGood) closeWorker();
   };
   queueTask(prove);
@@ -195,7 +211,7 @@ function throttle(on: boolean): void {
 }
 
 function handle(
-  message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'throttle' | 'save' }>,
+  message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'tickets' | 'throttle' | 'save' }>,
 ): void {
   if (message.t === 'credits') {
     credits += message.messages;
@@ -244,6 +260,7 @@ scope.addEventListener('message', onMessage, true);
 scope.addEventListener('unhandledrejection', onUnhandledRejection, true);
 gateGlobals(globalThis, gate, pausableTimers(nativeTimer, clock, gate));
 Performance.prototype.now = clockNow;
+watchAllocations(globalThis, (owner, bytes) => memory.onAllocation(owner, bytes));
 const unremovable = scrub(scope);
 pinLocaleAndTimeZone(globalThis);
 Object.assign(scope, heldFiles);
@@ -418,6 +435,11 @@ async function runSpan(span: SentSpan): Promise<void> {
   let startedAt = flushedAt;
   let yieldedAt = flushedAt;
   for (let index = span.first; index < span.end && !stopping; index++) {
+    if (memory.mayHoldGarbage) {
+      await memory.collectGarbage(sleep);
+      if (stopping) break;
+      startedAt = clockNow();
+    }
     currentIndex = index;
     packed?.trim();
     gate.open();

@@ -109,3 +109,18 @@ test("the title shows the donor's activity; a discarded tab resumes and explains
   await page.getByRole('button', { name: 'Stop donating' }).click();
   await expect(page).toHaveTitle('Donate · Lull');
 });
+
+test('code is held at an allocation that exceeds the memory limit, and runs once that is raised', async ({
+  cluster,
+}) => {
+  const { page } = await cluster.join();
+  await donate(page);
+  await limit(page, { memoryMiB: 256 });
+  const id = await submit(page, 'export default () => new Uint8Array(300 << 20).length >> 20', 1);
+  const job = await page.evaluateHandle((one) => globalThis.lull.job(one)!, id);
+  await expect
+    .poll(() => job.evaluate(async (one) => (await one.status()).message))
+    .toContain('not enough memory');
+  await limit(page, { memoryMiB: 512 });
+  expect(await job.evaluate((one) => one.values())).toEqual([300]);
+});

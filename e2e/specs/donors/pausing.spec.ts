@@ -89,7 +89,6 @@ test('Python continues after a pause, to the same result', async () => {
   for (const [item, value] of values.entries()) {
     const report = await interrupt(sandbox, [150], item);
     expect(report, `item ${item}`).toMatchObject({ ended: 'finished', value });
-    expect(report.pauses[0]!.memoryBytes).toBeGreaterThan(2 ** 24);
   }
 });
 

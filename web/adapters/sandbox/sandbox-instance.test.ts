@@ -21,7 +21,7 @@ function running({ isPausable = true, stops = true } = {}) {
   const emit = (data: FrameToHost) => port.dispatchEvent(new MessageEvent('message', { data }));
   port.postMessage = (message: HostToFrame) =>
     void clock.after(10, () => {
-      if (message.t === 'pause' && stops) emit({ t: 'paused', memoryBytes: 7 });
+      if (message.t === 'pause' && stops) emit({ t: 'paused' });
       if (message.t === 'rewind' && relay.responds) emit({ t: 'rewound', isClean: relay.isClean });
       if (message.t === 'ping' && relay.responds) emit({ t: 'pong', n: message.n, stalledMs: 0 });
     });
@@ -55,7 +55,7 @@ function running({ isPausable = true, stops = true } = {}) {
 test('code that cannot pause is killed at once', async () => {
   const paused = running({ isPausable: false }).pause();
   expect(process.size).toBe(0);
-  expect(await paused).toBeUndefined();
+  expect(await paused).toBe(false);
 });
 
 test('code that misses the deadline is killed, along with its paused neighbours', async () => {
@@ -63,7 +63,7 @@ test('code that misses the deadline is killed, along with its paused neighbours'
   const outcomes = Promise.all([honest.pause(), late.pause()]);
   await clock.advance(pauseMsMax);
   expect(process.size).toBe(0);
-  expect(await outcomes).toMatchObject([{ memoryBytes: 7 }, undefined]);
+  expect(await outcomes).toEqual([true, false]);
   expect([honest.deaths, late.deaths]).toMatchObject([[{ index: null }], []]);
 });
 

@@ -12,9 +12,9 @@ import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
 import type { CodeCacheSlot } from './code-cache-store.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
+  isPausedMessage,
   isStillMessage,
   parseFrameMessage,
-  parsePausedMessage,
   parseWorkerRequest,
   parseSavedState,
   type EngineFiles,
@@ -25,6 +25,7 @@ import {
   type WorkerRequest,
   type SavedStateMessage,
 } from '../../kernel/protocol/sandbox/frame-messages.ts';
+import type { MemoryReport } from '../../kernel/protocol/sandbox/memory-use.ts';
 import { isStoppableWith } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type {
   SandboxEvent,
@@ -61,7 +62,7 @@ interface Frame {
 
 type Suspension =
   | { readonly is: 'none' | 'verified' }
-  | { readonly is: 'requested'; settle(paused?: PausedMessage): void };
+  | { readonly is: 'requested'; settle(isPaused: boolean): void };
 
 export function createInstance(
   frame: Frame,
@@ -77,7 +78,7 @@ export function createInstance(
   let suspension: Suspension = { is: 'none' };
   let isPausable = false;
   /** From a call of `pause` until `resume`. */
-  let pausing: Promise<PausedMessage | undefined> | undefined;
+  let pausing: Promise<boolean> | undefined;
   let next = 0;
   let end = 0;
   /** Kills an item that takes too long to pause or to return its state. */
@@ -101,25 +102,25 @@ export function createInstance(
   };
   const remove = (mayBeRunning = true) => {
     markDead();
-    if (suspension.is === 'requested') suspension.settle();
+    if (suspension.is === 'requested') suspension.settle(false);
     frame.remove(mayBeRunning);
   };
   const suspend = (forGood: boolean) =>
-    new Promise<PausedMessage | undefined>((resolve) => {
+    new Promise<boolean>((resolve) => {
       // If the page was busy, a timely confirmation may still be in its queue of tasks.
       let cancel = clock.after(pauseMsMax, () => (cancel = clock.after(0, () => remove())));
-      const settle = (paused?: PausedMessage) => {
+      const settle = (isPaused: boolean) => {
         cancel();
-        resolve(paused);
+        resolve(isPaused);
       };
       suspension = { is: 'requested', settle };
       send({ t: 'pause', forGood });
       process.review();
     });
-  const onPaused = (paused: PausedMessage) => {
+  const onPaused = () => {
     if (suspension.is !== 'requested') return;
     if (state === 'dead') return remove(false);
-    suspension.settle(paused);
+    suspension.settle(true);
     suspension = { is: 'verified' };
     watchdog.watchPause();
   };
@@ -204,6 +205,12 @@ export function createInstance(
     });
   };
 
+  const onMemory = ({ use, waits }: MemoryReport) => {
+    const grant = waits ? () => send({ t: 'grant' }) : undefined;
+    if (host.grow === undefined) grant?.();
+    else host.grow(use, grant);
+  };
+
   const onFrame = (message: Exclude<FrameToHost, PausedMessage> | undefined) => {
     if (message === undefined) {
       finish({
@@ -219,6 +226,7 @@ export function createInstance(
     if (message.t === 'rewound') return settleRewind?.(message.isClean);
     if (message.t === 'pausable') return void (isPausable = true);
     if (message.t === 'suspended') return onSuspended?.();
+    if (message.t === 'memory') return onMemory(message);
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
     if (message.t === 'keep') return onCheckpoint(message);
@@ -257,8 +265,7 @@ export function createInstance(
   };
 
   port.addEventListener('message', (event) => {
-    const paused = parsePausedMessage(event.data);
-    if (paused !== undefined) return onPaused(paused);
+    if (isPausedMessage(event.data)) return onPaused();
     if (state === 'dead') return;
     if (cancelKill !== undefined && isStillMessage(event.data, job)) {
       cancelKill();
@@ -337,7 +344,7 @@ export function createInstance(
     },
     pause() {
       if (!isPausable) kill();
-      return state === 'dead' ? Promise.resolve(undefined) : (pausing ??= suspend(false));
+      return state === 'dead' ? Promise.resolve(false) : (pausing ??= suspend(false));
     },
     resume() {
       if (state === 'dead' || suspension.is !== 'verified') return;

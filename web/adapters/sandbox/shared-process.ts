@@ -1,10 +1,8 @@
 // Chromium runs all sandbox frames of a site in one process. A Worker that never yields stops within
 // milliseconds if that process ends, but computes on for 2 s if another frame keeps it alive. Paused
 // frames must not be the ones that do.
+import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import type { Clock } from '../../kernel/platform.ts';
-
-/** Chromium's 2 s, and a margin. */
-const runawayMs = 2_500;
 
 export interface Tenant {
   /** It has been asked to pause, or to stop for good. */
@@ -33,7 +31,7 @@ export class SharedProcess {
   /** `mayBeRunning`: its Worker has not verifiably stopped. */
   leave(frame: object, mayBeRunning: boolean): void {
     this.#frames.delete(frame);
-    if (mayBeRunning) this.#runawayUntil = this.clock.now() + runawayMs;
+    if (mayBeRunning) this.#runawayUntil = this.clock.now() + killedWorkerMsMax;
     if (this.size === 0) this.#runawayUntil = Number.NEGATIVE_INFINITY;
     this.review();
   }

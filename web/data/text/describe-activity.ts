@@ -5,6 +5,7 @@ import {
   type DelayCause,
   type FailureCause,
   type JobActivity,
+  type MemoryShortfall,
   type WaitCause,
 } from '../../kernel/lib/jobs/activity.ts';
 import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
@@ -54,7 +55,7 @@ function describeWait(wait: WaitCause): string {
     case 'no-ledger':
       return "Waiting for a group that has the job's ledger.";
     case 'unclaimed':
-      return `No donor is running the job.${wait.constraints.length > 0 ? ` Donors report: ${wait.constraints.join('; ')}.` : ''}`;
+      return `No donor is running the job.${wait.constraints.length > 0 ? ` Donors report: ${wait.constraints.join('; ')}.` : ''}${wait.memory ? describeShortfall(wait.memory) : ''}`;
     case 'too-few-donors':
       return `Waiting for more donors: ${wait.quorum} in one group must agree on each result, and no group has more than ${wait.largestGroup}.`;
     case 'silent-home':
@@ -77,6 +78,9 @@ function describeWait(wait: WaitCause): string {
       return 'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
   }
 }
+
+const describeShortfall = ({ neededMiB, allowedMiB }: MemoryShortfall) =>
+  ` The job needs at least ${neededMiB} MiB, and they allow at most ${allowedMiB} MiB.`;
 
 function describeDelay(delay: DelayCause): string {
   switch (delay.cause) {

@@ -9,6 +9,7 @@ export const executorClient = createClient(executorContract, {
   stopRuns: ['runs', 'delete'],
   leaseCore: ['cores', 'create'],
   releaseCore: ['cores', 'delete'],
+  reserveMemory: ['reservations', 'replace'],
   takeFinishedResults: ['finished', 'delete'],
   getItemState: ['states', 'get'],
   prefetchState: ['states', 'create'],

@@ -79,7 +79,10 @@ export function listSandbox(clock: Clock): ListSandbox {
             void clock.after(1 + sandbox.busyMs * (span.end - span.first), () => void run(span)),
           save: () => Promise.resolve(undefined),
           setLayers: () => undefined,
-          pause: () => Promise.resolve(void alive.delete(host)),
+          pause: async () => {
+            alive.delete(host);
+            return false;
+          },
           resume: () => undefined,
           kill: () => void alive.delete(host),
         }),

@@ -4,6 +4,7 @@ import { encodeValue } from '../lib/encoding/value-codec.ts';
 import { decodeValue } from '../../data/values/decode-value.ts';
 import type { Clock, Sandbox, SandboxHost, SandboxInstance } from '../platform.ts';
 import { flushEveryMs } from '../protocol/sandbox/frame-messages.ts';
+import type { MemoryUse } from '../protocol/sandbox/memory-use.ts';
 import { isStoppableWith } from '../protocol/jobs/job-manifest.ts';
 import type {
   SandboxError,
@@ -24,6 +25,8 @@ export type Scripted =
    * stoppable. Its value is `chainResultOf`.
    */
   | Chain
+  /** Computes for `ms`, asks for memory, and goes on once that is granted. */
+  | { readonly ms: number; readonly grows: MemoryUse; readonly next: Scripted }
   /** Never ends, so the sandbox is killed at the time limit. */
   | 'hang'
   | 'flood'
@@ -71,7 +74,7 @@ const loadTimeout = { index: 0, name: 'LoadError', message: 'It took too long.',
 
 export interface ScriptedOptions {
   readonly loadMs?: number;
-  /** The size of its memory, which a sandbox reports with its results and when it pauses. */
+  /** The size of its memory, which a sandbox asks for before its first item. */
   readonly heapBytes?: (job: SandboxJob) => number;
   /** Whether the code can be paused. Default: only Python. A stoppable program always can. */
   readonly isPausable?: (job: SandboxJob) => boolean;
@@ -93,6 +96,8 @@ export interface ScriptedSandbox extends Sandbox {
   alive(): number;
   /** Those that use a core now, and for how long each has been open. */
   busy(): { readonly ageMs: number }[];
+  /** The most memory that live sandboxes have been granted together. */
+  peakBytes(): number;
   isWarm(): boolean;
 }
 
@@ -109,6 +114,8 @@ export function scriptedSandbox(
   const alive = new Map<(event: SandboxEvent) => void, ScriptedThread>();
   const reloaded: SandboxJob[] = [];
   let warm = false;
+  const sizes = new WeakMap<object, number>();
+  let peakBytes = 0;
   const processDies = () => {
     for (const die of [...alive.keys()])
       die({
@@ -123,6 +130,7 @@ export function scriptedSandbox(
     spans,
     alive: () => alive.size,
     busy: () => [...alive.values()].filter((thread) => thread.isBusy),
+    peakBytes: () => peakBytes,
     isWarm: () => warm,
     warm: (on) => void (warm = on),
     reloaded,
@@ -148,20 +156,45 @@ export function scriptedSandbox(
         if (alive.has(die)) run();
       };
       const heapBytes = options.heapBytes?.(job);
-      const hooks: InstanceHooks = { heapBytes, live, onEvent, die, processDies, save: undefined };
+      const grow: InstanceHooks['grow'] = (use, granted) => {
+        const grant = live(() => {
+          sizes.set(die, use.bytes);
+          peakBytes = Math.max(
+            peakBytes,
+            [...alive.keys()].reduce((sum, one) => sum + (sizes.get(one) ?? 0), 0),
+          );
+          granted();
+        });
+        if (host.grow === undefined) grant();
+        else host.grow(use, () => void clock.after(0, grant));
+      };
+      const hooks: InstanceHooks = {
+        heapBytes,
+        grow,
+        live,
+        onEvent,
+        die,
+        processDies,
+        save: undefined,
+      };
       const instance: SandboxInstance = {
         run: (span) => {
           spans.push(span);
           thread.hasWork = true;
-          runSpan(span, job, thread, script, hooks);
+          const run = () => runSpan(span, job, thread, script, hooks);
+          if (heapBytes === undefined || sizes.has(die)) run();
+          else grow({ bytes: heapBytes, bytesMax: heapBytes, hasTemporaries: false }, run);
         },
         throttle: (onSuspended) => thread.throttle(onSuspended && live(onSuspended)),
         setLayers: () => undefined,
         pause: async () => {
-          if (!isPausable) return void alive.delete(die);
+          if (!isPausable) {
+            alive.delete(die);
+            return false;
+          }
           await new Promise<void>((resolve) => clock.after(pauseDelayMs, resolve));
           thread.setPaused(true);
-          return alive.has(die) ? { memoryBytes: heapBytes ?? 0 } : undefined;
+          return alive.has(die);
         },
         resume: () => thread.setPaused(false),
         save: (...how) => Promise.resolve(alive.has(die) ? hooks.save?.(...how) : undefined),
@@ -202,6 +235,7 @@ interface InstanceHooks {
   onEvent(event: SandboxEvent): void;
   die(event: SandboxEvent): void;
   processDies(): void;
+  grow(use: MemoryUse, granted: () => void): void;
   /** Saves the state of the running item, if it is stoppable. */
   save: ((stay: boolean, standalone?: boolean) => SavedStateChunk | undefined) | undefined;
 }
@@ -243,7 +277,7 @@ function runSpan(
     flushedAt = clock.now();
     hooks.onEvent({ type: 'results', results });
   };
-  const item = (index: number): void => {
+  const item = (index: number, rest?: Scripted): void => {
     if (index === span.end) {
       flush();
       hooks.onEvent({ type: 'finished' });
@@ -254,7 +288,7 @@ function runSpan(
         0,
         hooks.live(() => item(index)),
       );
-    const end = script(index, span);
+    const end = rest ?? script(index, span);
     if (end === 'die') return void clock.after(unresponsiveAfterMs, hooks.live(hooks.processDies));
     if (end === 'no-data')
       return hooks.die({ type: 'dead', cause: end, index: null, message: 'No peer has the file.' });
@@ -279,6 +313,11 @@ function runSpan(
       );
       return;
     }
+    if ('grows' in end)
+      return void clock.after(
+        end.ms,
+        hooks.live(() => hooks.grow(end.grows, () => item(index, end.next))),
+      );
     const ended = (
       ms: number,
       given:

@@ -70,7 +70,10 @@ export class DelegatingSandbox implements Sandbox {
     return success({
       run,
       kill,
-      pause: async () => kill(),
+      pause: async () => {
+        kill();
+        return false;
+      },
       resume: () => undefined,
       save: async () => undefined,
       setLayers: () => undefined,

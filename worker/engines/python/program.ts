@@ -131,7 +131,6 @@ export async function openProgram(
     ...(context.version && { decode: decodeItemForPython }),
     clockReadsNow: true,
     memoryBytes: () => interpreter.memoryBytes,
-    heldBytes: () => interpreter.memoryBytes,
     canPause: interpreter.switcher !== undefined,
     rewind() {
       const data = context.shared.filter(({ role }) => role !== 'package');

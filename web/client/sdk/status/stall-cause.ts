@@ -8,13 +8,15 @@ import {
   constraintsOf,
   type ExclusionCode,
 } from '../../../kernel/protocol/donors/job-exclusions.ts';
-import type { WaitCause } from '../../../kernel/lib/jobs/activity.ts';
+import type { MemoryShortfall, WaitCause } from '../../../kernel/lib/jobs/activity.ts';
 
 export interface StallFacts {
   /** How many donors must agree on a result. */
   readonly quorum: number;
   /** Why each member of the probed groups runs nothing of the job; '' for one that does. */
   readonly exclusions: readonly string[];
+  /** From the members that lack memory for it. */
+  readonly shortfalls?: readonly MemoryShortfall[];
   /** The job's home group, if it did not respond. */
   readonly silentHome: GroupId | undefined;
   /** A group that holds a shard and did not respond. */
@@ -42,6 +44,7 @@ const unremarkable: readonly string[] = [
 export function stallCause({
   quorum,
   exclusions,
+  shortfalls = [],
   silentHome,
   silentLeaseholder,
   census,
@@ -65,5 +68,6 @@ export function stallCause({
   if (quorum > 1 && largestGroup < quorum) return { cause: 'too-few-donors', quorum, largestGroup };
   if (census === null) return { cause: 'no-server' };
   if (census.totals.cores === 0 && constraints.length === 0) return { cause: 'no-idle-donor' };
-  return { cause: 'unclaimed', constraints: constraints.toSorted() };
+  const [memory] = shortfalls.toSorted((a, b) => b.allowedMiB - a.allowedMiB);
+  return { cause: 'unclaimed', constraints: constraints.toSorted(), ...(memory && { memory }) };
 }

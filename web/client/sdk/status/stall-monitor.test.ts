@@ -83,7 +83,9 @@ test('a job says why the donors of another group refuse it', async () => {
   const job = await net.map(10, { limits: { memoryMiB: 1_024 } });
   await net.eventually(() => job.reason !== '', 30_000);
   for (let n = 0; n < 12; n++, await net.clock.advance(10_000))
-    expect(job.reason).toBe('No donor is running the job. Donors report: not enough memory.');
+    expect(job.reason).toBe(
+      'No donor is running the job. Donors report: not enough memory. The job needs at least 1024 MiB, and they allow at most 256 MiB.',
+    );
 });
 
 test('a job without donors says so until one joins', async () => {

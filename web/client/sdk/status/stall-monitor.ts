@@ -16,6 +16,7 @@ import { stallCause } from './stall-cause.ts';
 import {
   isWaitingFor,
   type JobActivity,
+  type MemoryShortfall,
   type WaitCause,
 } from '../../../kernel/lib/jobs/activity.ts';
 
@@ -122,6 +123,7 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
   const facts = {
     quorum: quorumOf(job.manifest),
     exclusions: [] as string[],
+    shortfalls: [] as MemoryShortfall[],
     silentHome: undefined as GroupId | undefined,
     silentLeaseholder: undefined as GroupId | undefined,
     census: null,
@@ -132,9 +134,10 @@ async function probe(bus: Bus, job: JobSummary): Promise<JobActivity> {
       schedulerClient.collectJobStatus(bus, { job: job.id }, { peer, timeoutMs: probeTimeoutMs }),
     );
     if (reply.ok)
-      facts.exclusions.push(
-        ...reply.value.body.members.map(({ standing }) => standing?.excludedBy ?? silent),
-      );
+      for (const { standing } of reply.value.body.members) {
+        facts.exclusions.push(standing?.excludedBy ?? silent);
+        if (standing?.memory) facts.shortfalls.push(standing.memory);
+      }
     else if (group === home && job.away) facts.silentHome = home;
     else if (current.includes(group)) facts.silentLeaseholder ??= group;
     if (facts.exclusions.includes('')) return activityOf(stallCause(facts));

@@ -86,7 +86,7 @@ export function waitingReasonOf({
     activity.kind === 'running' ||
     isWaitingFor(job, 'no-donor') ||
     ('constraints' in activity && activity.constraints.length === 0) ||
-    (lacksDonor && !hasOtherGroups);
+    (lacksDonor && !hasOtherGroups && !('memory' in activity));
   if (!isGeneral)
     return hasOtherGroups || waitsFor === ''
       ? { message: job.reason, remedy: lacksDonor ? remedy : null }

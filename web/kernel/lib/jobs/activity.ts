@@ -8,11 +8,21 @@ export interface Transfer {
   readonly bytesPerSecond: number;
 }
 
+/** One worker of a job needs more memory than a donor allows. */
+export interface MemoryShortfall {
+  readonly neededMiB: number;
+  readonly allowedMiB: number;
+}
+
 /** Why a job cannot advance. It continues by itself once the cause is gone. */
 export type WaitCause =
   | { readonly cause: 'no-donor' | 'no-idle-donor' | 'no-server' | 'no-storage' | 'no-ledger' }
   /** There are donors, but none runs the job. */
-  | { readonly cause: 'unclaimed'; readonly constraints: readonly string[] }
+  | {
+      readonly cause: 'unclaimed';
+      readonly constraints: readonly string[];
+      readonly memory?: MemoryShortfall;
+    }
   | { readonly cause: 'too-few-donors'; readonly quorum: number; readonly largestGroup: number }
   /** The named group does not respond. */
   | { readonly cause: 'silent-home' | 'silent-leaseholder'; readonly group: string }

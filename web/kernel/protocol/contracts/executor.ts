@@ -43,6 +43,26 @@ const runningSchema = v.strictObject({
 });
 export type Running = v.InferOutput<typeof runningSchema>;
 
+export const memoryNeedsMax = 256;
+
+const memoryNeedSchema = v.strictObject({
+  job: jobIdSchema,
+  /** What a worker of the job is expected to take. */
+  expectedMiB: natural,
+  /** What an item asked for, if that was more than the donor allowed; otherwise 0. */
+  requiredMiB: natural,
+});
+export type MemoryNeed = v.InferOutput<typeof memoryNeedSchema>;
+
+const memoryStateSchema = v.strictObject({
+  /** By all sandboxes of jobs and apps. */
+  usedMiB: natural,
+  /** The donor's limit, less what apps hold. */
+  forJobsMiB: natural,
+  needs: listOf(memoryNeedSchema, memoryNeedsMax),
+});
+export type MemoryState = v.InferOutput<typeof memoryStateSchema>;
+
 /** How many items one trial run may have, and how many lines their code may log. */
 const trialItemsMax = 16;
 export const trialLogsMax = 200;
@@ -216,6 +236,8 @@ export const executorContract = contract({
       create: operation('local', v.strictObject({ lease: natural }), empty),
       delete: operation('local', v.strictObject({ lease: natural }), empty),
     },
+    /** Sets how much memory the tab's apps hold. Replies once the jobs have made room. */
+    reservations: { replace: operation('local', v.strictObject({ appsMiB: natural }), empty) },
     /**
      * Takes the results that a run has finished so far; its own reply has the rest. 'not-found' if
      * the run has ended.
@@ -300,6 +322,7 @@ export const executorContract = contract({
   },
   publishes: {
     running: v.strictObject({ running: listOf(runningSchema, 256) }),
+    memory: memoryStateSchema,
     logs: v.strictObject({ job: jobIdSchema, index: natural, text: text(4_000) }),
   },
   memberPublications: ['running'],

@@ -92,6 +92,8 @@ const memberStatusSchema = v.strictObject({
    * '' if it is working.
    */
   excludedBy: text(60),
+  /** With 'job-memory'. */
+  memory: v.optional(v.strictObject({ neededMiB: natural, allowedMiB: natural })),
 });
 
 export const schedulerContract = contract({

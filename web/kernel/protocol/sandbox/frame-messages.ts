@@ -17,6 +17,7 @@ import type {
   SandboxResults,
   SandboxSpan,
 } from './sandbox-types.ts';
+import { parseMemoryReport, type MemoryReport } from './memory-use.ts';
 import { parseMeteredUsage } from '../../lib/usage/sandbox-metering.ts';
 
 /**
@@ -135,17 +136,18 @@ export interface PauseRequest {
   readonly forGood: boolean;
 }
 
-/** No job code runs any more. `memoryBytes`: what its engine holds; 0 if that is unknown. */
+/** No job code runs any more. */
 export interface PausedMessage {
   readonly t: 'paused';
-  readonly memoryBytes: number;
 }
 
-export function parsePausedMessage(data: unknown): PausedMessage | undefined {
-  const { t, memoryBytes } = record(data) ?? {};
-  return t === 'paused' && Number.isSafeInteger(memoryBytes) && (memoryBytes as number) >= 0
-    ? { t, memoryBytes: memoryBytes as number }
-    : undefined;
+export const isPausedMessage = (data: unknown): boolean => record(data)?.['t'] === 'paused';
+
+/** Blob URLs for the Worker to wait on, in order. `control` stays valid as long as the frame. */
+export interface TicketsMessage {
+  readonly t: 'tickets';
+  readonly tickets: readonly string[];
+  readonly control: string;
 }
 
 /** The Worker responds to `on` with 'suspended'. Unlike a pause, that proves nothing. */
@@ -183,6 +185,7 @@ export type HostToFrame =
   | PauseRequest
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
+  | { readonly t: 'grant' }
   | { readonly t: 'taken'; readonly messages: number }
   | { readonly t: 'ping'; readonly n: number };
 
@@ -191,6 +194,7 @@ export type FrameToHost =
   | { readonly t: 'pausable' }
   | { readonly t: 'suspended' }
   | PausedMessage
+  | MemoryReport
   | RewoundMessage
   | { readonly t: 'event'; readonly event: SandboxEvent; readonly lines?: readonly LogLine[] }
   | { readonly t: 'probe'; readonly reading: ProbeMeasurement }
@@ -226,6 +230,7 @@ export type FrameToWorker =
   | (PauseRequest & { readonly token: string })
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
+  | TicketsMessage
   | { readonly t: 'credits'; readonly messages: number };
 
 /** Such a sandbox stays open while others use its core, so it holds the core until it is idle. */
@@ -237,6 +242,7 @@ export type WorkerToFrame =
   | { readonly t: 'idle' }
   /** The code yields, so a pause is worth trying. Only a hint. */
   | { readonly t: 'pausable' }
+  | MemoryReport
   | (PausedMessage & { readonly token: string })
   | RewoundMessage
   | { readonly t: 'failed'; readonly error: SandboxError }
@@ -330,6 +336,8 @@ export function parseWorkerMessage(
     case 'idle':
     case 'pausable':
       return { t: message['t'] };
+    case 'memory':
+      return parseMemoryReport(message);
     case 'rewound':
       return parseRewound(message);
     case 'failed': {
@@ -394,6 +402,7 @@ export function parseFrameMessage(
   const message = record(data);
   if (message?.['t'] === 'up' || message?.['t'] === 'pausable' || message?.['t'] === 'suspended')
     return { t: message['t'] };
+  if (message?.['t'] === 'memory') return parseMemoryReport(message);
   if (message?.['t'] === 'rewound') return parseRewound(message);
   if (message?.['t'] === 'pong') {
     const { n, stalledMs } = message;

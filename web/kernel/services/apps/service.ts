@@ -18,6 +18,7 @@ import { membershipContract } from '../../protocol/contracts/membership.ts';
 import { resourcesContract, type ResourceState } from '../../protocol/contracts/resources.ts';
 import type { ServiceFactory } from '../../service.ts';
 import { findStoreNodes } from '../../find-store-nodes.ts';
+import { AppMemory } from './instance/app-memory.ts';
 import { CoreLeases } from './instance/core-leases.ts';
 import { ForkTracker } from './keeper/fork-tracker.ts';
 import { createAppClientHandlers } from './handlers/client-handlers.ts';
@@ -69,6 +70,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
   };
 
   const cores = new CoreLeases(context);
+  const memory = new AppMemory(context);
   const objects = new AppObjects(context);
   const forks = new ForkTracker(context);
   const onAppUpdated = (app: RegisteredApp, before: RegisteredApp | undefined) => {
@@ -146,6 +148,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       objects,
       forks,
       cores,
+      memory,
       denialReason,
       unavailability,
       storeNodes,
@@ -198,6 +201,7 @@ export const appsService: ServiceFactory<typeof appsContract> = (context) => {
       context.watch(executorContract, 'running', ({ running }) => cores.setRuns(running));
       context.watch(resourcesContract, 'state', (state) => {
         resources = state;
+        memory.limit(state.limits.memoryMiB);
         cores.limit(state.workersAllowed, state.limits.shareOfTime);
         if (runningKeepers.size > 0) tick();
       });

@@ -1,4 +1,4 @@
-// Decides whether interrupted runs may stay in memory, and which of them fit there.
+// Decides whether interrupted runs may stay in memory.
 import { pausedRunMsMax } from '../../limits.ts';
 import type { Reason, ResourceState } from '../../protocol/contracts/resources.ts';
 
@@ -19,20 +19,3 @@ export const mayPauseRuns = ({
   !finishing &&
   (resumesInMs ?? 0) < pausedRunMsMax &&
   !reasons.some(({ code }) => reasonsToDrop.has(code));
-
-interface PausedRun {
-  readonly memoryMiB: number;
-  /** The work that is lost if it is dropped. */
-  readonly unsavedMs: number;
-}
-
-/** The runs that do not fit in `freeMiB`. Those with the most to lose are kept first. */
-export function pausedRunsToDrop<T extends PausedRun>(paused: readonly T[], freeMiB: number): T[] {
-  const dropped: T[] = [];
-  let leftMiB = freeMiB;
-  for (const run of paused.toSorted((a, b) => b.unsavedMs - a.unsavedMs)) {
-    if (run.memoryMiB <= leftMiB) leftMiB -= run.memoryMiB;
-    else dropped.push(run);
-  }
-  return dropped;
-}

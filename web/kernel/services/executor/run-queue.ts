@@ -2,9 +2,9 @@
 // front of the queue.
 import { assert } from '../../lib/assert.ts';
 import type { RecordId } from '../../lib/ids.ts';
-import { pausedRunsToDrop } from './pause-policy.ts';
 import type { Run } from './run.ts';
 import { SharedCores } from './shared-cores.ts';
+import type { SharedMemory } from './shared-memory.ts';
 import { runsToAdmit, runsToEvict, type RunTicket } from './run-admission.ts';
 import type { Clock } from '../../platform.ts';
 
@@ -13,8 +13,7 @@ export interface RunLimits {
   /** Runs beyond this number are throttled, and none starts. */
   readonly softLimit: number;
   readonly shareOfTime: number;
-  /** For paused and running runs together; 0 if none may be paused. */
-  readonly memoryMiB: number;
+  readonly mayPause: boolean;
   /** Why no more is allowed. */
   readonly reason: string;
 }
@@ -30,12 +29,15 @@ export class RunQueue {
   readonly #entries = new Map<number, RunEntry>();
   #allowed = 0;
   #softLimit = Infinity;
-  #memoryMiB = 0;
+  #mayPause = false;
   /** In order of starting and of arrival, respectively. */
   #running: readonly RunTicket[] = [];
   #waiting: readonly RunTicket[] = [];
 
-  constructor(clock: Clock) {
+  constructor(
+    clock: Clock,
+    private readonly memory: SharedMemory,
+  ) {
     this.cores = new SharedCores(clock, {
       running: () => this.#running.map(({ id }) => this.#entries.get(id)!.run.request.job),
       isWaiting: () => this.#waiting.length > 0,
@@ -105,6 +107,7 @@ export class RunQueue {
       running: this.#running,
       waiting: this.#waiting,
     })) {
+      if (!this.#hasMemoryFor(ticket)) break;
       this.#waiting = this.#waiting.filter(({ id }) => id !== ticket.id);
       this.#running = [...this.#running, ticket];
       assert(
@@ -116,7 +119,7 @@ export class RunQueue {
     // An app that let a run go first now has to wait for that run.
     this.cores.schedule();
     this.#throttleExcess();
-    this.#dropExcess();
+    if (!this.#mayPause) this.#dropPaused();
   }
 
   leave(id: number): void {
@@ -131,10 +134,10 @@ export class RunQueue {
   }
 
   /** Pauses or stops the runs that exceed the new limit. Call `admit` afterwards. */
-  limit({ workers, softLimit, shareOfTime, memoryMiB, reason }: RunLimits): void {
-    [this.#allowed, this.#memoryMiB] = [workers, memoryMiB];
+  limit({ workers, softLimit, shareOfTime, mayPause, reason }: RunLimits): void {
+    [this.#allowed, this.#mayPause] = [workers, mayPause];
     this.#softLimit = softLimit;
-    const evict = (run: Run) => (memoryMiB > 0 ? run.pause(reason) : run.stop(reason));
+    const evict = (run: Run) => (mayPause ? run.pause(reason) : run.stop(reason));
     this.cores.limit(this.#allowed, shareOfTime);
     // Apps release their surplus leases themselves.
     const retained = Math.min(this.#allowed, Math.max(1, this.#allowed - this.cores.leased));
@@ -166,14 +169,14 @@ export class RunQueue {
       this.#entries.get(id)?.run.throttle(rank >= this.#softLimit);
   }
 
-  #dropExcess(): void {
-    const runs = this.all();
-    // The size of a yielding run is known in a moment, and this is called again then.
-    const busyMiB = runs
-      .filter((run) => !run.isPaused && !run.isYielding)
-      .reduce((sum, run) => sum + run.memoryMiB, 0);
-    const paused = runs.filter((run) => run.isPaused);
-    for (const run of pausedRunsToDrop(paused, this.#memoryMiB - busyMiB))
-      run.stop('The donor has no memory to spare for a paused run.');
+  /** A paused run has its memory already, and is ahead of all that have none. */
+  #hasMemoryFor(ticket: RunTicket): boolean {
+    const runOf = ({ id }: RunTicket) => this.#entries.get(id)!.run;
+    return runOf(ticket).isPaused || this.memory.fits([...this.#running, ticket].map(runOf));
+  }
+
+  #dropPaused(): void {
+    for (const run of this.all())
+      if (run.isPaused) run.stop('The donor has no memory to spare for a paused run.');
   }
 }

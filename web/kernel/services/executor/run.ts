@@ -182,16 +182,20 @@ export class Run {
   get evictionCostMs(): number {
     if (this.isYielding || this.#slot.stopped) return -1;
     if (this.activity === 'suspended' && this.#isWorthPausing) return 0;
-    return this.unsavedMs + this.#slot.loadMs;
+    return this.stopCostMs;
   }
 
   get activity(): WorkerSlot['activity'] {
     return this.#slot.activity;
   }
 
-  /** How much of the donor's memory limit it takes. */
-  get memoryMiB(): number {
-    return this.#span?.paused?.memoryMiB ?? this.#slot.reservedMiB;
+  /** The work that a stop may cost, a start-up included. */
+  get stopCostMs(): number {
+    return this.unsavedMs + this.#slot.loadMs;
+  }
+
+  get tenant(): WorkerSlot['tenant'] {
+    return this.#slot.tenant;
   }
 
   get isPaused(): boolean {

@@ -14,7 +14,7 @@ import type { LoadedSandbox } from './sandbox-pool.ts';
 type SpanState =
   | { readonly type: 'computing' }
   | { readonly type: 'pausing'; readonly settled: Promise<void> }
-  | { readonly type: 'paused'; readonly memoryMiB: number; readonly dropsAt: number }
+  | { readonly type: 'paused'; readonly dropsAt: number }
   | { readonly type: 'saving' }
   | { readonly type: 'ended' };
 
@@ -47,17 +47,20 @@ export class RunningSpan {
 
   get paused(): Running['paused'] {
     if (this.#state.type !== 'paused') return undefined;
-    const { memoryMiB, dropsAt } = this.#state;
-    return { memoryMiB, dropsInMs: Math.max(0, dropsAt - this.clock.now()) };
+    const { dropsAt } = this.#state;
+    return {
+      memoryMiB: this.sandbox.heldMiB(),
+      dropsInMs: Math.max(0, dropsAt - this.clock.now()),
+    };
   }
 
   /** Ends the run with `reason` if the sandbox cannot be paused. */
   pause(reason: string): void {
     assert(this.#state.type === 'computing', 'only a computing span is paused');
-    const settled = this.sandbox.pause().then((memoryMiB) => {
+    const settled = this.sandbox.pause().then((isPaused) => {
       if (this.#state.type !== 'pausing') return undefined;
-      if (memoryMiB === undefined) return this.owner.kill(reason);
-      this.#state = { type: 'paused', memoryMiB, dropsAt: this.clock.now() + pausedRunMsMax };
+      if (!isPaused) return this.owner.kill(reason);
+      this.#state = { type: 'paused', dropsAt: this.clock.now() + pausedRunMsMax };
       this.#expiry.restart(pausedRunMsMax);
       return this.owner.paused();
     });

@@ -1,9 +1,11 @@
 // Pools this tab's sandboxes. One that has finished a run stays open for a while for the next run
 // of the same job. Another job with the same `reuseKey` may take it over, once it is rewound.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../lib/outcome.ts';
 import { staysWarm } from '../../lib/jobs/runtimes.ts';
 import type { Clock, LoadNextJob, Sandbox, SandboxHost, SandboxInstance } from '../../platform.ts';
+import type { MemoryUse } from '../../protocol/sandbox/memory-use.ts';
 import type {
   Pace,
   ProbeMeasurement,
@@ -13,12 +15,8 @@ import type {
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
 import { Timer } from '../../runtime/timer.ts';
-import {
-  estimatedMiB,
-  reservedMiB,
-  sandboxesToEvict,
-  type Allowance,
-} from './sandbox-retention.ts';
+import { openSandboxesMax } from './sandbox-retention.ts';
+import type { MemoryTenant, SharedMemory } from './shared-memory.ts';
 
 export const idleSandboxMs = 10_000;
 /** For a small sandbox that can be rewound: a submitter's next job often follows after a while. */
@@ -35,11 +33,10 @@ export interface LoadedSandbox {
   save: SandboxInstance['save'];
   setLayers: SandboxInstance['setLayers'];
   throttle: NonNullable<SandboxInstance['throttle']>;
-  /** Resolves with the MiB that it holds, or undefined if it was killed instead. */
-  pause(): Promise<number | undefined>;
+  pause: SandboxInstance['pause'];
   resume(): void;
-  /** How much of the donor's memory limit it takes while it computes. */
-  reservedMiB(): number;
+  /** How much of the donor's memory limit it takes. */
+  heldMiB(): number;
   /** How long it took to start, once its first run has measured that. */
   loadMs?: number;
   /** Returns it to the pool for the next run of the same job. It must have finished its span. */
@@ -53,14 +50,14 @@ export type SandboxLoadResult =
   /** It died while loading, or needed a shared file that is unavailable. */
   | { readonly state: 'died' | 'no-data'; readonly message: string };
 
-interface PooledSandbox {
-  readonly key: string;
+interface PooledSandbox extends MemoryTenant {
   readonly reuseKey: string | undefined;
-  readonly job: SandboxJob;
   readonly sandbox: LoadedSandbox;
   instance?: SandboxInstance;
   readonly expiry: Timer;
-  heapBytes: number;
+  /** That of its latest user. */
+  handle: SandboxHandle;
+  hasResults: boolean;
   isIdle: boolean;
   /** Until then, no other job takes it over. */
   reservedUntil: number;
@@ -85,6 +82,10 @@ export class SandboxHandle {
   #instance: Pick<SandboxInstance, 'kill' | 'throttle'> | undefined;
   #onSuspended: (() => void) | undefined;
   killed = false;
+  tenant: MemoryTenant | undefined;
+
+  /** `onBlocked`: the sandbox begins or ceases to wait for memory. */
+  constructor(readonly onBlocked?: (isBlocked: boolean) => void) {}
 
   kill(): void {
     this.killed = true;
@@ -114,7 +115,8 @@ export class SandboxPool {
     private readonly sandbox: Sandbox,
     private readonly clock: Clock,
     private readonly pace: () => Pace,
-    private readonly allowance: () => Allowance,
+    private readonly workers: () => number,
+    private readonly memory: SharedMemory,
     private readonly onProbe: (measurement: ProbeMeasurement) => void,
   ) {}
 
@@ -123,7 +125,7 @@ export class SandboxPool {
    * leave the promise unsettled.
    */
   async acquire(
-    key: string,
+    key: JobId,
     code: LoadableJob,
     handle: SandboxHandle,
   ): Promise<Outcome<SandboxLoadResult>> {
@@ -133,7 +135,7 @@ export class SandboxPool {
       this.#trim(key);
       return success({ state: 'ready', sandbox: idle.sandbox });
     }
-    // These are cheap to open again, and their memory is unknown.
+    // These are cheap to open again, and not all their memory can be measured.
     for (const { job, sandbox } of this.#idle()) if (!staysWarm(job)) sandbox.kill();
     const spare = this.#spareFor(code);
     if (spare === undefined) return this.#open(key, code, handle);
@@ -141,8 +143,9 @@ export class SandboxPool {
     evictOldest(this.#displaced.add(spare.key), rememberedJobsMax);
     const load = await spare.instance!.rewind!();
     this.#sandboxes.delete(spare);
+    if (load === undefined) spare.sandbox.kill();
     if (handle.killed) return failure('refused', 'The sandbox is no longer needed.');
-    return this.#open(key, code, handle, load && { ...spare, load });
+    return this.#open(key, code, handle, load && { spare, load });
   }
 
   /** The mean size of the latest results for `key`. */
@@ -158,11 +161,11 @@ export class SandboxPool {
     for (const { sandbox } of this.#idle()) sandbox.kill();
   }
 
-  /** Kills the idle interpreters that exceed the donor's allowance, except those for `key`. */
+  /** Kills the idle interpreters that are too many, except those for `key`. */
   #trim(key: string): void {
     const spare = this.#idle().filter((one) => one.key !== key && staysWarm(one.job));
-    const needed = [...this.#sandboxes].filter((one) => !spare.includes(one));
-    for (const { sandbox } of sandboxesToEvict(spare, needed, this.allowance())) sandbox.kill();
+    const excess = Math.max(0, this.#sandboxes.size - openSandboxesMax(this.workers()));
+    for (const { sandbox } of spare.slice(0, excess)) sandbox.kill();
   }
 
   #idle(): PooledSandbox[] {
@@ -172,6 +175,7 @@ export class SandboxPool {
   #take(pooled: PooledSandbox, handle: SandboxHandle): void {
     pooled.expiry.cancel();
     pooled.isIdle = false;
+    [pooled.handle, handle.tenant] = [handle, pooled];
     handle.attach(pooled.sandbox);
   }
 
@@ -183,10 +187,10 @@ export class SandboxPool {
   }
 
   #open(
-    key: string,
+    key: JobId,
     { job, read, codeCacheKey, reuseKey }: LoadableJob,
     handle: SandboxHandle,
-    rewound?: PooledSandbox & { readonly load: LoadNextJob },
+    rewound?: { readonly spare: PooledSandbox; readonly load: LoadNextJob },
   ): Promise<Outcome<SandboxLoadResult>> {
     const loadTimeouts = this.#loadTimeouts.get(key) ?? 0;
     return new Promise((resolve) => {
@@ -215,14 +219,9 @@ export class SandboxPool {
         save: (...how) => instance!.save(...how),
         setLayers: (layers) => instance!.setLayers(layers),
         throttle: (onSuspended) => instance!.throttle?.(onSuspended),
-        pause: async () => {
-          const paused = await instance!.pause();
-          if (paused === undefined) return undefined;
-          pooled.heapBytes = Math.max(pooled.heapBytes, paused.memoryBytes);
-          return estimatedMiB(pooled);
-        },
+        pause: () => instance!.pause(),
         resume: () => instance!.resume(),
-        reservedMiB: () => reservedMiB(pooled),
+        heldMiB: () => this.memory.heldMiB(pooled),
         release: () => {
           listen = () => undefined;
           this.#release(pooled);
@@ -231,6 +230,7 @@ export class SandboxPool {
           pooled.expiry.cancel();
           this.#sandboxes.delete(pooled);
           instance?.kill();
+          this.memory.close(pooled);
         },
       };
       const expiry = new Timer(this.clock, () => sandbox.kill());
@@ -240,7 +240,12 @@ export class SandboxPool {
         job,
         sandbox,
         expiry,
-        heapBytes: rewound?.heapBytes ?? 0,
+        handle,
+        hasResults: rewound !== undefined,
+        evict: () => {
+          sandbox.kill();
+          resolve(failure('refused', 'The donor has no memory to spare.'));
+        },
         isIdle: false,
         reservedUntil: 0,
       };
@@ -251,18 +256,21 @@ export class SandboxPool {
           listen(event);
         },
         probe: this.onProbe,
+        grow: (use, grant) => this.#grow(pooled, use, grant),
         read,
         codeCacheKey,
       };
       const adopt = (opened: SandboxInstance) => {
         pooled.instance = instance = opened;
         this.#sandboxes.add(pooled);
+        handle.tenant = pooled;
+        this.memory.open(pooled, rewound?.spare);
         handle.attach(sandbox);
         this.#trim(key);
       };
       if (rewound !== undefined) {
         rewound.load(loaded, host);
-        return adopt(rewound.instance!);
+        return adopt(rewound.spare.instance!);
       }
       return void this.sandbox.open(loaded, host).then(
         (opened) => (opened.ok ? adopt(opened.value) : resolve(opened)),
@@ -279,18 +287,25 @@ export class SandboxPool {
     // It must outlast the core's cooldown, or all the allowed time would go into loading.
     const idleMs = (idleSandboxMs * 100) / this.pace().shareOfTime;
     if (this.#displaced.has(pooled.key)) pooled.reservedUntil = this.clock.now() + idleMs;
-    const awaitsNextJob = isRewindable(pooled) && estimatedMiB(pooled) <= smallSandboxMiBMax;
+    const awaitsNextJob = isRewindable(pooled) && pooled.sandbox.heldMiB() <= smallSandboxMiBMax;
     pooled.expiry.restart(awaitsNextJob ? Math.max(idleMs, rewindableIdleMs) : idleMs);
+    this.memory.release(pooled);
+  }
+
+  #grow(pooled: PooledSandbox, use: MemoryUse, grant: (() => void) | undefined): void {
+    if (grant === undefined) return this.memory.grow(pooled, use);
+    const { onBlocked } = pooled.handle;
+    onBlocked?.(true);
+    return this.memory.grow(pooled, use, () => {
+      onBlocked?.(false);
+      grant();
+    });
   }
 
   #observe(pooled: PooledSandbox, event: SandboxEvent): void {
     if (event.type === 'dead' || event.type === 'failed') pooled.sandbox.kill();
     // Frames share a process, so the idle ones have died too, unnoticed.
     if (event.type === 'dead' && event.cause === 'unresponsive') this.killIdle();
-    if (event.type !== 'results') return;
-    const heapBytes = event.results.metered?.used.memoryPeakBytes ?? 0;
-    if (heapBytes <= pooled.heapBytes) return;
-    pooled.heapBytes = heapBytes;
-    this.#trim(pooled.key);
+    if (event.type === 'results') pooled.hasResults = true;
   }
 }

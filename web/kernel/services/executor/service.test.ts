@@ -393,7 +393,7 @@ test.each<[string, string, World, string]>([
 
 test.each([
   ['returns', 0, 2_048],
-  ['lowers the memory limit', 1, 128],
+  ['lowers the memory limit', 1, 100],
 ])('idle interpreters die when the donor %s', async (_, workers, memoryMiB) => {
   const world: World = {};
   const { clock, sandbox, allow } = await inTurn('123', world);
@@ -1114,7 +1114,9 @@ describe('pausing', () => {
   );
 
   test('a run that is larger than the memory limit does not stay paused', async () => {
-    const { limit, outcome } = await begun({ heapBytes: () => 600 * MiB, memoryMiB: 512 });
+    const { world, limit, outcome } = await begun({ heapBytes: () => 600 * MiB });
+    await limit(0);
+    world.memoryMiB = 512;
     await limit(0);
     expect(await outcome()).toMatchObject(dropped);
   });

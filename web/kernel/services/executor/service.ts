@@ -21,6 +21,7 @@ import { SandboxPool } from './sandbox-pool.ts';
 import { JobDataSource } from './job-data-source.ts';
 import { RunPublisher } from './run-publisher.ts';
 import { RunQueue } from './run-queue.ts';
+import { SharedMemory } from './shared-memory.ts';
 
 /** Waiting and running together. A tab claims far fewer ahead. */
 const runsMax = 256;
@@ -30,19 +31,31 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const { platform } = context;
   const { clock } = platform;
   let pace: Pace = { shareOfTime: 100, probe: false };
-  let memoryMiB = 0;
+  let publishedMemory = '';
+  const memory: SharedMemory = new SharedMemory(
+    context.scope,
+    () => runs.all(),
+    () => {
+      runs.admit();
+      const { state } = memory;
+      if (JSON.stringify(state) === publishedMemory) return;
+      publishedMemory = JSON.stringify(state);
+      context.publish('memory', state);
+    },
+  );
   const newPool = (): SandboxPool =>
     new SandboxPool(
       platform.sandbox,
       clock,
       () => pace,
-      () => ({ workers: runs.allowed, memoryMiB }),
+      () => runs.allowed,
+      memory,
       (measurement) =>
         context.tell(resourcesContract, 'probes', 'insert', measurement, context.self.peer),
     );
   const [pool, comparators] = [newPool(), newPool()];
   const source = new JobDataSource(context);
-  const runs = new RunQueue(clock);
+  const runs = new RunQueue(clock, memory);
   const { cores } = runs;
   const publisher = new RunPublisher(context, () => runs.all());
   const localRuns = createLocalRuns(platform, (object) => source.shared(object));
@@ -65,7 +78,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       workers: count,
       softLimit,
       shareOfTime,
-      memoryMiB: mayPause ? memoryMiB : 0,
+      mayPause,
       reason,
     });
     if (isReduced) {
@@ -172,6 +185,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
           return {};
         },
       },
+      reservations: { replace: ({ appsMiB }) => memory.reserveForApps(appsMiB).then(() => ({})) },
       finished: {
         delete: ({ record }) => {
           const blobs = runs.find(record)?.takeFinished();
@@ -201,8 +215,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         const probe = limits.whenBusy === 'yield' && limits.cores >= state.coresOfMachine;
         pace = { shareOfTime: limits.shareOfTime, probe };
         softLimit = state.softLimit ?? Infinity;
-        if (limits.memoryMiB < memoryMiB) pool.killIdle();
-        memoryMiB = limits.memoryMiB;
+        memory.limit(limits.memoryMiB);
         allow(workersAllowed, reason.sentence, mayPauseRuns(state));
         isFinishing = finishing;
         if (finishing) runs.stopWaiting(reason.sentence);

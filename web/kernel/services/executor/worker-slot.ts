@@ -8,7 +8,6 @@
 import type { JobId } from '../../lib/ids.ts';
 import type { Clock } from '../../platform.ts';
 import type { RunOutcome, Running } from '../../protocol/contracts/executor.ts';
-import { workerMiB } from '../../protocol/contracts/resources.ts';
 import type { Supervision } from './crash-blame.ts';
 import {
   SandboxHandle,
@@ -52,6 +51,8 @@ export class WorkerSlot {
   /** The time in each phase, up to `#phaseSince`. */
   readonly #spentMs = new Map<Running['phase'], number>();
   #crashes = 0;
+  /** Its sandbox is waiting for memory. */
+  #isBlocked = false;
   #throttle: Throttle = 'off';
   #stop!: (end: RunEndError) => void;
   readonly #whenStopped: Promise<never>;
@@ -84,8 +85,8 @@ export class WorkerSlot {
     return this.#msIn('paused');
   }
 
-  get reservedMiB(): number {
-    return this.#phase === 'running' ? (this.#sandbox?.reservedMiB() ?? workerMiB) : 0;
+  get tenant(): SandboxHandle['tenant'] {
+    return this.#handle?.tenant;
   }
 
   /** What it does with its worker; undefined without one. */
@@ -152,7 +153,7 @@ export class WorkerSlot {
    */
   async sandbox(code: LoadableJob): Promise<LoadedSandbox> {
     while (this.#sandbox === undefined) {
-      const handle = new SandboxHandle();
+      const handle = new SandboxHandle((isBlocked) => this.#setBlocked(isBlocked));
       this.#handle = handle;
       if (this.#throttle !== 'off') {
         this.#setThrottle('requested');
@@ -215,6 +216,7 @@ export class WorkerSlot {
 
   /** The next sandbox is loaded on demand. */
   killSandbox(): void {
+    this.#setBlocked(false);
     this.#handle?.kill();
     this.#handle = undefined;
     this.#sandbox?.kill();
@@ -236,9 +238,14 @@ export class WorkerSlot {
     this.deps.changed(throttle === 'suspended');
   }
 
+  #setBlocked(isBlocked: boolean): void {
+    this.#begin(this.#phase);
+    this.#isBlocked = isBlocked;
+  }
+
   /** Where the current time is counted. */
   get #account(): Running['phase'] {
-    return this.activity === 'suspended' ? 'paused' : this.#phase;
+    return this.#isBlocked || this.activity === 'suspended' ? 'paused' : this.#phase;
   }
 
   #begin(phase: Running['phase']): void {

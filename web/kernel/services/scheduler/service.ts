@@ -65,8 +65,13 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
   let knownJobs: ReadonlyMap<JobId, JobSummary> = new Map();
   // The donor's own filter overrides an allocation, because the steward cannot know it.
   const allocated = (job: JobId) => (donor.declines(job) ? false : allocations.allocated(job));
-  const localStatus = (job: JobId) =>
-    localJobStatus(context, job, knownJobs.has(job), allocated(job), () => donor.exclusionOf(job));
+  const localStatus = async (job: JobId) => {
+    const status = await localJobStatus(context, job, knownJobs.has(job), allocated(job), () =>
+      donor.exclusionOf(job),
+    );
+    const memory = status.excludedBy === 'job-memory' && donor.memoryShortfallOf(job);
+    return { ...status, ...(memory && { memory }) };
+  };
 
   return {
     contract: schedulerContract,
@@ -161,6 +166,7 @@ export const schedulerService: ServiceFactory<typeof schedulerContract> = (
       });
       context.watch(queueContract, 'changed', ({ waiting }) => donor.onQueueChanged(waiting));
       context.watch(executorContract, 'running', ({ running: runs }) => donor.setRunning(runs));
+      context.watch(executorContract, 'memory', (state) => donor.setMemory(state));
       context.watch(queueContract, 'lost', ({ records }) => donor.supervisor.onClaimsLost(records));
     },
   };

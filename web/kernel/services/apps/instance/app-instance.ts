@@ -20,6 +20,7 @@ import {
   type Variables,
 } from '../../../protocol/app-schemas.ts';
 import type { SandboxJob } from '../../../protocol/sandbox/sandbox-types.ts';
+import type { AppMemory } from './app-memory.ts';
 import type { CoreLeases } from './core-leases.ts';
 import { parseAppManifest, applyRevision, type RegisteredApp } from '../registry/registered-app.ts';
 import type { AppObjects } from './app-object-store.ts';
@@ -33,6 +34,7 @@ export interface AppInstanceDeps {
   readonly platform: Platform;
   readonly objects: AppObjects;
   readonly cores: CoreLeases;
+  readonly memory: AppMemory;
   /** Why this version of the app may not run here; undefined if it may. */
   denialReason(app: RegisteredApp): string | undefined;
 }
@@ -52,8 +54,8 @@ export class AppInstance {
     app: RegisteredApp,
     private readonly deps: AppInstanceDeps,
   ) {
-    this.#sandbox = new AppSandbox(deps.cores);
-    this.#spareSandbox = new AppSandbox(deps.cores);
+    this.#sandbox = new AppSandbox(deps.cores, deps.memory);
+    this.#spareSandbox = new AppSandbox(deps.cores, deps.memory);
     this.app = { ...app, manifest: parseAppManifest(app.signed), revision: undefined };
   }
 
@@ -131,7 +133,10 @@ export class AppInstance {
       if (isUpgrade) await sandbox.runOne({ kind: 'inherit', state, at, chance });
       else if (state !== null) await sandbox.runOne({ kind: 'restore', state });
       this.#sandbox.kill();
-      [this.#sandbox, this.#spareSandbox] = [sandbox, new AppSandbox(this.deps.cores)];
+      [this.#sandbox, this.#spareSandbox] = [
+        sandbox,
+        new AppSandbox(this.deps.cores, this.deps.memory),
+      ];
     }
     this.app = next;
   }

@@ -15,6 +15,8 @@ import type {
   SandboxEvent,
   SandboxJob,
 } from '../../../protocol/sandbox/sandbox-types.ts';
+import { sandboxMiB } from '../../../protocol/sandbox/sandbox-size.ts';
+import type { AppMemory } from './app-memory.ts';
 import type { CoreLeases } from './core-leases.ts';
 
 /** The sandbox and its state are gone. `done`: how many items had completed. */
@@ -50,7 +52,10 @@ export class AppSandbox {
   #waiting: { resolve(): void; reject(error: SandboxLostError): void } | undefined;
   #lost: SandboxLostError | undefined;
 
-  constructor(private readonly cores: CoreLeases) {}
+  constructor(
+    private readonly cores: CoreLeases,
+    private readonly memory: AppMemory,
+  ) {}
 
   /** @throws SandboxLostError if the code cannot be loaded or no sandbox can be opened */
   open(
@@ -66,9 +71,13 @@ export class AppSandbox {
         return failure('not-found', messageOf(error));
       });
     const load = async () => {
+      void this.memory.reserve(this, sandboxMiB(job, 0));
+      if (this.#lost !== undefined) return;
       const opened = await sandbox.open(job, {
         event: (event) => this.#onEvent(event),
         read: readOrDie,
+        grow: ({ bytes }, grant) =>
+          void this.memory.reserve(this, sandboxMiB(job, bytes)).then(grant),
       });
       if (opened.ok) this.#sandbox = opened.value;
       else this.kill(opened.fault.message);
@@ -121,6 +130,7 @@ export class AppSandbox {
   kill(message = sandboxStoppedMessage): void {
     this.#lost ??= new SandboxLostError(this.#results.length, message);
     this.#sandbox?.kill();
+    this.memory.release(this);
     this.#waiting?.reject(this.#lost);
   }
 

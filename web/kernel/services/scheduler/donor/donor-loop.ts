@@ -1,8 +1,9 @@
 // The donor's loop: claims parts ahead of need, hands them to the part runner, and ends their claims.
 // Claiming continues while other parts run and commit.
 import type { JobId } from '../../../lib/ids.ts';
+import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
 import { pacedEvery } from '../../../pace.ts';
-import type { Running } from '../../../protocol/contracts/executor.ts';
+import type { MemoryState, Running } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
 import { queueClient } from '../../../clients/queue.ts';
@@ -182,6 +183,11 @@ export class DonorLoop {
     this.migrator.setRunning(running);
   }
 
+  setMemory(state: MemoryState): void {
+    this.#memory.sandboxes = state;
+    this.#parts.release(this.#memory.surplus(this.#view.workers));
+  }
+
   setMembers(members: readonly Member[]): void {
     this.#view.members = members;
   }
@@ -255,6 +261,11 @@ export class DonorLoop {
     return this.#parts.size > 0 ? 'other-jobs' : this.#waiting > 0 ? 'about-to' : 'none-free';
   }
 
+  memoryShortfallOf(id: JobId): MemoryShortfall | undefined {
+    const job = this.#view.jobs.get(id);
+    return job && this.#memory.shortfallOf(job);
+  }
+
   /** Whether the donor has excluded the job, or allows less memory than it needs. */
   declines = (id: JobId): boolean => {
     const job = this.#view.jobs.get(id);
@@ -275,7 +286,8 @@ export class DonorLoop {
       resources: scope.isClosed ? undefined : resources,
       hasWork,
       backoff: this.#backoff.get(job.id)?.code ?? (lacksStorage ? 'no-storage' : undefined),
-      hasMemory: this.#memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0),
+      hasOutgrownMemory: this.#memory.isOutgrownBy(job.id),
+      hasMemory: this.#memory.hasRoomFor(job, resources?.limits.memoryMiB ?? 0, workers),
       hasCommitBacklog: this.#memory.hasCommitBacklog(job.id, workers, scope.now()),
       isSaturated: this.#preemptor.isSaturated(job.manifest.submitter),
       isAllocated: this.advice.allocated(job.id) !== false,

@@ -1,11 +1,15 @@
-// Decides whether this tab has memory for another part of a job, given the data that its claimed
-// parts hold: large items, and results that are waiting to be stored.
+// Decides whether this tab has memory for another part of a job, given what its workers take, and
+// the data that its claimed parts hold: large items, and results that are waiting to be stored.
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import type { JobId } from '../../../lib/ids.ts';
+import type { MemoryShortfall } from '../../../lib/jobs/activity.ts';
 import { itemCopies, segmentBytesMax } from '../../../limits.ts';
+import type { MemoryState } from '../../../protocol/contracts/executor.ts';
 import type { JobSummary } from '../../../protocol/contracts/ledger.ts';
 import { largeItemBytesOf } from '../../../protocol/jobs/job-manifest.ts';
 import type { ResultBlobs } from '../commit/part-commit.ts';
+import { declaredMiBOf } from '../selection/job-filter.ts';
+import type { ClaimedPart } from './claimed-part.ts';
 import type { ClaimedParts } from './claimed-parts.ts';
 
 type BudgetedJob = Pick<JobSummary, 'id' | 'manifest'>;
@@ -15,6 +19,7 @@ const measuredJobsMax = 256;
 const slowCommitMsMin = 10_000;
 
 export class MemoryBudget {
+  sandboxes: MemoryState = { usedMiB: 0, forJobsMiB: 0, needs: [] };
   /** The largest item of each job's latest part, with its result. */
   readonly #measuredBytes = new Map<JobId, number>();
 
@@ -43,12 +48,57 @@ export class MemoryBudget {
     return isSlow || bytes > (96 + 16 * workers) * MiB;
   }
 
+  /** Whether an item has needed more than this tab has. Parts that have started may finish. */
+  isOutgrownBy(id: JobId): boolean {
+    return (
+      this.#partsMax(id, 1) === 0 && !this.parts.ofJob(id).some(({ hasStarted }) => hasStarted)
+    );
+  }
+
+  shortfallOf({ id, manifest }: BudgetedJob): MemoryShortfall {
+    return {
+      neededMiB: Math.max(declaredMiBOf(manifest), this.#needOf(id)?.requiredMiB ?? 0),
+      allowedMiB: this.sandboxes.forJobsMiB,
+    };
+  }
+
+  /** The parts that would wait for memory here, while another donor might have it. */
+  surplus(workers: number): ClaimedPart[] {
+    return this.sandboxes.needs.flatMap(({ job }) =>
+      this.#partsNeedingMemory(job).slice(this.#partsMax(job, workers)),
+    );
+  }
+
   /** One part at a time always runs. `JobFilter` excludes the jobs that are known to need more. */
-  hasRoomFor(job: BudgetedJob, memoryMiB: number): boolean {
+  hasRoomFor(job: BudgetedJob, memoryMiB: number, workers: number): boolean {
+    if (this.#partsNeedingMemory(job.id).length >= this.#partsMax(job.id, workers)) return false;
     const needed = this.#memoryOf(job);
     if (needed === 0) return true;
     const held = this.parts.all().reduce((sum, part) => sum + this.#memoryOf(part.job), 0);
     return held === 0 || held + needed <= memoryMiB * MiB;
+  }
+
+  #needOf(id: JobId) {
+    return this.sandboxes.needs.find(({ job }) => job === id);
+  }
+
+  /** Infinity if the cores run out first. */
+  #partsMax(id: JobId, workers: number): number {
+    const need = this.#needOf(id);
+    const { forJobsMiB } = this.sandboxes;
+    if (need === undefined) return Infinity;
+    if (need.requiredMiB > forJobsMiB) return 0;
+    const fitting = Math.max(1, Math.floor(forJobsMiB / need.expectedMiB));
+    return fitting < workers ? fitting : Infinity;
+  }
+
+  /** The started ones first. */
+  #partsNeedingMemory(id: JobId): ClaimedPart[] {
+    const parts = this.parts.ofJob(id);
+    return [
+      ...parts.filter((part) => part.hasStarted),
+      ...parts.filter((part) => part.isUnstarted),
+    ];
   }
 
   /** Small items fit in what each worker is assumed to take. */

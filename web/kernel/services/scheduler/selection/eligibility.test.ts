@@ -27,6 +27,7 @@ const facts: EligibilityFacts = {
   hasWork: true,
   resources: idle,
   backoff: undefined,
+  hasOutgrownMemory: false,
   hasMemory: true,
   hasCommitBacklog: false,
   isSaturated: false,

@@ -20,6 +20,8 @@ export interface EligibilityFacts {
   readonly resources: ResourceState | undefined;
   readonly hasWork: boolean;
   readonly backoff: JobBackoffCode | undefined;
+  /** Whether an item has needed more than the donor allows, and no part of the job still runs. */
+  readonly hasOutgrownMemory: boolean;
   /** Whether another part fits beside the claimed ones. */
   readonly hasMemory: boolean;
   readonly hasCommitBacklog: boolean;
@@ -48,7 +50,10 @@ export function refusalOf(facts: EligibilityFacts): Refusal | undefined {
   if (resources === undefined) return { kind: 'unable', code: 'starting' };
   const { anyway, limits, reason, state } = resources;
   const idleCode = reason.code || 'starting';
-  const exclusion = ledgerExclusionOf(facts) || filterReasonOf(job, limits, self);
+  const exclusion =
+    ledgerExclusionOf(facts) ||
+    filterReasonOf(job, limits, self) ||
+    (facts.hasOutgrownMemory ? 'job-memory' : '');
   if (exclusion !== '') return { kind: 'excluded', code: state === 'off' ? idleCode : exclusion };
   // The donor is using the machine, and only their forced job runs.
   if (anyway?.alone === true && anyway.job !== job.id) return { kind: 'excluded', code: idleCode };

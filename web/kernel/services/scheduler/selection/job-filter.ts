@@ -9,6 +9,11 @@ import type { ExclusionCode } from '../../../protocol/donors/job-exclusions.ts';
 
 export type JobFilter = Pick<Limits, 'jobs' | 'follow' | 'never' | 'memoryMiB'>;
 
+/** The memory that a job is known to need before it has run. */
+export function declaredMiBOf({ input, memoryMiB = 0 }: JobSummary['manifest']): number {
+  return Math.max(memoryMiB, Math.floor(largeItemBytesOf(input) / 2 ** 20) * itemCopies);
+}
+
 /**
  * Why the job does not run here; '' if it may. The code does not reveal which list the job is on.
  */
@@ -18,8 +23,7 @@ export function filterReasonOf(
   self: IdentityId,
 ): Extract<ExclusionCode, 'job-memory' | 'other-math' | 'not-chosen'> | '' {
   if (filter === undefined) return '';
-  const itemsMiB = Math.floor(largeItemBytesOf(manifest.input) / 2 ** 20) * itemCopies;
-  if (Math.max(manifest.memoryMiB ?? 0, itemsMiB) > filter.memoryMiB) return 'job-memory';
+  if (declaredMiBOf(manifest) > filter.memoryMiB) return 'job-memory';
   const { math } = manifest;
   if (math !== undefined && math !== mathFingerprint()) return 'other-math';
   if (manifest.submitter === self) return '';
