@@ -62,6 +62,8 @@ export interface DashboardSnapshot {
   readonly groups: Timestamped<GroupsView> | null;
   readonly resources: Timestamped<ResourceState> | null;
   readonly running: Timestamped<readonly Running[]>;
+  /** What the sandboxes of jobs and apps hold. */
+  readonly usedMemoryMiB: number;
   /** Whether this tab runs an app that is awake. */
   readonly runsApp: boolean;
   /** null until the ledger has responded. */
@@ -117,6 +119,7 @@ export function createSnapshotStore(): SnapshotStore {
     groups: null,
     resources: null,
     running: { value: [], atMs: 0 },
+    usedMemoryMiB: 0,
     runsApp: false,
     jobs: null,
     contributed: { parts: 0, items: 0, cpuMs: 0, itemsPerSecond: 0, waitingFor: '' },
@@ -162,6 +165,7 @@ export function connectSnapshots(
       busy.update(countBusyCores(running), performance.now());
       soon({ running: timed(running) });
     }),
+    bus.watch(executorContract, 'memory', ({ usedMiB }) => soon({ usedMemoryMiB: usedMiB })),
     bus.watch(appsContract, 'apps', ({ apps }) => {
       const runsApp = apps.some(({ here, standing }) => here && standing?.asleep === false);
       if (runsApp !== store.getState().runsApp) immediately({ runsApp });

@@ -23,7 +23,7 @@ import { LastHourChart } from './last-hour-chart.tsx';
 import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
-import { PausedPartsNote } from './paused-parts-note.tsx';
+import { MemoryNote } from './memory-note.tsx';
 import { startDonating } from '../shell/start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
@@ -144,7 +144,7 @@ export function DonatePage() {
         <h2>Running now</h2>
         <div className="running">
           <RunningTable />
-          <PausedPartsNote />
+          <MemoryNote />
         </div>
         <SessionTotals secondTab={secondTab} />
       </section>
