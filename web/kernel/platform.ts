@@ -127,6 +127,11 @@ export interface Transport {
   start(self: PeerId, onLink: (link: Link) => void): Promise<Outcome<void>>;
   /** An open link, or a fault within `connectTimeoutMs`. */
   dial(peer: PeerId): Promise<Outcome<Link>>;
+  /**
+   * Like `dial`, but through the server, because a direct link to `peer` opened and then stalled.
+   * Absent if there is no second route.
+   */
+  dialFallback?(peer: PeerId): Promise<Outcome<Link>>;
   /** Whether `dial` can currently reach a new peer. Existing links do not depend on it. */
   introduces(): boolean;
   /**

@@ -1,5 +1,5 @@
 // Two kernels that are joined by a direct network and by a relay, in virtual time.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Link, Transport } from '../../kernel/platform.ts';
 import { networkContract } from '../../kernel/protocol/contracts/network.ts';
@@ -9,8 +9,7 @@ import { testKernel, type TestKernel } from '../../kernel/testing/test-kernel.ts
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { fallbackTransport, relayAfterMs } from './fallback-transport.ts';
 
-function asRelay(transport: Transport): Transport {
-  const mark = (link: Link) => Object.assign(link, { isFallback: true });
+function withLinks(transport: Transport, mark: (link: Link) => Link): Transport {
   return {
     ...transport,
     start: (self, onLink) => transport.start(self, (link) => onLink(mark(link))),
@@ -22,7 +21,7 @@ function asRelay(transport: Transport): Transport {
   };
 }
 
-async function twoTabs({ relayDelayMs = 20 } = {}) {
+async function twoTabs({ relayDelayMs = 20, messageBytesMax = Infinity } = {}) {
   const clock = new VirtualClock();
   const direct = new MemoryNetwork(clock, seededRandom('direct'));
   const relay = new MemoryNetwork(clock, seededRandom('relay'), { delayMs: relayDelayMs });
@@ -31,10 +30,19 @@ async function twoTabs({ relayDelayMs = 20 } = {}) {
     ...transport,
     dial: (peer) => (dials[kind]++, transport.dial(peer)),
   });
+  const relayed: Link[] = [];
+  const asRelayed = (link: Link) => (relayed.push(link), Object.assign(link, { isFallback: true }));
+  const dropLarge = (link: Link) => {
+    for (const channel of [link.control, link.data]) {
+      const send = channel.send.bind(channel);
+      channel.send = (message) => void (message.length <= messageBytesMax && send(message));
+    }
+    return link;
+  };
   const open = (name: string) => {
     const transport = fallbackTransport(
-      counted(direct.transport(), 'direct'),
-      counted(asRelay(relay.transport()), 'relay'),
+      counted(withLinks(direct.transport(), dropLarge), 'direct'),
+      counted(withLinks(relay.transport(), asRelayed), 'relay'),
       clock,
     );
     return clock.finish(testKernel({ name, clock, transport }));
@@ -46,6 +54,7 @@ async function twoTabs({ relayDelayMs = 20 } = {}) {
     clock,
     direct,
     relay,
+    relayed,
     dials,
     low,
     high,
@@ -114,6 +123,56 @@ test('a relayed link does not replace a direct one that the other tab has just o
   unwrap(await clock.finish(calling));
   await clock.advance(10_000);
   expect(links()).toEqual({ direct: 1, relay: 0 });
+});
+
+/** The direct route drops large messages. Only `low` sends any, so `high` notices nothing. */
+async function withBlackHole(messageBytesMax = 1_100) {
+  const tabs = await twoTabs({ messageBytesMax });
+  const { clock, low, high } = tabs;
+  const options = { peer: high.self.peer, buffers: [new Uint8Array(20_000)] };
+  /** Tries an upload every 5 s, and returns whether each arrived. */
+  const upload = async (seconds: number) => {
+    const replies = [];
+    for (let second = 0; second < seconds; second += 5) {
+      replies.push(low.bus.ask(networkContract, 'clock', 'get', {}, options));
+      await clock.advance(4_000);
+      await low.bus.ask(networkContract, 'links', 'drop', {});
+      await clock.advance(1_000);
+    }
+    return (await clock.finish(Promise.all(replies))).map(({ ok }) => ok);
+  };
+  return { ...tabs, upload };
+}
+
+test('a direct link that stalls gives way to the relay, and is retried less and less often', async () => {
+  const { clock, call, low, high, upload, links, dials } = await withBlackHole();
+  unwrap(await clock.finish(call(high, low)));
+  expect(await upload(25)).toEqual([false, false, false, true, true]);
+  expect(links()).toEqual({ direct: 0, relay: 1 });
+  await upload(800);
+  expect(dials).toEqual({ direct: 3, relay: 3 });
+});
+
+test('a direct link that stalls in its handshake gives way to the relay', async () => {
+  const { upload } = await withBlackHole(0);
+  expect((await upload(15)).at(-1)).toBe(true);
+});
+
+test('while the relay is down, a stalled link is dialled directly again', async () => {
+  const { relay, upload, dials } = await withBlackHole();
+  relay.introduce(false);
+  await upload(25);
+  expect(dials.direct).toBe(2);
+});
+
+test('chunks through the relay stay small, so that a slowed transfer still shows progress', async () => {
+  const { clock, call, low, high, relayed, blockDirect } = await twoTabs();
+  blockDirect();
+  unwrap(await clock.finish(call()));
+  const send = vi.spyOn(relayed.find(({ dialled }) => dialled)!.data, 'send');
+  const options = { peer: high.self.peer, buffers: [new Uint8Array(500_000)] };
+  await clock.finish(low.bus.ask(networkContract, 'clock', 'get', {}, options));
+  expect(Math.max(...send.mock.calls.map(([chunk]) => chunk.length))).toBeLessThan(17_000);
 });
 
 test('a dial fails if neither route works', async () => {

@@ -1,9 +1,12 @@
 // Combines a direct transport with a relay. A dial tries the direct one first, and takes whichever
 // link opens sooner. While a relayed link is open its dialler keeps trying directly, and the network
-// manager moves to the direct link once there is one.
+// manager moves to the direct link once there is one. It moves back if that link stalls.
+import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { waitAtMost } from '../../kernel/lib/async/wait-at-most.ts';
+import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
 import type { PeerId } from '../../kernel/lib/ids.ts';
 import type { Outcome } from '../../kernel/lib/outcome.ts';
+import { linksMax } from '../../kernel/limits.ts';
 import type { Clock, Link, Transport } from '../../kernel/platform.ts';
 
 /** The head start of a direct dial. Most need less than a second. */
@@ -11,9 +14,13 @@ export const relayAfterMs = 2_000;
 /** The first retry comes soon, because it is the one that uses a TURN server. */
 const retryFirstMs = 1_000;
 const retryMsMax = 600_000;
+/** How long a route that stalled is avoided. One stall may be an accident, but each fails calls. */
+const holdDownFirstMs = 120_000;
+const holdDownMsMax = 3_600_000;
 
 export function fallbackTransport(direct: Transport, relay: Transport, clock: Clock): Transport {
   let onLink: ((link: Link) => void) | undefined;
+  const stallCounts = new Map<PeerId, number>();
   const adopt = (link: Link) => (onLink === undefined ? link.close() : onLink(link));
 
   async function dial(peer: PeerId): Promise<Outcome<Link>> {
@@ -31,17 +38,32 @@ export function fallbackTransport(direct: Transport, relay: Transport, clock: Cl
       relaying.then((outcome) => (outcome.ok ? outcome : directly)),
     ]);
     if (!first.ok) return directly;
-    if (first.value.isFallback === true) void upgrade(first.value, directly);
+    if (first.value.isFallback === true) void upgrade(first.value, retryFirstMs, directly);
     else void relaying.then((late) => late.ok && late.value.close());
     return first;
   }
 
-  async function upgrade(relayed: Link, attempt: Promise<Outcome<Link>>): Promise<void> {
+  async function dialFallback(peer: PeerId): Promise<Outcome<Link>> {
+    const relayed = await relay.dial(peer);
+    if (!relayed.ok) return relayed;
+    const stalls = (stallCounts.get(peer) ?? 0) + 1;
+    stallCounts.set(peer, stalls);
+    evictOldest(stallCounts, linksMax);
+    void upgrade(relayed.value, backoffMs(stalls, holdDownFirstMs, holdDownMsMax));
+    return relayed;
+  }
+
+  /** Dials directly while `relayed` is open, starting `waitMs` after any `attempt` in progress. */
+  async function upgrade(
+    relayed: Link,
+    waitMs: number,
+    attempt?: Promise<Outcome<Link>>,
+  ): Promise<void> {
     let isOpen = true;
     const closed = whenClosed(relayed).then(() => void (isOpen = false));
-    for (let waitMs = retryFirstMs; ; waitMs = Math.min(4 * waitMs, retryMsMax)) {
+    for (; ; waitMs = Math.min(4 * waitMs, retryMsMax)) {
       const outcome = await attempt;
-      if (outcome.ok) {
+      if (outcome?.ok === true) {
         adopt(outcome.value);
         // The relayed link stays open until its transfers end.
         await Promise.race([closed, whenClosed(outcome.value)]);
@@ -59,6 +81,7 @@ export function fallbackTransport(direct: Transport, relay: Transport, clock: Cl
       return started;
     },
     dial,
+    dialFallback,
     introduces: () => direct.introduces() || relay.introduces(),
     dialThrough: (peer, carry) => direct.dialThrough(peer, carry),
     answer: (peer, offer) => direct.answer(peer, offer),

@@ -53,6 +53,8 @@ import { progressBytesPerMsMin } from './stall-timeout.ts';
  * peer's messages may be queued behind it.
  */
 const dataProvesLivenessMs = 6_000;
+/** The server's relay may slow a link at any time, and only a whole chunk counts as progress. */
+const fallbackChunkBytes = 16 * 1024;
 
 /** Why a link closed. It is empty if this tab chose to close the link. */
 export interface LinkEnd {
@@ -204,10 +206,10 @@ export class LinkSession implements FrameCarrier {
   }
 
   /**
-   * Whether queued bytes have not moved for too long, judged by the calls so far. Node's SCTP stack
-   * can lose its retransmission timer, and then stops sending for good while it still receives.
+   * Whether queued bytes move, judged by the calls so far. A route may drop all large packets, and
+   * Node's SCTP stack can lose its retransmission timer. 'suspect': the peer may just be frozen.
    */
-  sampleIsStalled(): boolean {
+  sampleProgress(): 'moving' | 'suspect' | 'stalled' {
     const now = this.host.platform.clock.now();
     const buffered = this.link.control.bufferedBytes() + this.link.data.bufferedBytes();
     // That stack buffers more than a send window, so only acknowledgements show that data moves.
@@ -218,10 +220,11 @@ export class LinkSession implements FrameCarrier {
     const isHeard = now - this.#heardAt <= dataProvesLivenessMs;
     this.#heardSince = isHeard ? Math.min(this.#heardSince, now) : Infinity;
     const stalledSince = this.#drained?.at ?? now;
-    return (
-      now - stalledSince >= linkStalledMsMax ||
+    if (now - stalledSince < heardLinkStalledMsMax) return 'moving';
+    return now - stalledSince >= linkStalledMsMax ||
       now - Math.max(stalledSince, this.#heardSince) >= heardLinkStalledMsMax
-    );
+      ? 'stalled'
+      : 'suspect';
   }
 
   get open(): boolean {
@@ -303,6 +306,7 @@ export class LinkSession implements FrameCarrier {
         this.#dataOut += bytes;
         this.#usedAt = clock.now();
       },
+      this.link.isFallback === true ? fallbackChunkBytes : undefined,
     );
     return this.#outboundData;
   }

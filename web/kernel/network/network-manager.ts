@@ -96,6 +96,8 @@ export class NetworkManager implements RemoteSender {
   /** The link in use to each peer. `#all` also has those that are about to close. */
   readonly #sessions = new Map<PeerId, LinkSession>();
   readonly #all = new Set<LinkSession>();
+  /** Stalled links whose fallback is being dialled. */
+  readonly #replacing = new Set<LinkSession>();
   readonly #dials = new Map<PeerId, Promise<Outcome<LinkSession>>>();
   readonly #opened = new Map<PeerId, (outcome: Outcome<LinkSession>) => void>();
   /** When the last dial to each peer failed. */
@@ -209,7 +211,30 @@ export class NetworkManager implements RemoteSender {
     for (const session of this.#unusedFor(foreignLinkIdleMs))
       if (!session.busy) this.closeLink(session.peer);
     for (const session of this.#sessions.values())
-      if (session.sampleIsStalled()) this.closeLink(session.peer);
+      if (session.sampleProgress() !== 'moving') void this.#replace(session);
+  }
+
+  /**
+   * Opens the fallback before closing the stalled link. The peer may not have noticed the stall, and
+   * would dial the same route again.
+   */
+  async #replace(session: LinkSession): Promise<void> {
+    if (this.#replacing.has(session)) return;
+    this.#replacing.add(session);
+    const fallback = await this.#fallBackFrom(session.link);
+    this.#replacing.delete(session);
+    const progress = session.sampleProgress();
+    if (progress === 'stalled' || (progress === 'suspect' && fallback !== undefined))
+      session.close('leaving', 'The link has stalled.');
+  }
+
+  /** A link to the same peer through the server, if one opens. */
+  async #fallBackFrom(stalled: Link): Promise<LinkSession | undefined> {
+    if (stalled.isFallback === true) return undefined;
+    const link = await this.options.platform.transport.dialFallback?.(stalled.remote);
+    if (link?.ok !== true) return undefined;
+    const session = await this.#authenticate(link.value);
+    return session.ok ? session.value : undefined;
   }
 
   #isTransient(peer: PeerId): boolean {
@@ -355,7 +380,13 @@ export class NetworkManager implements RemoteSender {
       this.#opened.set(peer, settle);
       void this.#started
         .then(() => this.#openLink(peer))
-        .then(async (link) => (link.ok ? this.#authenticate(link.value) : link))
+        .then(async (link) => {
+          if (!link.ok) return link;
+          const session = await this.#authenticate(link.value);
+          if (!session.ok && session.fault.code === 'too-late')
+            await this.#fallBackFrom(link.value);
+          return session;
+        })
         .catch((error: unknown) => {
           this.options.platform.report('bug', 'dialling threw', error);
           return failure('internal', 'Dialling failed with an internal error.');

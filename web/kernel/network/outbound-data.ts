@@ -43,8 +43,9 @@ export class OutboundData {
     private readonly channel: Channel,
     private readonly now: () => number,
     private readonly sent: (bytes: number) => void,
+    chunkBytesMax = dataChunkBytes,
   ) {
-    this.#payloadBytesMax = Math.min(dataChunkBytes, channel.messageBytesMax - chunkHeaderBytes);
+    this.#payloadBytesMax = Math.min(chunkBytesMax, channel.messageBytesMax - chunkHeaderBytes);
   }
 
   /** Starts to send. The transfer must have been announced on the control channel before. */

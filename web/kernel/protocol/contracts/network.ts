@@ -66,7 +66,7 @@ export const networkContract = contract({
         v.strictObject({ members: v.array(peerIdSchema), bridgeEnds: v.array(peerIdSchema) }),
         empty,
       ),
-      /** Closes stalled links, and transient ones that have been idle for `foreignLinkIdleMs`. */
+      /** Replaces stalled links, and closes transient ones that are idle for `foreignLinkIdleMs`. */
       drop: operation('local', empty, empty),
       query: operation(
         'local',
