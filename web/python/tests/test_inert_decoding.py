@@ -9,6 +9,7 @@ import datetime as dt
 import enum
 import os
 import random
+import sys
 import tracemalloc
 import types
 import zoneinfo
@@ -189,6 +190,26 @@ REFUSED = {
 def test_forgeries_of_several_parts_are_refused(reason: str, tree: Tree) -> None:
     with pytest.raises(ValueError, match=reason):
         decode(tree)
+
+
+@pytest.mark.parametrize("tag", ["set", "frozenset", DICT])
+def test_colliding_keys_run_out_of_time(tag: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lull._values.decoder.cpu_seconds_max", lambda _: 0.05)
+    keys = [tree_of(at * sys.hash_info.modulus) for at in range(20_000)]
+    with pytest.raises(ValueError, match="too long to hash"):
+        decode([tag, *keys])
+
+
+def test_colliding_labels_run_out_of_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    honest = pd.Categorical(np.arange(20_000))
+    assert decode(tree_of(honest)).equals(honest)
+    monkeypatch.setattr("lull._values.decoder.cpu_seconds_max", lambda _: 0.05)
+    # pandas hashes an integer as x >> 33 ^ x ^ x << 11.
+    low = np.arange(100_000)
+    colliding = pd.Index((low ^ low << 11) << 33 | low)
+    levels = pd.MultiIndex([colliding], [[0]], verify_integrity=False)
+    with pytest.raises(ValueError, match="too long to hash"):
+        decode(tree_of(levels))
 
 
 def test_nothing_is_built_before_the_whole_tree_is_valid() -> None:

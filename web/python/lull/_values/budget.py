@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import math
+import time
 from collections.abc import Iterable
 from typing import Any
 
 _KEY_DEPTH_MAX = 2000
 _SIMPLE_KEYS = frozenset((type(None), bool, float, str, bytes))
+_KEYS_PER_TIME_CHECK = 256
+_LABEL_SAMPLE_MIN = 4096
+# On macOS, Python 3.9 has no clock for threads.
+_cpu_seconds = getattr(time, "thread_time", time.process_time)
 
 
 def expansion_max(encoded_bytes: int) -> int:
@@ -16,11 +22,18 @@ def expansion_max(encoded_bytes: int) -> int:
     return min(2**24 + 2**15 * encoded_bytes, 2**31 + 64 * encoded_bytes)
 
 
-class Budget:
-    """In bytes that are allocated or read."""
+def cpu_seconds_max(encoded_bytes: int) -> float:
+    """Many times what honest values need. Keys that collide take quadratic time."""
+    return 30 + encoded_bytes / 50_000
 
-    def __init__(self, limit: float) -> None:
-        self._left = limit
+
+class Budget:
+    """In bytes that are allocated or read, and in processor time from the first check on."""
+
+    def __init__(self, limit: float, seconds: float = math.inf) -> None:
+        self._left, self._seconds = limit, seconds
+        self._deadline: float | None = None
+        self._key_count = 0
         # By id: the cost, the depth, and the key itself, so that its id is not reused.
         self._keys: dict[int, tuple[int, int, Any]] = {}
         self._label_sets: dict[int, Any] = {}
@@ -33,6 +46,9 @@ class Budget:
 
     def key(self, value: Any) -> Any:
         """Pays for hashing and comparing it: forty aliased pairs hold 2**40 elements."""
+        self._key_count += 1
+        if self._key_count % _KEYS_PER_TIME_CHECK == 0:
+            self._check_time()
         if type(value) not in _SIMPLE_KEYS and type(value) is not int:
             self.spend(self._measure(value)[0])
             # To compare its scalar with a range, NumPy makes an array of that.
@@ -49,11 +65,33 @@ class Budget:
             for label in index if index.dtype == object else ():
                 # Refuses arrays and lists, which pandas would first compare, at any cost.
                 hash(self.key(label))
+            if self._seconds < math.inf and type(index).__name__ != "RangeIndex":
+                self._hash_samples(index)
 
     def invalidate(self, instance: Any) -> None:
         """In a cycle, an instance can be a key before it has all its attributes."""
         if id(instance) in self._keys:
             self._keys.clear()
+
+    def _hash_samples(self, index: Any) -> None:
+        """pandas cannot be interrupted, so growing samples show what the whole would cost."""
+        import numpy as np
+
+        size = _LABEL_SAMPLE_MIN
+        while size < len(index):
+            self._check_time()
+            index.take(np.random.default_rng().integers(len(index), size=size)).unique()
+            self._check_time()
+            size *= 2
+
+    def _check_time(self) -> None:
+        # On a donor, reading a clock would advance a seeded job's time.
+        if self._seconds == math.inf:
+            return
+        if self._deadline is None:
+            self._deadline = _cpu_seconds() + self._seconds
+        elif _cpu_seconds() > self._deadline:
+            raise ValueError("its keys take too long to hash")
 
     def _measure(self, value: Any) -> tuple[int, int, Any]:
         if id(value) in self._keys:

@@ -11,7 +11,7 @@ from typing import Any, Callable
 
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
-from lull._values.budget import Budget, expansion_max
+from lull._values.budget import Budget, cpu_seconds_max, expansion_max
 from lull._values.instances import (
     class_kind,
     copied_bytes,
@@ -107,7 +107,7 @@ class Decoder:
 
     def admit(self, tree: list[Any], encoded_bytes: int) -> Budget:
         validate_tree(tree)
-        return Budget(expansion_max(encoded_bytes))
+        return Budget(expansion_max(encoded_bytes), cpu_seconds_max(encoded_bytes))
 
     def permits(self, cls: type) -> bool:
         return is_record_class(cls)
