@@ -45,14 +45,23 @@ class OutputWriter:
             raise LullError(f"A call may write {_FILES_PER_CALL_MAX} files.", "too-large")
         checked, quarantined = [], []
         for index, below, data, is_appended in files:
-            path = self._checked_path(outputs[index], below)
+            output = outputs[index]
+            path = _checked_path(output, below)
             # A file or folder that is named beside "." is exempt, whichever the donor refers to.
             nearest = max((top for top in outputs if is_within(path, top)), key=len)
             names = [name for name in path.removeprefix(nearest).split(os.sep) if name]
-            if self._quarantine.applies(nearest, names, is_file=data is not None):
+            if (
+                any(
+                    name.startswith(".") or name.casefold().endswith(_PYTHON_CODE) for name in names
+                )
+                or _fault_along(output, below)
+                or self._quarantine.applies(nearest, names, is_file=data is not None)
+            ):
                 if data is None:
                     continue
-                path = self._checked_path(outputs[index], quarantined_path(below))
+                path = _checked_path(output, quarantined_path(below))
+                if fault := _fault_along(output, quarantined_path(below)):
+                    raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
                 quarantined.append((below, path))
             checked.append((path, data and require_type(data, bytes), is_appended))
         for at, (path, data, is_appended) in enumerate(checked):
@@ -70,17 +79,6 @@ class OutputWriter:
                 file=sys.stderr,
             )
 
-    def _checked_path(self, path: str, below: str) -> str:
-        if fault := _file_fault(path):
-            raise LullError(f"A call wrote {path}, which is refused: {fault}.")
-        is_long = len(os.fsencode(require_type(below, str))) > _PATH_BYTES_MAX
-        for name in below.split("/") if below else ():
-            path = os.path.join(path, name)
-            fault = "its name is too long" if is_long else _name_fault(name) or _file_fault(path)
-            if fault:
-                raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
-        return path
-
     def _write(self, path: str, data: bytes | None, is_appended: bool) -> None:
         os.makedirs(path if data is None else os.path.dirname(path), exist_ok=True)
         if data is None:
@@ -94,14 +92,29 @@ class OutputWriter:
         self.written.add(path)
 
 
-def _name_fault(name: str) -> str:
+def _checked_path(output: str, below: str) -> str:
+    if fault := _file_fault(output):
+        raise LullError(f"A call wrote {output}, which is refused: {fault}.")
+    is_long = len(os.fsencode(require_type(below, str))) > _PATH_BYTES_MAX
+    names = below.split("/") if below else []
+    if is_long or not all(_is_plain_name(name) for name in names):
+        fault = "its name is too long" if is_long else "that is not a plain file name"
+        raise LullError(f"A call wrote {below[:200]!r}, which is refused: {fault}.")
+    return os.path.join(output, *names)
+
+
+def _is_plain_name(name: str) -> bool:
     is_special = _SPECIAL_CHARACTER.search(name) or (
         sys.platform == "win32" and _SPECIAL_ON_WINDOWS.search(name)
     )
-    if not name or is_special:
-        return "that is not a plain file name"
-    if name.startswith(".") or name.casefold().endswith(_PYTHON_CODE):
-        return "hidden files and Python code must each be named in outputs="
+    return name not in ("", ".", "..") and not is_special
+
+
+def _fault_along(path: str, below: str) -> str:
+    for name in below.split("/") if below else ():
+        path = os.path.join(path, name)
+        if fault := _file_fault(path):
+            return fault
     return ""
 
 
