@@ -80,7 +80,7 @@ const full = (page: Page) =>
       const { resources, running } = globalThis.lull.metrics();
       const wanted = Math.min(resources.limits.cores, resources.coresOfMachine);
       return (
-        resources.workersAllowed >= wanted &&
+        (resources.softLimit ?? resources.workersAllowed) >= wanted &&
         running.filter(({ phase }) => phase === 'running').length >= wanted
       );
     },
@@ -144,7 +144,10 @@ function usedShare(page: Page): Promise<number> {
     while (performance.now() < end) {
       const { resources, running } = globalThis.lull.metrics();
       const wanted = Math.min(resources.limits.cores, resources.coresOfMachine);
-      ran += Math.min(wanted, running.filter(({ phase }) => phase === 'running').length);
+      ran += Math.min(
+        resources.softLimit ?? wanted,
+        running.filter(({ phase }) => phase === 'running').length,
+      );
       allowed += wanted;
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
