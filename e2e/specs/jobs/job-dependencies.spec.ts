@@ -90,10 +90,11 @@ def run(name):
   const { code, stdout, stderr } = await shell.run(
     lull('map', 'job.py', '--lines', 'names', '--shared', 'data', '--outputs', 'out'),
   );
-  expect([code, stdout]).toEqual([1, '5\nnull\nnull\n5\n']);
-  expect(stderr).toMatch(/Item 1.*hidden files.*\n.*Item 2.*writes stray.*--outputs/);
+  expect([code, stdout]).toEqual([1, '5\n5\nnull\n5\n']);
+  expect(stderr).toMatch(/'\.profile' could be run or loaded here.*lull-quarantine/);
+  expect(stderr).toMatch(/Item 2.*writes stray.*--outputs/);
   expect((await shell.run(['sh', '-c', 'ls -A out; cat out/all'])).stdout).toBe(
-    'all\nold\ntide\ntide\n',
+    'all\nlull-quarantine\nold\ntide\ntide\n',
   );
 });
 

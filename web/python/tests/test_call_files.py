@@ -2,12 +2,14 @@
 
 import os
 import pathlib
+import shutil
 
 import pytest
 from open_gateway import encoded, sent
 
 import lull
 from lull._calls.effects import WITH_EFFECTS
+from lull._files.output_writer import OutputWriter
 
 SCRIPT = """
 import configparser, glob, logging, os, pathlib, shutil, sqlite3, tempfile, zipfile
@@ -200,8 +202,9 @@ def test_a_hostile_donor_can_write_nothing_else(manual, main):
         pathlib.Path("out", name).touch(0o755)
         pathlib.Path("out", name).write_bytes(content)
     names = ["../run.ini", "zips/../../x", os.path.abspath("x"), "..\\x", "a\0", "a\x1b[2J", "a//b"]
-    names += ["folder/a", "link", "dangling", "hard", "pipe", "tool", ".git/config", "random.PY"]
-    names += ["a.pl", "a.out", "run.sh", "a/" * 600 + "b", b"x", None]
+    names += ["a/" * 600 + "b", b"x", None]
+    protected = ["folder/a", "link", "dangling", "hard", "pipe", "tool", ".git/config", "random.PY"]
+    protected += ["a.pl", "a.out", "run.sh"]
     attacks = [[(0, name, b"x", appends)] for name in names for appends in (False, True)]
     attacks += [[(2, "x", b"", False)], [(0, "x", 2**40, False)], [(0, "x", b"", False)] * 100_000]
     attacks += [[(1, "", b"x", True)], [[0, "aliased", bytes(10_000), True]] * 300]
@@ -212,6 +215,11 @@ def test_a_hostile_donor_can_write_nothing_else(manual, main):
         for result in deliver_effects(manual, pool, *effects, {"missing": ["a/" * 10**6]}):
             result.wait()
             assert not result.successful()
+    assert files_in("..") == before
+    writes = [(0, name, b"x", appends) for name in protected for appends in (False, True)]
+    OutputWriter().write(writes, [os.path.abspath("out"), os.path.abspath("out/hard")])
+    assert list(files_in("out/lull-quarantine").values()) == [b"xx"] * len(protected)
+    shutil.rmtree("out/lull-quarantine")
     assert files_in("..") == before
 
 
