@@ -107,6 +107,8 @@ async function classicScript(entry: string, mode: string, plugins: Plugin[]): Pr
       minify: true,
       modulePreload: false,
       lib: { entry, formats: ['iife'], name: 'sandbox' },
+      // A stack trace hands out the function and the receiver of a frame that is not strict.
+      rollupOptions: { output: { strict: true } },
     },
   });
   const bundle = (Array.isArray(output) ? output : [output])[0];
