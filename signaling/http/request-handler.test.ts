@@ -106,6 +106,7 @@ describe('the site', () => {
       `${sandboxPolicy}; frame-ancestors 'self'; sandbox allow-scripts`,
     );
     expect(headers.get('x-frame-options')).toBeNull();
+    expect(headers.get('document-isolation-policy')).toBe('isolate-and-require-corp');
   });
 
   test('/embed may be framed by any site, under a stricter policy than other pages', async () => {

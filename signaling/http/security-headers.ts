@@ -142,6 +142,12 @@ export function metaPolicy(html: string): string | undefined {
 }
 
 /**
+ * In Chromium this gives the frame shared memory, through which it pauses synchronous code. Unlike
+ * COEP it isolates no other page, and only a frame that has a process of its own.
+ */
+export const isolationHeader = ['Document-Isolation-Policy', 'isolate-and-require-corp'] as const;
+
+/**
  * For the frame in which foreign code runs. It repeats the policy of the page's own <meta>, which
  * pins its bootstrap script by hash, and adds what a <meta> cannot say. `sandbox` keeps the page
  * without an origin even when someone opens it by its address.
@@ -151,6 +157,7 @@ export function sandboxHeaders(html: string): Record<string, string> {
   return {
     ...commonHeaders,
     'Content-Security-Policy': `${policy.replace(/;$/, '')}; frame-ancestors 'self'; sandbox allow-scripts`,
+    [isolationHeader[0]]: isolationHeader[1],
     'Permissions-Policy': permissions([]),
   };
 }

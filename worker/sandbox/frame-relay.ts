@@ -27,6 +27,7 @@ import { CodeCacheWriter } from './code-cache-writer.ts';
 import { TicketIssuer } from './memory-tickets.ts';
 import { PausableClock } from './pausable-clock.ts';
 import { PauseVerifier } from './pause-verifier.ts';
+import { SafepointController } from './safepoint-controller.ts';
 import { WorkerThrottle } from './worker-throttle.ts';
 
 type WorkerEvent = Exclude<ReturnType<typeof parseWorkerMessage>, undefined | { t: 'idle' }>;
@@ -39,8 +40,10 @@ function relay(host: MessagePort): void {
   const clock = new PausableClock(() => performance.now());
   /** Also stands still while the Worker waits for memory. */
   const unblockedClock = new PausableClock(clock.now);
+  /** Also stands still while the Worker blocks at a safepoint. */
+  const runningClock = new PausableClock(unblockedClock.now);
   /** For time limits. It also stands still during a throttle. */
-  const itemClock = new PausableClock(unblockedClock.now);
+  const itemClock = new PausableClock(runningClock.now);
   let job: SandboxJob | undefined;
   let urls: string[] = [];
   let cacheWriter: CodeCacheWriter | undefined;
@@ -70,6 +73,7 @@ function relay(host: MessagePort): void {
   let tokens = chatterBurstMax;
   let refilledAt = clock.now();
   let memoryReports = 0;
+  let isPauseWanted = false;
   let dead = false;
 
   const sendToPage = (message: FrameToHost, transfer: Transferable[] = []) =>
@@ -82,6 +86,15 @@ function relay(host: MessagePort): void {
     sendToPage({ t: 'suspended' }),
   );
   const tickets = new TicketIssuer(sendToWorker);
+  const safepoints = new SafepointController(sendToWorker, runningClock, {
+    onBlocked() {
+      if (throttle.isWanted) sendToPage({ t: 'suspended' });
+    },
+    onProof: () => verifier.settle(),
+    onEscape: () => die('garbled', 'The code ran while it was paused.'),
+  });
+  // Code that yields hears the request as a message, and other code at its next poll.
+  const reviewSafepoints = () => safepoints.request(isPauseWanted || throttle.isWanted);
   const die = (cause: 'flood' | 'garbled', message: string) => {
     if (dead) return;
     dead = true;
@@ -103,7 +116,7 @@ function relay(host: MessagePort): void {
   );
 
   const fromWorker = (data: unknown) => {
-    if (dead || verifier.accept(data) || throttle.accept(data)) return;
+    if (dead || verifier.accept(data) || throttle.accept(data) || safepoints.accept(data)) return;
     if (pendingSaves > 0 && isStillMessage(data, job))
       return host.postMessage({ t: 'still' } satisfies StillMessage);
     const saved = parseSavedState(data, running, pendingSaves > 0);
@@ -113,7 +126,8 @@ function relay(host: MessagePort): void {
       pendingSaves--;
       return sendToPage(saved);
     }
-    if (clock.isPaused) return die('garbled', 'The code ran while it was paused.');
+    if (clock.isPaused || runningClock.isPaused)
+      return die('garbled', 'The code ran while it was paused.');
     if (cacheWriter !== undefined && isCodeCacheEntry(data))
       return cacheWriter.add(data.entry)
         ? undefined
@@ -252,15 +266,21 @@ function relay(host: MessagePort): void {
         pendingSaves++;
         return sendToWorker(message);
       case 'throttle':
-        return throttle.set(message.on);
+        throttle.set(message.on);
+        return reviewSafepoints();
       case 'pause':
-        return verifier.challenge(message.forGood, () => {
+        isPauseWanted = true;
+        verifier.challenge(message.forGood, () => {
           clock.pause();
           sendToPage({ t: 'paused' });
         });
+        return reviewSafepoints();
       case 'resume':
+        isPauseWanted = false;
+        verifier.reset();
         clock.resume();
-        return sendToWorker(message);
+        sendToWorker(message);
+        return reviewSafepoints();
       case 'run': {
         running = { next: message.span.first, end: message.span.end };
         sinceMs = itemClock.now();
@@ -283,7 +303,9 @@ function relay(host: MessagePort): void {
         if (clock.isPaused) {
           const pong = () => sendToPage({ t: 'pong', n: message.n, stalledMs: 0 });
           // An isolated program cannot wake itself, and its Worker may be busy copying its state.
-          return isIsolated(job!) ? pong() : verifier.challenge(false, pong);
+          if (isIsolated(job!)) return pong();
+          // A blocked Worker reads no messages, but repeats its proof.
+          return runningClock.isPaused ? verifier.expect(pong) : verifier.challenge(false, pong);
         }
         const busy = loading || (running !== undefined && creditsOut < sandboxCreditsMax);
         const now = awaited.size > 0 ? awaitedSince : itemClock.now();

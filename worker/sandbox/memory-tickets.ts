@@ -5,7 +5,7 @@ import type { TicketsMessage } from '../../web/kernel/protocol/sandbox/frame-mes
 
 /** Enough to grow to 4 GiB in small steps without ever yielding to receive more. */
 const ticketsAhead = 30;
-const pollMsMax = 50;
+const pollMsMax = 40;
 
 /** The relay's side. */
 export class TicketIssuer {
@@ -33,16 +33,14 @@ export class TicketIssuer {
 /** The Worker's side. It calls no built-in that untrusted code could have replaced. */
 export class TicketHolder {
   readonly #tickets = Object.create(null) as Record<number, string>;
-  readonly #load: (url: string) => void;
-  readonly #sleep = blockingSleep();
   #control = '';
   #received = 0;
   #used = 0;
 
-  /** `load` throws for a revoked URL. */
-  constructor(load: (url: string) => void) {
-    this.#load = load;
-  }
+  constructor(
+    private readonly isValid: (url: string) => boolean,
+    private readonly sleep: (ms: number) => void,
+  ) {}
 
   get canWait(): boolean {
     return this.#used < this.#received;
@@ -53,36 +51,13 @@ export class TicketHolder {
     for (let i = 0; i < tickets.length; i++) this.#tickets[this.#received++] = tickets[i]!;
   }
 
-  wait(): void {
+  wait(meanwhile: () => void): void {
     const ticket = this.#tickets[this.#used++]!;
-    for (let ms = 1; this.#isValid(ticket); ms += ms < pollMsMax ? 1 : 0) this.#sleep(ms);
+    for (let ms = 1; this.isValid(ticket); ms += ms < pollMsMax ? 1 : 0) {
+      this.sleep(ms);
+      meanwhile();
+    }
     // Removing the frame revokes all its URLs, and the Worker may outlive it by seconds.
-    while (!this.#isValid(this.#control)) this.#sleep(10 * pollMsMax);
+    while (!this.isValid(this.#control)) this.sleep(10 * pollMsMax);
   }
-
-  #isValid(url: string): boolean {
-    try {
-      this.#load(url);
-      return true;
-    } catch {
-      return false;
-    }
-  }
-}
-
-function blockingSleep(): (ms: number) => void {
-  if (typeof WebAssembly === 'undefined') return () => undefined;
-  const [{ wait }, { apply }, { Memory }, Cell] = [Atomics, Reflect, WebAssembly, Int32Array];
-  const bufferOf = Object.getOwnPropertyDescriptor(Memory.prototype, 'buffer')!.get!;
-  const onePage = { __proto__: null, initial: 1, maximum: 1, shared: true };
-  let cell: Int32Array | undefined;
-  return (ms) => {
-    try {
-      // On demand, because even a small memory reserves gigabytes of address space.
-      cell ??= new Cell(apply(bufferOf, new Memory(onePage), []) as SharedArrayBuffer);
-      wait(cell, 0, 0, ms);
-    } catch {
-      // Without shared memory, polling uses the core that the item holds anyway.
-    }
-  };
 }

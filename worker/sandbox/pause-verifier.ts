@@ -6,22 +6,43 @@ import {
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
 export class PauseVerifier {
-  readonly #token = crypto.getRandomValues(new Uint32Array(4)).join();
+  readonly #secret = crypto.getRandomValues(new Uint32Array(4)).join();
   readonly #pending: (() => void)[] = [];
+  /** A Worker that was blocked echoes late, and that must not prove a later pause. */
+  #pauses = 0;
 
   constructor(private readonly send: (request: PauseRequest & { token: string }) => void) {}
 
   /** Pauses the Worker, or has it confirm that it is still paused. */
   challenge(forGood: boolean, onProof: () => void): void {
-    this.#pending.push(onProof);
+    this.expect(onProof);
     this.send({ t: 'pause', forGood, token: this.#token });
   }
 
-  /** Returns whether the Worker's message is the proof for a pending challenge. */
+  expect(onProof: () => void): void {
+    this.#pending.push(onProof);
+  }
+
+  /** Call it when the Worker has proven that it is stopped. */
+  settle(): void {
+    for (const onProof of this.#pending.splice(0)) onProof();
+  }
+
+  /** Call it when a pause ends. */
+  reset(): void {
+    this.#pauses++;
+    this.settle();
+  }
+
+  /** Returns whether the Worker's message is an echo, current or not. */
   accept(data: unknown): boolean {
-    if (!isPausedMessage(data) || (data as { token?: unknown }).token !== this.#token) return false;
-    const onProof = this.#pending.shift();
-    onProof?.();
-    return onProof !== undefined;
+    const token = isPausedMessage(data) && (data as { token?: unknown }).token;
+    if (typeof token !== 'string' || !token.startsWith(this.#secret)) return false;
+    if (token === this.#token) this.settle();
+    return true;
+  }
+
+  get #token(): string {
+    return `${this.#secret}:${this.#pauses}`;
   }
 }

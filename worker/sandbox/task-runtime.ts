@@ -19,12 +19,13 @@ import {
   type EngineFiles,
   type FrameToWorker,
   type ImportableEngine,
+  type SafepointMessage,
   type SentSpan,
   type StillMessage,
   type WorkerToFrame,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import type { CodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
-import type { SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
+import type { SandboxError, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import type { CodeCache, Engine, Program, EngineContext } from '../engines/engine.ts';
 import { instrumentScopes } from '../engines/instrument-scopes.ts';
 import { js } from '../engines/js.ts';
@@ -58,6 +59,13 @@ import { MemoryMeter, type Allocation } from './memory-meter.ts';
 import { TicketHolder } from './memory-tickets.ts';
 import { watchAllocations } from './watch-allocations.ts';
 import { ItemTimeout } from './item-timeout.ts';
+import { blockingSleep } from './blocking-sleep.ts';
+import { coarsenClocks } from './coarse-clock.ts';
+import { hidePollsInError, hidePollsInFunctions } from './hide-polls.ts';
+import { insertPolls, pollName } from './insert-polls.ts';
+import { isGecko } from './is-gecko.ts';
+import { safepointPoll } from './safepoint-poll.ts';
+import { sharedCounter, ticketCounter } from './safepoint-counters.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -65,11 +73,20 @@ const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
   AbortSignal: typeof AbortSignal;
 };
 const post = scope.postMessage.bind(scope) as (
-  message: WorkerToFrame | StillMessage | CodeCacheEntry | { readonly t: 'suspended' },
+  message:
+    | WorkerToFrame
+    | StillMessage
+    | SafepointMessage
+    | CodeCacheEntry
+    | { readonly t: 'suspended' },
   transfer?: Transferable[],
 ) => void;
 const closeWorker = scope.close.bind(scope);
-const clock = new PausableClock(performance.now.bind(performance));
+// Isolation is for the relay's sake. The code must get neither of the things that come with it.
+const clock = new PausableClock(
+  scope.crossOriginIsolated ? coarsenClocks(globalThis) : performance.now.bind(performance),
+);
+Reflect.deleteProperty(scope, 'SharedArrayBuffer');
 const clockNow = clock.now;
 const nativeSetTimeout = setTimeout.bind(scope);
 const nativeClearTimeout = clearTimeout.bind(scope);
@@ -93,6 +110,10 @@ const randomAtLoadRefusal =
  * every donor.
  */
 let codeUrl = '';
+/** The source behind that URL, if it has polls. */
+let polledSource: string | undefined;
+/** Blocks while the relay wants the Worker to stop. Undefined if this browser cannot. */
+let poll: (() => void) | undefined;
 let task:
   | {
       readonly program: Program;
@@ -142,7 +163,11 @@ const gate = new ActivityGate(logThrown, throttleGate);
 const timers = pausableTimers(nativeTimer, clock, throttleGate);
 let isThrottled = false;
 
-const tickets = new TicketHolder(scope.importScripts.bind(scope));
+const importScript = scope.importScripts.bind(scope);
+const blockFor = blockingSleep();
+/** Only Firefox lets a frame revoke its Worker's URLs. */
+const mayIssueTickets = isGecko();
+const tickets = new TicketHolder(isValidUrl, blockFor);
 const finalizers = new FinalizationRegistry<Allocation>((freed) => memory.onCollected(freed));
 const memory: MemoryMeter = new MemoryMeter({
   after: nativeTimer,
@@ -153,7 +178,8 @@ const memory: MemoryMeter = new MemoryMeter({
     if (!waits) return pauseGate.run(() => post({ t: 'memory', use, waits }));
     post({ t: 'memory', use, waits });
     clock.pause();
-    tickets.wait();
+    // A stoppable program must stay able to save its state during a pause.
+    tickets.wait(() => task?.program.save === undefined && poll?.());
     return clock.resume();
   },
 });
@@ -168,6 +194,33 @@ const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
 const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)));
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
 
+const emptyScript = new BrowserBlob([], { type: 'text/javascript' });
+
+function isValidUrl(url: string): boolean {
+  try {
+    importScript(url);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function setUpSafepoints({ token, counter }: Extract<FrameToWorker, { t: 'safepoints' }>): void {
+  if (counter === undefined && !mayIssueTickets) return;
+  poll = safepointPoll(
+    counter
+      ? sharedCounter(counter)
+      : ticketCounter({
+          createUrl: () => createObjectURL(emptyScript),
+          announce: (url) => post({ t: 'ticket', token, url }),
+          isValid: isValidUrl,
+          sleep: blockFor,
+        }),
+    clock,
+    (count) => post({ t: 'blocked', token, count, isCompiling: isCompiling() }),
+  );
+}
+
 const dataOf = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data')!.get!;
 
 function onMessage(event: MessageEvent): void {
@@ -178,6 +231,7 @@ function onMessage(event: MessageEvent): void {
   if (message.t === 'pause') pause(message);
   else if (message.t === 'resume') resume();
   else if (message.t === 'tickets') tickets.receive(message);
+  else if (message.t === 'safepoints') setUpSafepoints(message);
   else if (message.t === 'throttle') throttle(message.on);
   else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
   else pauseGate.run(() => handle(message));
@@ -211,7 +265,10 @@ function throttle(on: boolean): void {
 }
 
 function handle(
-  message: Exclude<FrameToWorker, { t: 'pause' | 'resume' | 'tickets' | 'throttle' | 'save' }>,
+  message: Exclude<
+    FrameToWorker,
+    { t: 'pause' | 'resume' | 'tickets' | 'safepoints' | 'throttle' | 'save' }
+  >,
 ): void {
   if (message.t === 'credits') {
     credits += message.messages;
@@ -303,11 +360,11 @@ async function open({
     const { open: start } = (loadedEngine ??= await loadEngine(memoryMiB, engine));
     const code = typeof job.code === 'string' ? job.code : decodeText(job.code);
     if (engine === undefined) {
-      const source = replaceDynamicImports(job.app ? instrumentScopes(code) : code);
-      if (source !== code) {
-        provideImportStandIn(globalThis);
+      const contained = replaceDynamicImports(job.app ? instrumentScopes(code) : code);
+      if (contained !== code) provideImportStandIn(globalThis);
+      const source = job.withPolls ? withPolls(contained) : contained;
+      if (source !== code)
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
-      }
     }
     const packed = await PackedFiles.open(shared, read);
     const { epochMs, seed, version, checked, seeded } = job;
@@ -361,10 +418,24 @@ async function open({
     post({ t: 'ready' });
     reportIdle(job);
   } catch (thrown) {
-    post({ t: 'failed', error: describeThrown(thrown, 0, codeUrl) });
+    post({ t: 'failed', error: describe(thrown, 0) });
   } finally {
     if (codeUrl !== url) revokeObjectURL(codeUrl);
   }
+}
+
+function withPolls(code: string): string {
+  const source = poll === undefined ? code : insertPolls(code);
+  if (source === code) return code;
+  Object.defineProperty(scope, pollName, { value: poll });
+  hidePollsInFunctions(Function.prototype);
+  post({ t: 'pausable' });
+  return (polledSource = source);
+}
+
+function describe(thrown: unknown, index: number): SandboxError {
+  const error = describeThrown(thrown, index, codeUrl);
+  return polledSource === undefined ? error : hidePollsInError(error, polledSource);
 }
 
 async function openCodeCache(file: FileLike): Promise<CodeCache | undefined> {
@@ -445,7 +516,7 @@ async function runSpan(span: SentSpan): Promise<void> {
     gate.open();
     taskLog.beginItem(span.end - index);
     let value = nothing;
-    let error: ReturnType<typeof describeThrown> | undefined;
+    let error: SandboxError | undefined;
     const timeout = (currentTimeout = new ItemTimeout(
       job.itemMs,
       startedAt,
@@ -469,7 +540,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       value = encodeResult(result, job.resultItemBytesMax);
       if (isJavaScript && !job.app) noticeAlterations(result, taskLog);
     } catch (thrown) {
-      error = describeThrown(thrown, index, codeUrl);
+      error = describe(thrown, index);
     }
     timeout.cancel();
     const isLast = index === span.end - 1;

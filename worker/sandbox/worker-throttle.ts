@@ -14,6 +14,10 @@ export class WorkerThrottle {
     private readonly onSuspended: () => void,
   ) {}
 
+  get isWanted(): boolean {
+    return this.#isWanted;
+  }
+
   set(on: boolean): void {
     this.#isWanted = on;
     if (this.#isPending || on === this.clock.isPaused) return;

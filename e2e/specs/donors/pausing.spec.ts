@@ -1,9 +1,11 @@
 // Items are paused and resumed in the real sandbox, and code that only pretends to stop is killed.
 import { chromium, expect, test, type Browser, type Page } from '@playwright/test';
 import { ensureBrowser } from '../../../web/client/node/chromium/browser.mjs';
+import type { RangePage } from '../../fixtures/attacks/attempt.ts';
 import type {} from '../../fixtures/attacks/host.ts';
 import type { PausableJob } from '../../fixtures/attacks/pausing.ts';
 import { lightSleeper, spinners, wakerNames } from '../../fixtures/attacks/pretenders.ts';
+import { expectSafepointsToHold } from '../../fixtures/attacks/safepoints.ts';
 import { startAttackSite, type AttackSite } from '../../harness/attack-site.ts';
 
 let site: AttackSite;
@@ -120,6 +122,34 @@ test('a throttle delivers the running item, and holds the next beyond its time l
   expect(during[0]).toBeLessThan(9);
   expect(during[1]).toBe(during[0]);
   expect(after).toMatchObject({ ended: 'finished', value: 9 });
+});
+
+test('synchronous JavaScript pauses at its polls, and gains nothing from them', async () => {
+  await expectSafepointsToHold(page as RangePage);
+});
+
+test('a synchronous item waits out throttles and pauses, while its neighbour is killed', async () => {
+  const code = `export default (_, task) => {
+    const offset = Date.now() - performance.now();
+    task.progress(0);
+    while (Date.now() - performance.now() < offset + 2000);
+    return 'done';
+  }`;
+  const job = { runtime: 'js', code, withPolls: true, itemMs: 1_800 } as const;
+  const [kept, killed] = [await openPatiently(job), await openPatiently(job)];
+  const report = await kept.evaluate(async ({ start, instance }, neighbour) => {
+    const { progressed, done } = start(0);
+    await Promise.all([progressed, neighbour.start(0).progressed]);
+    await new Promise<void>((resolve) => instance.throttle!(resolve));
+    neighbour.instance.kill();
+    await instance.pause();
+    instance.resume();
+    // Only the throttle holds it now, for longer than its time limit.
+    setTimeout(() => instance.throttle!(undefined), 2_200);
+    return done;
+  }, killed);
+  expect(report).toMatchObject({ ended: 'finished', value: 'done' });
+  expect(await page.locator('iframe').count()).toBe(1);
 });
 
 test('nothing wakes paused code', async () => {

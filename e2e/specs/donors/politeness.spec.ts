@@ -64,10 +64,10 @@ test('input stops all workers within 100 ms', { tag: ['@alone', '@soak'] }, asyn
   await page.evaluate((id) => globalThis.lull.job(id)!.cancel(), job);
 });
 
-test('a Python item outlasts repeated key presses', { tag: '@alone' }, async ({ cluster }) => {
-  const presses = 3;
-  // It ends only if one and the same start has seen all pauses: they stop one of its two clocks.
-  const code = `
+const presses = 3;
+/** Each ends only if one and the same start has seen all pauses: they stop one of its two clocks. */
+const pauseCounters = {
+  python: `
 import time
 def run(item):
     for seen in range(${presses}):
@@ -75,28 +75,46 @@ def run(item):
         while time.monotonic() < began + (0.2 if seen else ${pausedItemMsMin / 1000 + 0.2}): pass
         print("pauses:", seen)
         while time.time() - time.monotonic() < offset + 0.2: pass
-    return "finished"`;
-  const { page } = await openFakeDeviceDonor(cluster);
-  await watchSandboxes(page);
-  await donate(page);
-  const job = await page.evaluateHandle(
-    (source) => ({ values: globalThis.lull.map(source, [0], { runtime: 'python' }).values() }),
-    code,
+    return "finished"`,
+  js: `export default () => {
+    for (let seen = 0; seen < ${presses}; seen++) {
+      const began = performance.now(), offset = Date.now() - began;
+      while (performance.now() < began + (seen ? 200 : ${pausedItemMsMin + 200}));
+      console.log('pauses:', seen);
+      while (Date.now() - performance.now() < offset + 200);
+    }
+    return 'finished';
+  }`,
+};
+
+for (const runtime of ['python', 'js'] as const)
+  test(
+    `a ${runtime} item outlasts repeated key presses`,
+    { tag: '@alone' },
+    async ({ cluster }) => {
+      const { page } = await openFakeDeviceDonor(cluster);
+      await watchSandboxes(page);
+      await donate(page);
+      const job = await page.evaluateHandle(
+        ([code, options]) => ({ values: globalThis.lull.map(code, [0], options).values() }),
+        [pauseCounters[runtime], { runtime }] as const,
+      );
+      for (let seen = 0, resumedAt = 0; seen < presses;) {
+        await waitForSandboxLog(page, `pauses: ${seen}`, resumedAt);
+        // It yields only now, so that nothing but the key pauses the item.
+        await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
+        await page.keyboard.press('a');
+        await page.waitForFunction(
+          (until) =>
+            globalThis.lull.metrics().running[0]?.phase !== 'running' && Date.now() > until,
+          Date.now() + 400,
+        );
+        // A machine that stalls just then misses the deadline, and the item rightly starts over.
+        const phase = await page.evaluate(() => globalThis.lull.metrics().running[0]?.phase);
+        seen = phase === 'paused' ? seen + 1 : 0;
+        resumedAt = Date.now();
+        await donate(page);
+      }
+      expect(await job.evaluate(({ values }) => values)).toEqual(['finished']);
+    },
   );
-  for (let seen = 0, resumedAt = 0; seen < presses;) {
-    await waitForSandboxLog(page, `pauses: ${seen}`, resumedAt);
-    // It yields only now, so that nothing but the key pauses the item.
-    await donate(page, { idleAfterSeconds: 600, whenBusy: 'yield' });
-    await page.keyboard.press('a');
-    await page.waitForFunction(
-      (until) => globalThis.lull.metrics().running[0]?.phase !== 'running' && Date.now() > until,
-      Date.now() + 400,
-    );
-    // A machine that stalls just then misses the deadline, and the item rightly starts over.
-    const phase = await page.evaluate(() => globalThis.lull.metrics().running[0]?.phase);
-    seen = phase === 'paused' ? seen + 1 : 0;
-    resumedAt = Date.now();
-    await donate(page);
-  }
-  expect(await job.evaluate(({ values }) => values)).toEqual(['finished']);
-});

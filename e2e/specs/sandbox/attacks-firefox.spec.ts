@@ -4,6 +4,7 @@ import type { Page } from 'puppeteer-core';
 import { attacks } from '../../fixtures/attacks/attacks.ts';
 import { attempt, type RangePage } from '../../fixtures/attacks/attempt.ts';
 import { expectKnownGlobals } from '../../fixtures/attacks/globals.ts';
+import { expectSafepointsToHold } from '../../fixtures/attacks/safepoints.ts';
 import { keepSecrets, secret } from '../../fixtures/attacks/witness.ts';
 import { startAttackSite, type AttackSite } from '../../harness/attack-site.ts';
 import { startFirefox, type Firefox } from '../../harness/firefox.ts';
@@ -62,4 +63,8 @@ test('in Firefox no escape that works in a plain Worker works in a job', async (
 
 test('unknown Worker globals in Firefox are detected', async () => {
   await expectKnownGlobals(rangePage(await openRange()));
+});
+
+test('in Firefox synchronous JavaScript pauses at its polls, and gains nothing from them', async () => {
+  await expectSafepointsToHold(rangePage(await openRange()));
 });

@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
+import { isolationHeader } from '../../../signaling/http/security-headers.ts';
 import { recordPackages } from './bundled-packages.ts';
 
 const runtimeId = 'virtual:task-runtime';
@@ -27,6 +28,7 @@ export function sandboxPage(): Plugin {
         sandboxHtml({ mode }).then((html) => {
           response.setHeader('Content-Type', 'text/html; charset=utf-8');
           response.setHeader('Cache-Control', 'no-store');
+          response.setHeader(...isolationHeader);
           response.end(html);
         }, next);
       });

@@ -76,7 +76,8 @@ export interface ScriptedOptions {
   readonly loadMs?: number;
   /** The size of its memory, which a sandbox asks for before its first item. */
   readonly heapBytes?: (job: SandboxJob) => number;
-  /** Whether the code can be paused. Default: only Python. A stoppable program always can. */
+  /** Whether the code can be paused. Default: Python, and JavaScript with polls. A stoppable
+   * program always can. */
   readonly isPausable?: (job: SandboxJob) => boolean;
   /** The outcome of loading. Default 'ready'. */
   readonly load?: (job: SandboxJob) => 'ready' | 'die' | 'time-out' | SandboxError;
@@ -137,7 +138,8 @@ export function scriptedSandbox(
     open(firstJob, firstHost) {
       let [job, host] = [firstJob, firstHost];
       const isPausable =
-        isStoppableWith(job.shared) || (options.isPausable?.(job) ?? job.runtime === 'python');
+        isStoppableWith(job.shared) ||
+        (options.isPausable?.(job) ?? (job.runtime === 'python' || job.withPolls === true));
       const thread = new ScriptedThread(clock, isPausable);
       const onEvent: SandboxHost['event'] = (event) => {
         if (event.type === 'ready' || event.type === 'finished') thread.hasWork = false;

@@ -150,6 +150,20 @@ export interface TicketsMessage {
   readonly control: string;
 }
 
+/** The relay's first message. Without a `counter` in shared memory, the Worker issues tickets. */
+export interface SafepointSetup {
+  readonly t: 'safepoints';
+  /** Authenticates the Worker's `SafepointMessage`s. The job's code never sees it. */
+  readonly token: string;
+  readonly counter: Int32Array | undefined;
+}
+
+export type SafepointMessage = { readonly token: string } & (
+  | { readonly t: 'ticket'; readonly url: string }
+  /** Repeated for as long as the Worker blocks at this value of the counter. */
+  | { readonly t: 'blocked'; readonly count: number; readonly isCompiling: boolean }
+);
+
 /** The Worker responds to `on` with 'suspended'. Unlike a pause, that proves nothing. */
 export interface ThrottleRequest {
   readonly t: 'throttle';
@@ -228,6 +242,7 @@ export type FrameToWorker =
   | { readonly t: 'run'; readonly span: SentSpan }
   | ThrottleRequest
   | (PauseRequest & { readonly token: string })
+  | SafepointSetup
   | { readonly t: 'resume' }
   | { readonly t: 'rewind' }
   | TicketsMessage

@@ -69,6 +69,8 @@ export interface SandboxJob extends Semantics {
   readonly isOwn?: true;
   /** The code gets no `WebAssembly` global. */
   readonly withoutWasm?: true;
+  /** Its JavaScript gets safepoint polls, so that it can be paused without yielding. */
+  readonly withPolls?: true;
   /** Its engine prepares to serve another job afterwards (`SandboxInstance.rewind`). */
   readonly isRewindable?: true;
 }

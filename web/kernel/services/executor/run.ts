@@ -260,6 +260,7 @@ export class Run {
     if (this.#span !== undefined && this.#next < this.#end) {
       this.#interrupted = { item: this.#next, ranMs: this.unsavedMs };
       this.#computedMs += this.#itemMs;
+      this.deps.pool.polls.record(this.request.job, [this.#itemMs]);
     }
     this.#endSpan();
     this.#slot.stop(reason);
@@ -475,6 +476,7 @@ export class Run {
           );
         this.#collector.add(results, span);
         this.#computedMs += results.tookMs.reduce((sum, ms) => sum + ms, 0);
+        this.deps.pool.polls.record(this.request.job, results.tookMs);
         this.#next += results.ends.length;
         this.#states.done(this.#next);
         this.#itemSince = this.#slot.workerMs;

@@ -15,6 +15,7 @@ import type {
   SandboxSpan,
 } from '../../protocol/sandbox/sandbox-types.ts';
 import { Timer } from '../../runtime/timer.ts';
+import { PollPolicy } from './poll-policy.ts';
 import { openSandboxesMax } from './sandbox-retention.ts';
 import type { MemoryTenant, SharedMemory } from './shared-memory.ts';
 
@@ -103,6 +104,7 @@ export class SandboxHandle {
 }
 
 export class SandboxPool {
+  readonly polls = new PollPolicy();
   /** All that are alive, the most recently released last. */
   readonly #sandboxes = new Set<PooledSandbox>();
   readonly #loadTimeouts = new Map<string, number>();
@@ -126,10 +128,15 @@ export class SandboxPool {
    */
   async acquire(
     key: JobId,
-    code: LoadableJob,
+    loadable: LoadableJob,
     handle: SandboxHandle,
   ): Promise<Outcome<SandboxLoadResult>> {
-    const idle = this.#idle().find((one) => one.key === key);
+    const code: LoadableJob = this.polls.needsPolls(key, loadable.job)
+      ? { ...loadable, job: { ...loadable.job, withPolls: true } }
+      : loadable;
+    const idle = this.#idle().find(
+      (one) => one.key === key && one.job.withPolls === code.job.withPolls,
+    );
     if (idle !== undefined) {
       this.#take(idle, handle);
       this.#trim(key);

@@ -1035,6 +1035,27 @@ describe('pausing', () => {
     expect(await outcome()).toMatchObject({ message: 'In use.', interrupted: { ranMs: 10_000 } });
   });
 
+  test('JavaScript keeps its polls unless its items prove short, and regains them', async () => {
+    const { clock, submit, sandbox, allow } = await setUp({
+      script: (index) => ({ ms: index === 200 ? 60_000 : 10, value: index }),
+    });
+    const pollsAfter = async (first: number, end: number) => {
+      const reply = await clock.finish(submit([[first, end]]), 600_000);
+      expect(answerOf(reply)).toMatchObject({ ended: 'finished' });
+      return sandbox.opened.map(({ withPolls }) => withPolls === true);
+    };
+    expect(await pollsAfter(0, 50)).toEqual([true]);
+    expect(await pollsAfter(50, 100)).toEqual([true]);
+    expect(await pollsAfter(100, 200)).toEqual([true, false]);
+    const interrupted = submit([[200, 201]]);
+    await clock.advance(2 * pausedItemMsMin);
+    allow(0);
+    expect(answerOf(await clock.finish(interrupted))).toMatchObject({ ended: 'stopped' });
+    allow(1);
+    await clock.advance(0);
+    expect(await pollsAfter(200, 201)).toEqual([true, false, true]);
+  });
+
   test('an item that has just begun is killed at once, and so is a check', async () => {
     const { allow, bus, clock, sandbox } = await begun();
     void bus.ask(executorContract, 'runs', 'submit', {

@@ -1,0 +1,40 @@
+// Decides which JavaScript jobs get safepoint polls. They let a synchronous item pause, but slow its
+// loops, so a job loses them once its items have proven short enough to stop between two.
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import type { JobId } from '../../lib/ids.ts';
+import { pausedItemMsMin } from '../../limits.ts';
+import type { SandboxJob } from '../../protocol/sandbox/sandbox-types.ts';
+
+/** A shorter item ends within the deadline for pausing. */
+const shortItemMsMax = 50;
+/** Changing sides means loading the code again, which a small job would notice. */
+const evidenceMsMin = 1_000;
+const rememberedJobsMax = 256;
+
+interface ItemTimes {
+  count: number;
+  totalMs: number;
+  longestMs: number;
+}
+
+export class PollPolicy {
+  readonly #times = new Map<JobId, ItemTimes>();
+
+  /** An interrupted item counts with the time for which it ran. */
+  record(id: JobId, tookMs: Iterable<number>): void {
+    const times = this.#times.get(id) ?? { count: 0, totalMs: 0, longestMs: 0 };
+    for (const ms of tookMs) {
+      times.count++;
+      times.totalMs += ms;
+      times.longestMs = Math.max(times.longestMs, ms);
+    }
+    evictOldest(this.#times.set(id, times), rememberedJobsMax);
+  }
+
+  needsPolls(id: JobId, { runtime, app, isOwn }: SandboxJob): boolean {
+    if (runtime !== 'js' || app || isOwn) return false;
+    const times = this.#times.get(id);
+    if (times === undefined || times.totalMs < evidenceMsMin) return true;
+    return times.longestMs >= pausedItemMsMin || times.totalMs / times.count > shortItemMsMax;
+  }
+}

@@ -1,0 +1,17 @@
+/** Blocks the thread. It calls no built-in that untrusted code could have replaced. */
+export function blockingSleep(): (ms: number) => void {
+  if (typeof WebAssembly === 'undefined') return () => undefined;
+  const [{ wait }, { apply }, { Memory }, Cell] = [Atomics, Reflect, WebAssembly, Int32Array];
+  const bufferOf = Object.getOwnPropertyDescriptor(Memory.prototype, 'buffer')!.get!;
+  const onePage = { __proto__: null, initial: 1, maximum: 1, shared: true };
+  let cell: Int32Array | undefined;
+  return (ms) => {
+    try {
+      // On demand, because even a small memory reserves gigabytes of address space.
+      cell ??= new Cell(apply(bufferOf, new Memory(onePage), []) as SharedArrayBuffer);
+      wait(cell, 0, 0, ms);
+    } catch {
+      // Without shared memory, polling uses the core that the item holds anyway.
+    }
+  };
+}
