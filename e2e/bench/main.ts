@@ -21,6 +21,7 @@ import { million } from './million-items.ts';
 import { packages } from './packages.ts';
 import { pages } from './page-load.ts';
 import { pausing } from './pausing.ts';
+import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
 import { bootstrapMedian, median } from './statistics.ts';
@@ -49,6 +50,7 @@ const figures = [
   'stoppable',
   'blackout',
   'pausing',
+  'safepoints',
   'apps',
   'terminal',
   'results',
@@ -107,6 +109,7 @@ try {
   await measure('stoppable', stoppable);
   await measure('blackout', () => blackout(server));
   await measure('pausing', pausing);
+  await measure('safepoints', safepoints);
   await measure('apps', apps);
   await measure('terminal', async () => {
     await donate((await open()).page);
