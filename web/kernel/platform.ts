@@ -350,6 +350,11 @@ export interface Sandbox {
   open(job: SandboxJob, host: SandboxHost): Promise<Outcome<SandboxInstance>>;
   /** Keeps one empty frame warm, or drops it. */
   warm(on: boolean): void;
+  /**
+   * While the machine's user is away, code may take 2 s to stop if that saves work. Ending the
+   * grace also hastens the stops that are under way.
+   */
+  allowGrace?(on: boolean): void;
 }
 
 export interface MachineListener {

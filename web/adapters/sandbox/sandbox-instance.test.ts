@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from 'vitest';
+import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import type { FrameToHost, HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
 import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
-import { createInstance, pauseMsMax, rewindMsMax } from './sandbox-instance.ts';
+import { createInstance, gracefulPauseMsMax, pauseMsMax, rewindMsMax } from './sandbox-instance.ts';
 import { SharedProcess } from './shared-process.ts';
 
 let clock: VirtualClock;
@@ -10,17 +11,18 @@ let process: SharedProcess;
 
 beforeEach(() => {
   clock = new VirtualClock();
-  process = new SharedProcess(clock);
+  process = new SharedProcess(clock, killedWorkerMsMax);
 });
 
 /** A running sandbox, whose relay responds after 10 ms. */
 function running({ isPausable = true, stops = true } = {}) {
-  const relay = { responds: true, isClean: true };
+  const relay = { responds: true, isClean: true, delayMs: 10 };
   const deaths: SandboxEvent[] = [];
   const port = new EventTarget() as MessagePort;
   const emit = (data: FrameToHost) => port.dispatchEvent(new MessageEvent('message', { data }));
   port.postMessage = (message: HostToFrame) =>
-    void clock.after(10, () => {
+    void clock.after(relay.delayMs, () => {
+      if (message.t === 'throttle' && stops) emit({ t: 'suspended' });
       if (message.t === 'pause' && stops) emit({ t: 'paused' });
       if (message.t === 'rewind' && relay.responds) emit({ t: 'rewound', isClean: relay.isClean });
       if (message.t === 'ping' && relay.responds) emit({ t: 'pong', n: message.n, stalledMs: 0 });
@@ -96,6 +98,41 @@ test.each([
   await clock.advance(rewindMsMax);
   expect([(await load) !== undefined, process.size]).toEqual([frames === 1, frames]);
   expect(sandbox.deaths).toEqual([]);
+});
+
+test('in a browser without runaways, a killed neighbour takes no paused sandbox with it', async () => {
+  process = new SharedProcess(clock, 0);
+  const outcomes = Promise.all([running().pause(), running({ stops: false }).pause()]);
+  await clock.advance(pauseMsMax);
+  expect([await outcomes, process.size]).toEqual([[true, false], 1]);
+});
+
+test('during a grace, a runaway takes no paused sandbox with it until the user returns', async () => {
+  process.allowGrace(true);
+  void Promise.all([running().pause(), running({ stops: false }).pause()]);
+  await clock.advance(pauseMsMax);
+  expect(process.size).toBe(1);
+  process.allowGrace(false);
+  expect(process.size).toBe(0);
+});
+
+test.each([
+  { delayMs: 1_000, returnsAfterMs: 3_000, isPaused: true, settledMs: 1_000 },
+  { delayMs: 9_000, returnsAfterMs: 3_000, isPaused: false, settledMs: gracefulPauseMsMax },
+  { delayMs: 1_000, returnsAfterMs: 500, isPaused: false, settledMs: 500 + pauseMsMax },
+])('during a grace, throttled code gets longer to pause: %o', async (scenario) => {
+  const sandbox = running();
+  process.allowGrace(true);
+  sandbox.throttle!(() => undefined);
+  await clock.advance(10);
+  sandbox.relay.delayMs = scenario.delayMs;
+  clock.after(scenario.returnsAfterMs, () => process.allowGrace(false));
+  const askedAt = clock.now();
+  const outcome = sandbox
+    .pause()
+    .then((isPaused) => ({ isPaused, settledMs: clock.now() - askedAt }));
+  await clock.advance(3_000);
+  expect(scenario).toMatchObject(await outcome);
 });
 
 test('killing all sandboxes waits for none', () => {

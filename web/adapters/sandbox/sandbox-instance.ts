@@ -37,6 +37,8 @@ import { Watchdog, type SandboxState } from './watchdog.ts';
 
 /** Of the 100 ms in which input stops all work, this leaves enough to end the frames' process. */
 export const pauseMsMax = 70;
+/** For code that is throttled already: on an overloaded machine its proof can be slow to arrive. */
+export const gracefulPauseMsMax = 2_000;
 /** An item that does not stop for its last save within this time is killed. */
 const stopMsMax = 500;
 /**
@@ -62,7 +64,7 @@ interface Frame {
 
 type Suspension =
   | { readonly is: 'none' | 'verified' }
-  | { readonly is: 'requested'; settle(isPaused: boolean): void };
+  | { readonly is: 'requested'; settle(isPaused: boolean): void; hasten(): void };
 
 export function createInstance(
   frame: Frame,
@@ -92,6 +94,7 @@ export function createInstance(
   let preloaded: readonly Uint8Array[] = [];
   let settleRewind: ((isClean: boolean) => void) | undefined;
   let onSuspended: (() => void) | undefined;
+  let isThrottled = false;
 
   const send = (message: HostToFrame) => port.postMessage(message);
   const markDead = () => {
@@ -107,13 +110,19 @@ export function createInstance(
   };
   const suspend = (forGood: boolean) =>
     new Promise<boolean>((resolve) => {
-      // If the page was busy, a timely confirmation may still be in its queue of tasks.
-      let cancel = clock.after(pauseMsMax, () => (cancel = clock.after(0, () => remove())));
+      let cancel: Cancel | undefined;
+      const removeAfter = (ms: number) => {
+        cancel?.();
+        // If the page was busy, a timely confirmation may still be in its queue of tasks.
+        cancel = clock.after(ms, () => (cancel = clock.after(0, () => remove())));
+      };
+      const hasGrace = process.hasGrace && isThrottled;
+      removeAfter(hasGrace ? gracefulPauseMsMax : pauseMsMax);
       const settle = (isPaused: boolean) => {
-        cancel();
+        cancel?.();
         resolve(isPaused);
       };
-      suspension = { is: 'requested', settle };
+      suspension = { is: 'requested', settle, hasten: () => hasGrace && removeAfter(pauseMsMax) };
       send({ t: 'pause', forGood });
       process.review();
     });
@@ -174,6 +183,7 @@ export function createInstance(
     isSuspended: () => suspension.is !== 'none',
     isWorthKeeping: () =>
       state !== 'dead' && (suspension.is !== 'none' || (isPausable && state === 'running')),
+    hasten: () => suspension.is === 'requested' && suspension.hasten(),
     evict() {
       if (suspension.is !== 'verified') return remove();
       const message = 'The paused sandbox was closed in order to stop another one.';
@@ -225,7 +235,10 @@ export function createInstance(
     if (message.t === 'up') return undefined;
     if (message.t === 'rewound') return settleRewind?.(message.isClean);
     if (message.t === 'pausable') return void (isPausable = true);
-    if (message.t === 'suspended') return onSuspended?.();
+    if (message.t === 'suspended') {
+      isThrottled = onSuspended !== undefined;
+      return onSuspended?.();
+    }
     if (message.t === 'memory') return onMemory(message);
     if (message.t === 'probe') return host.probe?.(message.reading);
     if (message.t === 'ask') return void serveRead(message);
@@ -339,7 +352,7 @@ export function createInstance(
       if (state !== 'dead') send({ t: 'layers', layers });
     },
     throttle(listener) {
-      onSuspended = listener;
+      [onSuspended, isThrottled] = [listener, false];
       if (state !== 'dead') send({ t: 'throttle', on: listener !== undefined });
     },
     pause() {

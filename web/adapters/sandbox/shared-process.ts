@@ -1,7 +1,6 @@
 // Chromium runs all sandbox frames of a site in one process. A Worker that never yields stops within
 // milliseconds if that process ends, but computes on for 2 s if another frame keeps it alive. Paused
-// frames must not be the ones that do.
-import { killedWorkerMsMax } from '../../kernel/limits.ts';
+// frames must not be the ones that do while the machine's user waits.
 import type { Clock } from '../../kernel/platform.ts';
 
 export interface Tenant {
@@ -9,6 +8,8 @@ export interface Tenant {
   isSuspended(): boolean;
   /** It holds work that a pause can preserve. */
   isWorthKeeping(): boolean;
+  /** The grace has ended. */
+  hasten(): void;
   /** Removes its frame at once, and calls `leave`. */
   evict(): void;
 }
@@ -17,8 +18,25 @@ export class SharedProcess {
   /** A frame without a job has no tenant. */
   readonly #frames = new Map<object, Tenant | undefined>();
   #runawayUntil = Number.NEGATIVE_INFINITY;
+  #hasGrace = false;
 
-  constructor(private readonly clock: Clock) {}
+  /** `runawayMs`: for how long this browser lets a killed Worker go on. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly runawayMs: number,
+  ) {}
+
+  get hasGrace(): boolean {
+    return this.#hasGrace;
+  }
+
+  allowGrace(on: boolean): void {
+    const ends = this.#hasGrace && !on;
+    this.#hasGrace = on;
+    if (!ends) return;
+    for (const tenant of this.#frames.values()) tenant?.hasten();
+    this.review();
+  }
 
   get size(): number {
     return this.#frames.size;
@@ -31,7 +49,7 @@ export class SharedProcess {
   /** `mayBeRunning`: its Worker has not verifiably stopped. */
   leave(frame: object, mayBeRunning: boolean): void {
     this.#frames.delete(frame);
-    if (mayBeRunning) this.#runawayUntil = this.clock.now() + killedWorkerMsMax;
+    if (mayBeRunning) this.#runawayUntil = this.clock.now() + this.runawayMs;
     if (this.size === 0) this.#runawayUntil = Number.NEGATIVE_INFINITY;
     this.review();
   }
@@ -44,7 +62,8 @@ export class SharedProcess {
   review(): void {
     const tenants = [...this.#frames.values()];
     if (!tenants.every((tenant) => tenant?.isSuspended())) return;
+    const mustEndRunaway = !this.#hasGrace && this.clock.now() < this.#runawayUntil;
     // Each one that leaves causes the next review.
-    if (this.clock.now() < this.#runawayUntil || !this.isWorthKeeping()) tenants[0]?.evict();
+    if (mustEndRunaway || !this.isWorthKeeping()) tenants[0]?.evict();
   }
 }

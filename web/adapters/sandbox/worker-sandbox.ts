@@ -6,6 +6,8 @@
 //   opening -> up (warm) -> loading -> ready <-> running <-> paused
 //                           ^--rewind--'
 //      any of them -> dead: by kill(), or by the watchdog, after which no event follows
+import { isGecko } from '../../../worker/sandbox/is-gecko.ts';
+import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import { failure, success, type Outcome } from '../../kernel/lib/outcome.ts';
 import type { Cancel, Clock, Sandbox } from '../../kernel/platform.ts';
 import { CodeCacheStore } from './code-cache-store.ts';
@@ -57,7 +59,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;
-  const process = new SharedProcess(clock);
+  const process = new SharedProcess(clock, isGecko() ? 0 : killedWorkerMsMax);
   /** After a failed fetch, the cached page is used until this time. */
   let serverDownUntil = Number.NEGATIVE_INFINITY;
 
@@ -172,6 +174,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
         ),
       );
     },
+    allowGrace: (on) => process.allowGrace(on),
     warm(on) {
       keepWarm = on;
       if (on) {

@@ -130,8 +130,8 @@ test('a key press does not wait for a throttled item', async () => {
   const { donor, sandbox, beside } = await start({ items: 1, itemMs: 60_000, isPausable: false });
   await beside(0, 5_000);
   await beside(2, 3_000);
-  expect(sandbox.busy()).toHaveLength(1);
+  expect([sandbox.busy().length, sandbox.hasGrace()]).toEqual([1, true]);
   donor.input();
   await beside(2, 0);
-  expect(sandbox.alive()).toBe(0);
+  expect([sandbox.alive(), sandbox.hasGrace()]).toEqual([0, false]);
 });

@@ -100,6 +100,7 @@ export interface ScriptedSandbox extends Sandbox {
   /** The most memory that live sandboxes have been granted together. */
   peakBytes(): number;
   isWarm(): boolean;
+  hasGrace(): boolean;
 }
 
 const unresponsiveAfterMs = 3_000;
@@ -115,6 +116,7 @@ export function scriptedSandbox(
   const alive = new Map<(event: SandboxEvent) => void, ScriptedThread>();
   const reloaded: SandboxJob[] = [];
   let warm = false;
+  let hasGrace = false;
   const sizes = new WeakMap<object, number>();
   let peakBytes = 0;
   const processDies = () => {
@@ -134,6 +136,8 @@ export function scriptedSandbox(
     peakBytes: () => peakBytes,
     isWarm: () => warm,
     warm: (on) => void (warm = on),
+    hasGrace: () => hasGrace,
+    allowGrace: (on) => void (hasGrace = on),
     reloaded,
     open(firstJob, firstHost) {
       let [job, host] = [firstJob, firstHost];

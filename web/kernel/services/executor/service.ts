@@ -216,6 +216,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
         pace = { shareOfTime: limits.shareOfTime, probe };
         softLimit = state.softLimit ?? Infinity;
         memory.limit(limits.memoryMiB);
+        platform.sandbox.allowGrace?.(state.state === 'idle');
         allow(workersAllowed, reason.sentence, mayPauseRuns(state));
         isFinishing = finishing;
         if (finishing) runs.stopWaiting(reason.sentence);
