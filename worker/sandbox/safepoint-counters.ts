@@ -1,5 +1,6 @@
 // Two ways for a Worker to read its relay's counter (safepoint-controller.ts) without yielding.
 // Once made, neither calls a built-in that untrusted code could have replaced.
+import { blockFor, isValidUrl } from './blocking-calls.ts';
 
 export interface SafepointCounter {
   /** Returns a function that is cheap enough for hot code, and calls `check` when it is due. */
@@ -23,13 +24,9 @@ export function sharedCounter(cell: Int32Array): SafepointCounter {
   };
 }
 
-export interface TicketDeps {
-  readonly createUrl: () => string;
-  /** Sends a ticket to the relay. */
-  readonly announce: (url: string) => void;
-  readonly isValid: (url: string) => boolean;
-  readonly sleep: (ms: number) => void;
-}
+const createObjectURL = URL.createObjectURL.bind(URL);
+const emptyScript = new Blob([], { type: 'text/javascript' });
+const createUrl = () => createObjectURL(emptyScript);
 
 /** Loading a ticket is a round trip to the page's thread. */
 const ticketEveryMs = 25;
@@ -39,15 +36,10 @@ const pollsPerClockReadingMax = 256;
  * As the number of revoked tickets: blob URLs that the Worker issues one at a time. Firefox has
  * shared memory only if the whole site is isolated, in one process with the job and a finer clock.
  */
-export function ticketCounter({
-  createUrl,
-  announce,
-  isValid,
-  sleep,
-}: TicketDeps): SafepointCounter {
+export function ticketCounter(announce: (url: string) => void): SafepointCounter {
   const [wallMs, { abs, min }] = [Date.now, Math];
   // It allocates at its first call, and untrusted code could use up the address space.
-  sleep(0);
+  blockFor(0);
   const control = createUrl();
   let ticket = createUrl();
   announce(ticket);
@@ -68,7 +60,7 @@ export function ticketCounter({
     pollFor: (check) => () => void (--fuel > 0 || refuel(check)),
     read() {
       // On a nearly full stack no URL loads.
-      if (!isValid(ticket) && isValid(control)) {
+      if (!isValidUrl(ticket) && isValidUrl(control)) {
         announce((ticket = createUrl()));
         count++;
         sleepMs = 0;
@@ -76,6 +68,6 @@ export function ticketCounter({
       loadedAt = wallMs();
       return count;
     },
-    wait: () => sleep((sleepMs = min(1 + 1.1 * sleepMs, waitMsMax))),
+    wait: () => blockFor((sleepMs = min(1 + 1.1 * sleepMs, waitMsMax))),
   };
 }

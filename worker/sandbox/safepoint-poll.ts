@@ -1,19 +1,31 @@
 // The Worker's side of safepoints: blocks the thread for as long as the relay wants. Untrusted code
 // calls the poll, and must not get control back between the proof and the release.
+import type {
+  SafepointMessage,
+  SafepointSetup,
+} from '../../web/kernel/protocol/sandbox/frame-messages.ts';
+import { isCompiling } from './gate-globals.ts';
+import { isGecko } from './is-gecko.ts';
 import type { PausableClock } from './pausable-clock.ts';
-import type { SafepointCounter } from './safepoint-counters.ts';
+import { sharedCounter, ticketCounter } from './safepoint-counters.ts';
 
 const { apply } = Reflect;
 /** As arguments they take 128 KiB of stack, which is more than blocking needs. */
 const stackReserve = Array.from({ length: 16_384 }, () => 0);
 const nothing = () => undefined;
+/** Only Firefox lets a frame revoke its Worker's URLs. */
+const mayIssueTickets = isGecko();
 
-/** `prove` tells the relay that the Worker blocks at this count. `clock` stands still meanwhile. */
+/** Undefined if the relay cannot signal in this browser. `clock` stands still during a block. */
 export function safepointPoll(
-  counter: SafepointCounter,
+  { token, counter: cell }: SafepointSetup,
   clock: PausableClock,
-  prove: (count: number) => void,
-): () => undefined {
+  post: (message: SafepointMessage) => void,
+): (() => undefined) | undefined {
+  if (cell === undefined && !mayIssueTickets) return undefined;
+  const counter = cell
+    ? sharedCounter(cell)
+    : ticketCounter((url) => post({ t: 'ticket', token, url }));
   return counter.pollFor(() => {
     try {
       // A stack overflow after the proof would let the code go on.
@@ -26,7 +38,7 @@ export function safepointPoll(
     const wasPaused = clock.isPaused;
     clock.pause();
     for (; count % 2 === 1; count = counter.read()) {
-      prove(count);
+      post({ t: 'blocked', token, count, isCompiling: isCompiling() });
       counter.wait(count);
     }
     if (!wasPaused) clock.resume();

@@ -59,13 +59,11 @@ import { MemoryMeter, type Allocation } from './memory-meter.ts';
 import { TicketHolder } from './memory-tickets.ts';
 import { watchAllocations } from './watch-allocations.ts';
 import { ItemTimeout } from './item-timeout.ts';
-import { blockingSleep } from './blocking-sleep.ts';
+import { blockFor, isValidUrl } from './blocking-calls.ts';
 import { coarsenClocks } from './coarse-clock.ts';
 import { hidePollsInError, hidePollsInFunctions } from './hide-polls.ts';
 import { insertPolls, pollName } from './insert-polls.ts';
-import { isGecko } from './is-gecko.ts';
 import { safepointPoll } from './safepoint-poll.ts';
-import { sharedCounter, ticketCounter } from './safepoint-counters.ts';
 import { Meter } from '../item/usage-meter.ts';
 
 const scope = globalThis as unknown as DedicatedWorkerGlobalScope & {
@@ -163,10 +161,6 @@ const gate = new ActivityGate(logThrown, throttleGate);
 const timers = pausableTimers(nativeTimer, clock, throttleGate);
 let isThrottled = false;
 
-const importScript = scope.importScripts.bind(scope);
-const blockFor = blockingSleep();
-/** Only Firefox lets a frame revoke its Worker's URLs. */
-const mayIssueTickets = isGecko();
 const tickets = new TicketHolder(isValidUrl, blockFor);
 const finalizers = new FinalizationRegistry<Allocation>((freed) => memory.onCollected(freed));
 const memory: MemoryMeter = new MemoryMeter({
@@ -194,33 +188,6 @@ const bytesOf = (file: FileLike) => readBlob.call(file as Blob);
 const pageRequests = new PageRequests(post, (file) => gate.follow(bytesOf(file)));
 const decodeText = TextDecoder.prototype.decode.bind(new TextDecoder());
 
-const emptyScript = new BrowserBlob([], { type: 'text/javascript' });
-
-function isValidUrl(url: string): boolean {
-  try {
-    importScript(url);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-function setUpSafepoints({ token, counter }: Extract<FrameToWorker, { t: 'safepoints' }>): void {
-  if (counter === undefined && !mayIssueTickets) return;
-  poll = safepointPoll(
-    counter
-      ? sharedCounter(counter)
-      : ticketCounter({
-          createUrl: () => createObjectURL(emptyScript),
-          announce: (url) => post({ t: 'ticket', token, url }),
-          isValid: isValidUrl,
-          sleep: blockFor,
-        }),
-    clock,
-    (count) => post({ t: 'blocked', token, count, isCompiling: isCompiling() }),
-  );
-}
-
 const dataOf = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data')!.get!;
 
 function onMessage(event: MessageEvent): void {
@@ -231,7 +198,7 @@ function onMessage(event: MessageEvent): void {
   if (message.t === 'pause') pause(message);
   else if (message.t === 'resume') resume();
   else if (message.t === 'tickets') tickets.receive(message);
-  else if (message.t === 'safepoints') setUpSafepoints(message);
+  else if (message.t === 'safepoints') poll = safepointPoll(message, clock, post);
   else if (message.t === 'throttle') throttle(message.on);
   else if (message.t === 'save') saving = saving.then(() => save(message.stay, message.standalone));
   else pauseGate.run(() => handle(message));

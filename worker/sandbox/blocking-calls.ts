@@ -1,5 +1,20 @@
-/** Blocks the thread. It calls no built-in that untrusted code could have replaced. */
-export function blockingSleep(): (ms: number) => void {
+// How a Worker waits for its relay without yielding. Neither function calls a built-in that
+// untrusted code could have replaced.
+const importScript = (globalThis as unknown as WorkerGlobalScope).importScripts.bind(globalThis);
+
+/** Whether the blob URL of an empty script still loads. */
+export function isValidUrl(url: string): boolean {
+  try {
+    importScript(url);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export const blockFor = blockingSleep();
+
+function blockingSleep(): (ms: number) => void {
   if (typeof WebAssembly === 'undefined') return () => undefined;
   const [{ wait }, { apply }, { Memory }, Cell] = [Atomics, Reflect, WebAssembly, Int32Array];
   const bufferOf = Object.getOwnPropertyDescriptor(Memory.prototype, 'buffer')!.get!;
