@@ -9,7 +9,7 @@ import { stepJobs, type StepJob } from './default-donor-work.ts';
 const burstMs = 2_000;
 const burstEveryMs = 15_000;
 /** For each core and case. */
-const workSecondsMin = 30;
+const workSecondsMin = 15;
 const calibrationSteps = 20;
 
 const selected = (name: string, all: readonly string[]) => process.env[name]?.split(',') ?? all;
