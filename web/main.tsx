@@ -19,6 +19,7 @@ import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
 import { mountDashboard, renderErrorPage } from './dashboard/mount.tsx';
 import { inUseLimits } from './dashboard/settings/in-use-limits.ts';
 import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
+import { isHeadless } from './dashboard/shell/headless.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
@@ -188,7 +189,9 @@ async function run(): Promise<void> {
   });
   // The service worker caches every page. Without one, this tab has to load them itself.
   if (import.meta.env.PROD)
-    void registerServiceWorker().then((registered) => (registered ? undefined : prefetchPages()));
+    void registerServiceWorker().then((registered) =>
+      registered || isHeadless() ? undefined : prefetchPages(),
+    );
   reloadOnNewerSite(snapshots, {
     clock,
     random,

@@ -1,7 +1,6 @@
 // Generates continuous writes to an app while its keepers are killed.
 import { expect, type Page } from '@playwright/test';
 import type { Cluster, Peer } from './cluster.ts';
-import { donate } from './profile.ts';
 import { testRandom } from './seed.ts';
 
 export const peerOf = ({ page }: Peer): Promise<string> =>
@@ -81,13 +80,8 @@ export interface WritableApp {
  * longest wait at each kill, in ms.
  */
 export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Promise<number[]> {
-  const newDonor = async () => {
-    const donor = await cluster.join();
-    await donate(donor.page);
-    return donor;
-  };
   const writers = await Promise.all([0, 1, 2].map(async () => (await cluster.join()).page));
-  const donors = await Promise.all([0, 1, 2].map(newDonor));
+  const donors = await Promise.all([0, 1, 2].map(() => cluster.donor()));
   const owner = writers[0]!;
   const id = await app.host(owner);
   const loads = writers.map((page, writer) =>
@@ -111,7 +105,7 @@ export async function writeWhileKilling(cluster: Cluster, app: WritableApp): Pro
     waitedMs.push(
       Math.round(Math.max(...loads.flatMap(({ tookMs }, writer) => tookMs.slice(before[writer])))),
     );
-    if (kill + 1 < app.kills) donors[donors.indexOf(primary)] = await newDonor();
+    if (kill + 1 < app.kills) donors[donors.indexOf(primary)] = await cluster.donor();
   }
   await Promise.all(loads.map((one) => one.stop()));
   const [rows, ...others] = await Promise.all(

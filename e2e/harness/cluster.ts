@@ -1,5 +1,6 @@
 // A server, some donors and a submitter, each a browser profile, for one test or one file.
 import { expect, test as base, type Page } from '@playwright/test';
+import { hideDashboard } from '../../web/client/node/chromium/hide-dashboard.ts';
 import { donate, Profile, waitForMembers, type ProfileOptions } from './profile.ts';
 import { startServer, type Server } from './server.ts';
 import { describeTabs } from './tab-states.ts';
@@ -18,6 +19,8 @@ export interface PeerOptions extends ProfileOptions {
   readonly cachesSite?: boolean;
   /** By default tabs stay online, or a test's outcome would depend on how long it takes. */
   readonly mayGoDormant?: boolean;
+  /** Its tabs draw no dashboard. The default for the donors that a cluster opens. */
+  readonly headless?: boolean;
 }
 
 export interface Group {
@@ -29,6 +32,8 @@ export interface Cluster {
   readonly server: Server;
   /** Opens a tab in a new profile, and waits until it has joined. */
   join(path?: string, options?: PeerOptions): Promise<Peer>;
+  /** Opens a headless donor with one core. */
+  donor(options?: PeerOptions): Promise<Peer>;
   /** A profile without a tab yet. */
   profile(options?: PeerOptions): Promise<Profile>;
   /** Opens `count` donors with one core each and a submitter, all connected. */
@@ -41,6 +46,7 @@ type ServerEnv = Readonly<Record<string, string>>;
 export async function openProfile({
   cachesSite,
   mayGoDormant,
+  headless,
   ...options
 }: PeerOptions = {}): Promise<Profile> {
   const needsOwn = options.extraArgs !== undefined || options.forbidsSiteData !== undefined;
@@ -49,6 +55,7 @@ export async function openProfile({
     sharedExecutable: process.env['SHARED_CHROMIUM'],
     ...options,
   });
+  if (headless === true) await hideDashboard(profile.context);
   if (mayGoDormant !== true)
     await profile.context.addInitScript(() => {
       // Any use of the API counts.
@@ -83,14 +90,22 @@ export async function openCluster(
     const opened = await profile(options);
     return { profile: opened, page: await opened.tab(server.url + path) };
   };
+  const donor = async (options?: PeerOptions) => {
+    const peer = await join('/', { headless: true, ...options });
+    await donate(peer.page);
+    return peer;
+  };
   const cluster: Cluster = {
     server,
     join,
+    donor,
     profile,
     donorsAndSubmitter: async (count, options) => {
-      const peers = await Promise.all(Array.from({ length: count + 1 }, () => join('/', options)));
-      const [submitter, ...donors] = peers as [Peer, ...Peer[]];
-      await Promise.all(donors.map(({ page }) => donate(page)));
+      const peers = await Promise.all([
+        join('/', options),
+        ...Array.from({ length: count }, () => donor(options)),
+      ]);
+      const [submitter, ...donors] = peers;
       await Promise.all(peers.map(({ page }) => waitForMembers(page, count + 1)));
       return { donors, submitter };
     },
@@ -137,14 +152,15 @@ function sharedCluster<T extends object>(
   return shared;
 }
 
-export const sharedGroup = (donors: number, env?: Parameters<typeof sharedCluster>[1]) =>
-  sharedCluster((cluster) => cluster.donorsAndSubmitter(donors), env);
+export const sharedGroup = (
+  donors: number,
+  { env, ...options }: PeerOptions & { readonly env?: Parameters<typeof sharedCluster>[1] } = {},
+) => sharedCluster((cluster) => cluster.donorsAndSubmitter(donors, options), env);
 
 /** For tests whose submitter is not a tab of the site. */
 export const sharedDonors = (count: number) =>
   sharedCluster(async (cluster) => {
-    const donors = await Promise.all(Array.from({ length: count }, () => cluster.join()));
-    await Promise.all(donors.map(({ page }) => donate(page)));
+    const donors = await Promise.all(Array.from({ length: count }, () => cluster.donor()));
     await Promise.all(donors.map(({ page }) => waitForMembers(page, count)));
     return { donors };
   });

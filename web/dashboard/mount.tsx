@@ -6,6 +6,7 @@ import { confirmCloseWithUnsentWork } from './donate/handover-notice.tsx';
 import { HomePage } from './donate/home-page.tsx';
 import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
+import { isHeadless, onceHeadless } from './shell/headless.ts';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
 import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
@@ -50,6 +51,8 @@ export function mountDashboard(container: HTMLElement, deps: DashboardDeps): Roo
   confirmCloseWithUnsentWork(deps);
   showStateInTitle(deps.snapshots);
   const root = createRoot(container);
+  if (isHeadless()) return root;
+  onceHeadless(() => root.unmount());
   root.render(
     <StrictMode>
       <DepsContext value={deps}>

@@ -10,7 +10,7 @@ import { donate } from '../../harness/profile.ts';
 test('two users share the SQL sample and the whiteboard, the donor sees which apps it keeps, and a compiled program is hosted from its file', async ({
   cluster,
 }) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1, { headless: false });
   const [owner, other] = [submitter.page, donors[0]!.page];
   await hostSample(owner, 'SQL database');
   await expect(

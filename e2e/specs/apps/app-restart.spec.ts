@@ -4,7 +4,7 @@ import type { Page } from '@playwright/test';
 import { hostListApp } from '../../harness/test-apps.ts';
 import { callApp, appMembersOf } from '../../harness/app-load.ts';
 import { expect, test } from '../../harness/cluster.ts';
-import { donate, waitForMembers } from '../../harness/profile.ts';
+import { waitForMembers } from '../../harness/profile.ts';
 
 const game = `
   class Board { size() {} }
@@ -36,8 +36,7 @@ test('apps restart without their owner, with their state and every acknowledged 
 }) => {
   test.setTimeout(5 * 60_000);
   const owner = await cluster.join();
-  const keepers = await Promise.all([1, 2, 3].map(() => cluster.join()));
-  for (const { page } of keepers) await donate(page);
+  const keepers = await Promise.all([1, 2, 3].map(() => cluster.donor()));
   await waitForMembers(owner.page, 4);
   const list = await hostListApp(owner.page);
   const id = await owner.page.evaluate(async (code) => (await globalThis.lull.host(code)).id, game);

@@ -189,7 +189,7 @@ test('an app of 20 MiB answers before most of it has arrived, and refuses a chun
     { latencyMs: 5, bytesPerSecond: 2e6 },
     cluster.server.url,
   );
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   await waitForMembers(page, 2);
   const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
   const id = await page.evaluate(async (text) => {

@@ -8,7 +8,7 @@ import type { Net } from '../../../web/client/api/connection-types.ts';
 import type { Lull } from '../../../web/client/api/types.ts';
 import { cases, type ApiContractCase } from './api-contract-cases.ts';
 import { openCluster, type Cluster } from '../../harness/cluster.ts';
-import { donate, waitForMembers, embeddedStorageArgs } from '../../harness/profile.ts';
+import { waitForMembers, embeddedStorageArgs } from '../../harness/profile.ts';
 
 interface Client {
   run(body: ApiContractCase['run']): Promise<unknown>;
@@ -20,8 +20,7 @@ let closeCluster: () => Promise<void>;
 
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster());
-  const donors = await Promise.all([cluster.join(), cluster.join()]);
-  await Promise.all(donors.map(({ page }) => donate(page)));
+  const donors = await Promise.all([cluster.donor(), cluster.donor()]);
   await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
 });
 test.afterAll(() => closeCluster());

@@ -6,7 +6,6 @@ import { expect } from '@playwright/test';
 import { fakeWheel } from '../../../web/client/sdk/testing/fake-wheel.ts';
 import { openCluster, type Cluster } from '../../harness/cluster.ts';
 import { startFirefox } from '../../harness/firefox.ts';
-import { donate } from '../../harness/profile.ts';
 import { wheelsFolder } from '../../harness/python-wheels.ts';
 import { lull, test as withShell, type Shell } from '../../harness/shell.ts';
 
@@ -55,6 +54,6 @@ test('the packages pass in Firefox', { tag: '@soak-only' }, async ({ shell, clus
 });
 
 test('the packages pass in Chromium', { tag: '@soak-only' }, async ({ shell, cluster }) => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   await expectToPass(shell, cluster);
 });

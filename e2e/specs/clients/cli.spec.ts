@@ -14,7 +14,6 @@ import {
   openCluster,
   type Cluster,
 } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 import { sized } from '../../harness/soak-size.ts';
 
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
@@ -27,7 +26,7 @@ let folder: string;
 test.beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'lull-terminal-'));
   ({ cluster, close: closeCluster } = await openCluster());
-  await donate((await cluster.join()).page);
+  await cluster.donor();
 });
 
 test.afterAll(async () => {
@@ -227,7 +226,7 @@ test('a broken pipe silently pauses the job, which resumes on request', async ()
 });
 
 test('streamed lines are checked with a comparison module', { tag: '@soak' }, async () => {
-  for (let n = 0; n < 2; n++) await donate((await cluster.join()).page);
+  for (let n = 0; n < 2; n++) await cluster.donor();
   const noisy = await module(
     'noisy.mjs',
     'export default (n) => new Promise((done) => setTimeout(done, 600, n + Math.random() / 10));',
@@ -259,7 +258,7 @@ test('streamed lines are checked with a comparison module', { tag: '@soak' }, as
 });
 
 test('SIGTERM keeps the finished results and their warnings, and the seed repeats them', async () => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const code = await module(
     'straggler.mjs',
     `export default async (n, task) => {

@@ -51,10 +51,9 @@ test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster());
   const [visitor, ...donors] = await Promise.all([
     cluster.profile({ extraArgs: embeddedStorageArgs }),
-    ...Array.from({ length: donorCount }, () => cluster.join()),
+    ...Array.from({ length: donorCount }, () => cluster.donor()),
   ]);
   profile = visitor;
-  await Promise.all(donors.map(({ page }) => donate(page)));
   await Promise.all(donors.map(({ page }) => waitForMembers(page, donorCount)));
 });
 

@@ -31,7 +31,7 @@ except zeep.exceptions.Fault as fault:
 test('zeep runs jobs, passes data by reference, and reads faults', async ({ cluster }) => {
   if (spawnSync('/usr/bin/python3', ['-c', 'import zeep']).status !== 0)
     installOnDebian('python3-zeep');
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const folder = await mkdtemp(join(tmpdir(), 'lull-gateway-'));
   const env = {
     ...process.env,

@@ -1,7 +1,6 @@
 // The command line against a running site, with its kernel in Node.
 import { expect } from '@playwright/test';
 import { openCluster, type Cluster } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 import { lull, test, withoutBrowser } from '../../harness/shell.ts';
 
 const squares = ['map', 'square.mjs', '--range', '1..4'];
@@ -20,7 +19,7 @@ test('without a browser, a job says why it waits, and is then computed and liste
 }) => {
   const running = shell.start(lull(...squares, '--name', 'Squares'), withoutBrowser);
   await expect.poll(() => running.output.stderr, { timeout: 90_000 }).toMatch(/donat|donor/);
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   expect(await running.ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
   expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/Squares +done/);
 });
@@ -41,7 +40,7 @@ test("--local computes only the user's own job", async ({ shell }) => {
 test('an audited job starts a local donor for its audit, or waits and says why', async ({
   shell,
 }) => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const audited = [...squares, '--redundancy', 'audited'];
   const results = lull(
     'results',

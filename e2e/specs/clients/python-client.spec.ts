@@ -6,7 +6,6 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 
 const cli = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
 
@@ -68,7 +67,7 @@ async function workspace(site: string, files: Readonly<Record<string, string>>) 
 test('two scripts get exact values through their own gateways, and the CSV shows them', async ({
   cluster,
 }) => {
-  for (const { page } of await Promise.all([cluster.join(), cluster.join()])) await donate(page);
+  await Promise.all([cluster.donor(), cluster.donor()]);
   const { run } = await workspace(cluster.server.url, {
     'first.py': first,
     'second.py': second,
@@ -100,7 +99,7 @@ print(lull.map(digest, paths[::2]) == [digest(path) for path in paths[::2]], end
 `;
 
 test("a script's files may be as large as the job's memory allows", async ({ cluster }) => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const { run } = await workspace(cluster.server.url, { 'large.py': large });
   expect((await run('python3', 'large.py')).stdout).toBe('True');
 });
@@ -121,7 +120,7 @@ print(sorted(path.read_text() for path in pathlib.Path("out").iterdir()))
 `;
 
 test('a pool reads a packed folder, and its files and output come back', async ({ cluster }) => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const { run } = await workspace(cluster.server.url, { 'pooled.py': pooled });
   expect((await run('python3', 'pooled.py')).stdout).toBe("doubled\ndoubled\n['599599', '77']\n");
 });
@@ -134,7 +133,7 @@ print(results.job.id, end="")
 `;
 
 test("the gateway audits a script's job in a browser of its own", async ({ cluster }) => {
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
   const { stdout: job } = await run('python3', 'audited.py');
   expect(

@@ -9,7 +9,6 @@ import manifest from '../../../package.json' with { type: 'json' };
 import { browserPaths } from '../../../web/client/node/chromium/browser-paths.mjs';
 import { buildVersion } from '../../../web/dev/build/build-version.ts';
 import { openCluster } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 import { lull, test, type Shell } from '../../harness/shell.ts';
 import { sized } from '../../harness/soak-size.ts';
 
@@ -45,7 +44,7 @@ test(
   'scripts for a process pool, joblib and Dask print the same with one line changed',
   { tag: '@soak' },
   async ({ shell }) => {
-    await donate((await site.cluster.join()).page);
+    await site.cluster.donor();
     // joblib and Dask are the system's.
     await installFromSite(shell, '--system-site-packages');
     const scripts = [
@@ -89,7 +88,7 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
     while not endless.running(): time.sleep(0.01)
     print(pool.submit(work, False).result(), endless.cancel())`,
     });
-    await donate((await site.cluster.join()).page);
+    await site.cluster.donor();
     expect(await succeed(shell, [python, 'order.py'], { LULL_URL: site.cluster.server.url })).toBe(
       'done True\n',
     );
@@ -98,7 +97,7 @@ with lull.Executor(limits={"itemMs": 3_600_000}) as pool:
 
 test('the jobs of a script that is killed end with it', async ({ shell }) => {
   const { cluster } = site;
-  await Promise.all([donate((await cluster.join()).page), installFromSite(shell)]);
+  await Promise.all([cluster.donor(), installFromSite(shell)]);
   await shell.write({
     'killed.py': `import lull, os, signal, time
 def work(forever):

@@ -19,12 +19,7 @@ import {
   startCrossOriginServer,
   type CrossOriginServer,
 } from '../../../web/client/node/chromium/cross-origin-server.ts';
-import {
-  donate,
-  waitForMembers,
-  embeddedStorageArgs,
-  type Profile,
-} from '../../harness/profile.ts';
+import { waitForMembers, embeddedStorageArgs, type Profile } from '../../harness/profile.ts';
 
 const examples = [
   'guides/javascript',
@@ -58,11 +53,10 @@ test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster());
   const [visitor, ...donors] = await Promise.all([
     cluster.profile({ extraArgs: embeddedStorageArgs }),
-    cluster.join(),
-    cluster.join(),
+    cluster.donor(),
+    cluster.donor(),
   ]);
   profile = visitor;
-  await Promise.all(donors.map(({ page }) => donate(page)));
   await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
   site = await startCrossOriginServer();
   elsewhere = await profile.context.newPage();

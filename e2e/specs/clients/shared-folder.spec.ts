@@ -46,7 +46,7 @@ test('a donor fetches only the files that are opened @soak', async ({ cluster, s
     lull('map', 'idle.mjs', '--range', '0..1', '--shared', 'data', '--detach'),
   );
   expect(upload, upload.stderr).toMatchObject({ code: 0 });
-  const donor = await (await cluster.profile()).tab(cluster.server.url);
+  const donor = await (await cluster.profile({ headless: true })).tab(cluster.server.url);
   await trackWebRtcBytes(donor);
   await donor.reload();
   await donor.waitForFunction(() => globalThis.lull !== undefined);

@@ -9,7 +9,6 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
 import { openCluster } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 
 const inRepository = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 const program = inRepository('web/terminal/lull.mjs');
@@ -29,7 +28,7 @@ const lull = (...args: string[]) =>
 test.beforeAll(async () => {
   const { cluster, close } = await openCluster();
   closeCluster = close;
-  await donate((await cluster.join()).page);
+  await cluster.donor();
   cwd = await mkdtemp(join(tmpdir(), 'lull-tables-'));
   env = {
     ...process.env,

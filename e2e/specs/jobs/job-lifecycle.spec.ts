@@ -20,7 +20,7 @@ const text = fileURLToPath(
 );
 
 test.describe('two donors and a submitter', { tag: '@quick' }, () => {
-  const group = sharedGroup(2);
+  const group = sharedGroup(2, { headless: false });
 
   test('a word count over 1 MB, submitted through the form, runs in other browsers and equals a plain count', async () => {
     const { page } = group.submitter;

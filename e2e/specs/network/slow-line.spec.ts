@@ -22,7 +22,7 @@ test(
   { tag: '@soak' },
   async ({ cluster }) => {
     test.setTimeout(360_000);
-    const profiles = await Promise.all([cluster.profile(), cluster.profile(), cluster.profile()]);
+    const profiles = await Promise.all([0, 1, 2].map(() => cluster.profile({ headless: true })));
     const [from, keeper, reader] = (await Promise.all(
       profiles.map((profile) => openThrottledTab(profile, line, cluster.server.url)),
     )) as [Page, Page, Page];

@@ -12,7 +12,7 @@ import { plainCounts } from '../../harness/word-counts.ts';
 
 type Point = readonly [x: number, y: number];
 
-const group = sharedGroup(1, siteWithWheels);
+const group = sharedGroup(1, { env: siteWithWheels });
 test.beforeAll(() => donate(group.donors[0]!.page, { cores: 2 }));
 
 const dataOf = (name: string) =>

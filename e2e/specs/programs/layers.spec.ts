@@ -38,8 +38,8 @@ test('a mapped file is denied and allowed again around a move, and the run is re
   cluster,
 }) => {
   const [{ page }, other, program] = await Promise.all([
-    cluster.join(),
-    cluster.join(),
+    cluster.join('/', { headless: true }),
+    cluster.join('/', { headless: true }),
     compiled(main, declarations).then(rewrite),
   ]);
   await Promise.all([
@@ -114,8 +114,8 @@ test('a module from a stored set keeps its state through a move, and is reconfig
   cluster,
 }) => {
   const [{ page }, other, program] = await Promise.all([
-    cluster.join(),
-    cluster.join(),
+    cluster.join('/', { headless: true }),
+    cluster.join('/', { headless: true }),
     compiled(counting, declarations).then(rewrite),
   ]);
   await Promise.all([

@@ -8,7 +8,6 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
 import { openCluster } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 
 const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
 let site: Awaited<ReturnType<typeof openCluster>>;
@@ -17,7 +16,7 @@ let cwd: string;
 test.beforeAll(async () => {
   cwd = await mkdtemp(join(tmpdir(), 'lull-native-'));
   site = await openCluster();
-  await donate((await site.cluster.join()).page);
+  await site.cluster.donor();
 });
 
 test.afterAll(async () => {

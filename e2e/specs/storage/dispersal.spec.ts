@@ -59,7 +59,9 @@ test(
   'a file survives the loss of four of nine tabs and then two more, and is repaired automatically',
   { tag: '@soak' },
   async ({ cluster }) => {
-    const peers = await Promise.all(Array.from({ length: 9 }, () => cluster.join('/data')));
+    const peers = await Promise.all(
+      Array.from({ length: 9 }, () => cluster.join('/', { headless: true })),
+    );
     // The reader donates only after the put, so that it gets none of the object.
     const reader = peers[8]!;
     await Promise.all(peers.slice(0, 8).map(({ page }) => donate(page)));

@@ -23,7 +23,7 @@ test('with storage blocked, a tab donates, computes and warns that its identity 
 });
 
 test('a tab keeps donating when the browser clears its data', async ({ cluster }) => {
-  const { donors, submitter } = await cluster.donorsAndSubmitter(1);
+  const { donors, submitter } = await cluster.donorsAndSubmitter(1, { headless: false });
   const { page } = donors[0]!;
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Storage.clearDataForOrigin', {

@@ -13,7 +13,6 @@ import {
   submitRange,
   waitingCode,
 } from '../../harness/cluster.ts';
-import { donate } from '../../harness/profile.ts';
 import { portIn } from '../../harness/server.ts';
 import { lull as cli, test } from '../../harness/shell.ts';
 
@@ -84,8 +83,7 @@ test("a store keeps another group's job, file and results through SIGKILL and a 
     const restarted = lull('store', '--url', cluster.server.url);
     expect(await restarted.says(joined)).toBe(name);
 
-    const donor = await cluster.join();
-    await donate(donor.page);
+    const donor = await cluster.donor();
     await restarted.says(new RegExp(`${job} is stored in full`));
     await donor.profile.close();
     await cluster.server.kill();

@@ -9,6 +9,7 @@ import type { Limits } from '../../api/types.ts';
 import { siteLinkOf, type SiteAddress } from '../site.ts';
 import { importIdentityIntoProfile } from './import-identity.ts';
 import { followInvite } from './follow-invite.ts';
+import { hideDashboard } from './hide-dashboard.ts';
 import { donate, Profile } from './profile.ts';
 import { chromiumArgsForSite } from './site-args.ts';
 
@@ -134,10 +135,11 @@ async function openDonorTab(
   address: SiteAddress,
   limits: Partial<Limits>,
 ): Promise<Page> {
-  const page =
-    address.networkKey === null
-      ? await profile.tab(address.origin)
-      : await followInvite(profile, siteLinkOf(address));
+  // An invite is answered in the dashboard.
+  const invited =
+    address.networkKey === null ? undefined : await followInvite(profile, siteLinkOf(address));
+  await hideDashboard(profile.context);
+  const page = invited ?? (await profile.tab(address.origin));
   await donate(page, { ...(await initialLimits(page)), ...limits });
   return page;
 }
