@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { parse, stringify } from 'devalue';
 import type { Page } from 'playwright';
-import type { ObjectRef } from '../../web/client/api/types.ts';
+import type { Lull, ObjectRef } from '../../web/client/api/types.ts';
 import type { BrowserDump } from './browser-dump.ts';
 
 /** The commit that introduced each format. */
@@ -62,25 +62,27 @@ export interface Dump {
   readonly apps?: { readonly list: string; readonly notes: string };
 }
 
-export type JobContents = Awaited<ReturnType<typeof readJob>>;
+export type JobContents = Awaited<ReturnType<typeof readJobWith>>;
 
-/** Uses only what the API of every release has. */
-export const readJob = (page: Page, id: string) =>
-  page.evaluate(async (of) => {
-    const job = await globalThis.lull.find(of);
-    const state = await job.done;
-    const results = await job.results();
-    return {
-      name: job.name,
-      state,
-      code: (await job.source()).code,
-      inputs: await job.inputs(0, results.length),
-      results: results.map((result) => ({
-        by: result.by,
-        ...('value' in result ? { value: result.value } : { error: result.error.message }),
-      })),
-    };
-  }, id);
+/** Uses only what the API of every release has. It is serialised into pages. */
+export async function readJobWith(lull: Lull, id: string) {
+  const job = await lull.find(id);
+  const state = await job.done;
+  const results = await job.results();
+  return {
+    name: job.name,
+    state,
+    code: (await job.source()).code,
+    inputs: await job.inputs(0, results.length),
+    results: results.map((result) => ({
+      by: result.by,
+      ...('value' in result ? { value: result.value } : { error: result.error.message }),
+    })),
+  };
+}
+
+export const readJob = async (page: Page, id: string): Promise<JobContents> =>
+  (await page.evaluateHandle(() => globalThis.lull)).evaluate(readJobWith, id);
 
 const fileOf = (format: number) => new URL(`format-${format}.json.gz`, import.meta.url);
 

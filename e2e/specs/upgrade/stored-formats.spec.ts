@@ -1,4 +1,5 @@
 // What each earlier release stored opens in this one, and keeps its original semantics.
+// stored-formats.full.test.ts opens every format without a browser.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Page } from '@playwright/test';
@@ -77,10 +78,15 @@ async function resume(page: Page, id: string, isDeterministic = true) {
 const isDue = (format: number, changed: readonly number[]) =>
   sized({ ci: changed.includes(format) || format === formats.size, soak: format >= changed[0]! });
 
+/** Formats 3 and 4 have new versions of the manifest. */
+const changedCheckpoints = [since.checkpoints, 3, 4];
+const changedApps = [since.apps, since.raftLogs, since.forks];
+const formatsInCi = new Set([1, ...changedCheckpoints, ...changedApps, formats.size]);
+
 for (const format of formats.keys()) {
   test(
     `a browser's database of format ${format} opens, and its work continues`,
-    { tag: '@soak' },
+    { tag: formatsInCi.has(format) ? '@soak' : '@soak-only' },
     async ({ site }) => {
       const dump = loadDump(format);
       const page = await site.openTab(dump.browser);
@@ -99,8 +105,7 @@ for (const format of formats.keys()) {
           calls,
         );
 
-      // Formats 3 and 4 have new versions of the manifest.
-      if (isDue(format, [since.checkpoints, 3, 4]))
+      if (isDue(format, changedCheckpoints))
         await test.step('items resume from their checkpoints', async () => {
           const { js, python, wasi } = dump.interrupted!;
           // Before manifest version 3, Python's values were those of JavaScript, and clocks were fake.
@@ -125,7 +130,7 @@ for (const format of formats.keys()) {
           expect(inNewJob).toMatchObject([{ stdout: expect.stringMatching(/^\d+$/) }]);
         });
 
-      if (isDue(format, [since.apps, since.raftLogs, since.forks]))
+      if (isDue(format, changedApps))
         await test.step('apps continue from their state', async () => {
           const { list, notes } = dump.apps!;
           if (format >= since.raftLogs) {
@@ -143,27 +148,11 @@ for (const format of formats.keys()) {
         });
     },
   );
-
-  if (format >= since.storeNodes)
-    test(`a store node's folder of format ${format} serves a new browser`, async ({ site }) => {
-      const dump = loadDump(format);
-      const [page] = await Promise.all([site.openTab(), site.startStoreNode(dump.storeNode!)]);
-      await waitForMembers(page, 2);
-      await expectFileAndJobs(page, dump);
-    });
 }
 
-test('jobs and files from before releases can be deleted', async ({ site }) => {
-  const dump = loadDump(since.releases - 1);
-  const page = await site.openTab(dump.browser);
-  const [doomed, other] = Object.keys(dump.finished) as [string, string];
-  const storage = () => page.evaluate(() => globalThis.lull.storage());
-  const before = await storage();
-  expect(before.jobs[doomed]).toBeGreaterThan(0);
-  await page.evaluate(async (id) => (await globalThis.lull.find(id)).delete(), doomed);
-  await page.evaluate((file) => globalThis.lull.deleteFile(file), dump.file);
-  await expect
-    .poll(async () => (await storage()).bytes)
-    .toBeLessThanOrEqual(before.bytes - before.jobs[doomed]! - fileText.length);
-  expect(await readJob(page, other)).toEqual(dump.finished[other]);
+test("a store node's folder of the newest format serves a new browser", async ({ site }) => {
+  const dump = loadDump(formats.size);
+  const [page] = await Promise.all([site.openTab(), site.startStoreNode(dump.storeNode!)]);
+  await waitForMembers(page, 2);
+  await expectFileAndJobs(page, dump);
 });

@@ -39,6 +39,8 @@ export interface StartOptions {
   readonly network?: { readonly network: string; readonly networkKey?: Uint8Array };
   /** The name of the tab whose identity to use. Defaults to its own. */
   readonly identityOf?: string;
+  /** Replaces that identity and its test signatures. */
+  readonly signer?: Platform['signer'];
   /** For a tab that lies about hashes. */
   readonly digest?: Digest;
   readonly operator?: OperatorClient;
@@ -116,6 +118,7 @@ export class TestGroup extends World {
           options.script ?? this.options.script,
           options.isPausable ? { isPausable: () => true } : {},
         ),
+      ...(options.signer !== undefined && { signer: options.signer }),
       ...(options.operator !== undefined && { operator: options.operator }),
       ...(options.profileRole !== undefined && { profileRole: options.profileRole }),
       mayGoDormant: options.mayGoDormant === true,

@@ -1,0 +1,81 @@
+// A sandbox that runs a test's own JavaScript in this realm, on a virtual clock. It has the real
+// codecs and file reader, but no isolation, limits, metering or checkpoints.
+import { transform } from 'sucrase';
+import { describeThrown } from '../../../../worker/item/describe-error.ts';
+import { encodeResult, inputOf } from '../../../../worker/item/item-value-codec.ts';
+import { PackedFiles } from '../../../../worker/item/packed-files.ts';
+import { itemRandom } from '../../../../worker/item/random.ts';
+import { heldFiles } from '../../../../worker/sandbox/in-memory-blobs.ts';
+import { ResultBatch } from '../../../../worker/sandbox/result-batch.ts';
+import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
+import { decodeValue } from '../../../data/values/decode-value.ts';
+import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
+import { success, unwrap } from '../../../kernel/lib/outcome.ts';
+import type { Sandbox } from '../../../kernel/platform.ts';
+import type { SandboxEvent, SandboxSpan } from '../../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
+
+type ItemFunction = (item: unknown, task: object) => unknown;
+
+const itemMs = 1;
+
+/** `import()` would load it in real time. */
+function defaultExportOf(code: string | Uint8Array, clock: VirtualClock): ItemFunction {
+  const source = typeof code === 'string' ? code : new TextDecoder().decode(code);
+  const exports = {} as { default: ItemFunction };
+  const script = transform(source, { transforms: ['imports'] }).code;
+  const setTimeout = (run: () => void, ms: number) => clock.after(ms, run);
+  const globals = { exports, setTimeout, ...heldFiles };
+  // oxlint-disable-next-line typescript/no-implied-eval -- running code is a sandbox's job
+  new Function(...Object.keys(globals), script)(...Object.values(globals));
+  return exports.default;
+}
+
+export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
+  warm: () => undefined,
+  async open(job, host) {
+    const { shared = [], seed, resultItemBytesMax } = job;
+    const read = async (file: number, from: number, end: number) =>
+      concatBytes(unwrap(await host.read!({ file, from, end })));
+    const files = new SharedFiles(shared, read, undefined, await PackedFiles.open(shared, read));
+    const compute = defaultExportOf(job.code, clock);
+    let isAlive = true;
+    const emit = (event: SandboxEvent) => void (isAlive && host.event(event));
+    const kill = () => void (isAlive = false);
+    const taskOf = (index: number) => ({
+      index,
+      args: decodeValue(job.args),
+      random: itemRandom(seed, index),
+      read: files.read.bind(files),
+      text: files.text.bind(files),
+      log: (text: string) => emit({ type: 'log', lines: [{ index, text }] }),
+    });
+    const run = async (span: SandboxSpan) => {
+      const batch = new ResultBatch();
+      for (let index = span.first; index < span.end; index++) {
+        await clock.sleep(itemMs);
+        if (!isAlive) return;
+        try {
+          const value = await compute(inputOf(span, index), taskOf(index));
+          batch.add(index, encodeResult(value, resultItemBytesMax), itemMs, undefined);
+        } catch (thrown) {
+          batch.add(index, new Uint8Array(), itemMs, describeThrown(thrown, index, '<anonymous>'));
+        }
+        emit({ type: 'results', results: batch.take() });
+      }
+      emit({ type: 'finished' });
+    };
+    clock.after(0, () => emit({ type: 'ready' }));
+    return success({
+      run: (span: SandboxSpan) => void run(span),
+      kill,
+      pause: async () => {
+        kill();
+        return false;
+      },
+      resume: () => undefined,
+      save: async () => undefined,
+      setLayers: () => undefined,
+    });
+  },
+});
