@@ -1,14 +1,18 @@
-// One suite for every implementation of the API: in the site's page, through the frame, in Node,
-// and in Node's browser fallback.
+// The cases of the API's contract that depend on a real sandbox, frame or thread: in the site's
+// page, through the frame, in Node, and in Node's browser fallback. api-contract.test.ts has all
+// others.
 import { randomBytes } from 'node:crypto';
 import { expect, test } from '@playwright/test';
 import { startCrossOriginServer } from '../../../web/client/node/chromium/cross-origin-server.ts';
 import type * as NodeSdk from '../../../web/client/node/index.ts';
 import type { Net } from '../../../web/client/api/connection-types.ts';
 import type { Lull } from '../../../web/client/api/types.ts';
-import { cases, type ApiContractCase } from './api-contract-cases.ts';
+import {
+  apiContractCases,
+  type ApiContractCase,
+} from '../../../web/client/sdk/testing/api-contract-cases.ts';
 import { openCluster, type Cluster } from '../../harness/cluster.ts';
-import { waitForMembers, embeddedStorageArgs } from '../../harness/profile.ts';
+import { embeddedStorageArgs } from '../../harness/profile.ts';
 
 interface Client {
   run(body: ApiContractCase['run']): Promise<unknown>;
@@ -20,8 +24,7 @@ let closeCluster: () => Promise<void>;
 
 test.beforeAll(async () => {
   ({ cluster, close: closeCluster } = await openCluster());
-  const donors = await Promise.all([cluster.donor(), cluster.donor()]);
-  await Promise.all(donors.map(({ page }) => waitForMembers(page, 2)));
+  await cluster.donor();
 });
 test.afterAll(() => closeCluster());
 
@@ -37,13 +40,13 @@ async function inNode(peer: string): Promise<Client> {
   return { run: (body) => body(net), close: () => net.close() };
 }
 
-const clients: Record<string, () => Promise<Client>> = {
-  async 'in a page'() {
-    const { page, profile } = await cluster.join();
+const clients = {
+  async 'in a page'(): Promise<Client> {
+    const { page, profile } = await cluster.join('/', { headless: true });
     const lull = await page.evaluateHandle((): Lull => globalThis.lull);
     return { run: (body) => lull.evaluate(body), close: () => profile.close() };
   },
-  async 'through the frame'() {
+  async 'through the frame'(): Promise<Client> {
     const [site, profile] = await Promise.all([
       startCrossOriginServer(),
       cluster.profile({ extraArgs: embeddedStorageArgs }),
@@ -60,16 +63,25 @@ const clients: Record<string, () => Promise<Client>> = {
   },
   'in Node': () => inNode(''),
   'in the browser fallback': () => inNode('browser'),
-};
+} satisfies Record<string, () => Promise<Client>>;
 
-for (const [where, open] of Object.entries(clients))
+const { failure, outerVariable, files, reduce } = apiContractCases(expect);
+const casesByClient: readonly [keyof typeof clients, readonly ApiContractCase[]][] = [
+  // A page and a frame each load the analyser of functions as a chunk of their own.
+  ['in a page', [failure, outerVariable, reduce]],
+  ['through the frame', [outerVariable, files, reduce]],
+  ['in Node', [reduce]],
+  ['in the browser fallback', [files, reduce]],
+];
+
+for (const [where, cases] of casesByClient)
   test.describe(where, { tag: where === 'in a page' ? '@quick' : [] }, () => {
     let client: Client;
     test.beforeAll(async () => {
-      client = await open();
+      client = await clients[where]();
       await expect
         .poll(() => client.run(async (net) => net.peers().length), { timeout: 30_000 })
-        .toBeGreaterThan(2);
+        .toBeGreaterThan(1);
     });
     test.afterAll(() => client.close());
 

@@ -1,0 +1,109 @@
+// A network whose virtual clock runs by itself until the test ends, and whose donors evaluate
+// JavaScript, with each kind of client.
+import { onTestFinished } from 'vitest';
+import { EmbedHost } from '../../embed/host.ts';
+import { noSandbox } from '../../embed/stub-ports.ts';
+import { lazyAnalyzer } from '../../sdk/functions/lazy-analyzer.ts';
+import { deferred } from '../../sdk/lib/deferred.ts';
+import { createLull } from '../../sdk/lull.ts';
+import type { Port } from '../../sdk/remote/port-calls.ts';
+import { createPortConnection } from '../../sdk/remote/remote-net.ts';
+import { evaluatingSandbox } from '../../sdk/testing/evaluating-sandbox.ts';
+import { hostOf } from '../../sdk/testing/lull-of.ts';
+import { runClock } from '../../sdk/testing/run-clock.ts';
+import { TestNetwork, type Tab } from '../../sdk/testing/test-network.ts';
+import type { Lull } from '../../api/types.ts';
+import { PortEvents } from '../channel.ts';
+import type { NodeNet } from '../connect.ts';
+import { messageReader, messageWriter } from '../message-codec.ts';
+import { openPeerChannel } from '../peer/peer-channel.ts';
+import { reduceRunner } from '../reduce.ts';
+
+export class RunningNetwork {
+  #connections = 0;
+
+  private constructor(
+    private readonly net: TestNetwork,
+    private readonly submitter: Tab,
+  ) {}
+
+  static async open(seed: string, donors: number): Promise<RunningNetwork> {
+    const net = await TestNetwork.open(seed, { groups: 0, size: donors + 1 });
+    // Clients compute expiry dates from the real time.
+    net.clock.skip(Date.now() - net.clock.wall());
+    const submitter = await net.join('submitter', false, { sandbox: noSandbox });
+    for (let n = 0; n < donors; n++)
+      await net.join(`donor ${n}`, true, { sandbox: evaluatingSandbox(net.clock) });
+    await net.joined(net.tabs, donors);
+    runClock(net);
+    return new RunningNetwork(net, submitter);
+  }
+
+  /** The `lull` global of the site's own pages. */
+  inPage(): Lull {
+    return createLull(this.#host(), lazyAnalyzer);
+  }
+
+  /** As `connect()` in Node. The submitter's kernel outlives the connection. */
+  inNode(): Promise<NodeNet> {
+    const kernel = { ...this.#host(), runsCode: false };
+    const peer = { lull: createLull(kernel), kernel, stop: async () => undefined };
+    const channel = openPeerChannel(peer, '');
+    return this.#connect(channel.port, () => channel.close());
+  }
+
+  /** Under the limits of an embedding page, and with every message serialised. */
+  throughFrame(): Promise<NodeNet> {
+    const kernel = { ...this.#host(), runsCode: false };
+    const [port, hostPort] = serialisingPorts();
+    const host = new EmbedHost({
+      analyze: lazyAnalyzer,
+      lull: createLull(kernel),
+      port: hostPort,
+      kernel,
+      exportIdentity: async () => '',
+      kept: true,
+    });
+    return this.#connect(port, async () => host.stop());
+  }
+
+  /** Each client has its own name, so that none repeats another's nonces. */
+  #host() {
+    return hostOf(this.net, { ...this.submitter, name: `client ${this.#connections++}` });
+  }
+
+  async #connect(port: Port, close: () => Promise<void>): Promise<NodeNet> {
+    const closed = deferred<void>();
+    const { net, up } = createPortConnection(port, 'http://localhost', {
+      onEnd: () => closed.resolve(),
+      runReduce: reduceRunner(() => this.submitter.kernel.self.identity),
+    });
+    onTestFinished(close);
+    await up;
+    return Object.assign(net, {
+      embedded: false,
+      closed: closed.promise,
+      close,
+      hasPythonPackage: async () => false,
+    });
+  }
+}
+
+function serialisingPorts(): [Port, Port] {
+  const [a, b] = [new PortEvents(), new PortEvents()];
+  const end = (here: PortEvents, there: PortEvents): Port => {
+    const receive = messageReader((message) => there.emit('message', message));
+    return {
+      postMessage: messageWriter(
+        async (frame) => receive(frame),
+        (error) => {
+          throw error;
+        },
+      ),
+      addEventListener: here.addEventListener,
+      start: () => undefined,
+      close: () => queueMicrotask(() => there.emit('close')),
+    };
+  };
+  return [end(a, b), end(b, a)];
+}
