@@ -1,5 +1,5 @@
 // The manual's examples, run in real tabs: on a page of another origin, on the site, in a
-// shell.
+// shell. sdk-examples.test.ts runs those that need no browser.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -9,11 +9,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { Page } from '@playwright/test';
 import { expect, openCluster, test, type Cluster } from '../../harness/cluster.ts';
-import {
-  examplesOf,
-  documentedOutputOf,
-  type MarkdownExample,
-} from '../../harness/markdown-examples.ts';
+import { examplesOf, documentedOutputOf } from '../../harness/markdown-examples.ts';
+import { embeddedExamples, needsBrowser, sdkExamples } from '../../harness/sdk-examples.ts';
 import { installOnDebian } from '../../../web/client/node/chromium/browser.mjs';
 import {
   startCrossOriginServer,
@@ -21,19 +18,6 @@ import {
 } from '../../../web/client/node/chromium/cross-origin-server.ts';
 import { waitForMembers, embeddedStorageArgs, type Profile } from '../../harness/profile.ts';
 
-const examples = [
-  'guides/javascript',
-  'reference/sdk',
-  'reference/python-jobs',
-  'reference/programs',
-  'reference/cli',
-  'reference/http',
-].flatMap((page) =>
-  examplesOf(new URL(`../../../docs/${page}.md`, import.meta.url)).map((example) => ({
-    ...example,
-    page,
-  })),
-);
 /** Shell commands, and the files that they use. */
 const guides = ['terminal', 'programs', 'python', 'apps'].flatMap((page) =>
   examplesOf(new URL(`../../../docs/guides/${page}.md`, import.meta.url)),
@@ -73,8 +57,6 @@ const here = (text: string) => text.replaceAll(named, cluster.server.url);
 /** The output, with the site's address replaced by the one in the manual. */
 const told = (lines: readonly string[]) =>
   lines.map((line) => line.replaceAll(cluster.server.url, named));
-const where = ({ page, line }: MarkdownExample & { page: string }) =>
-  `docs/${page}.md, line ${line}`;
 
 /**
  * From here on, `printed` collects the page's console output: strings verbatim, other values as
@@ -94,7 +76,7 @@ const linesOf = (page: Page) =>
   page.evaluate(() => (globalThis as unknown as { printed: string[] }).printed.splice(0));
 
 test('the standalone page example runs', async () => {
-  const [first] = examples.filter(({ language }) => language === 'html');
+  const [first] = sdkExamples.filter(({ language }) => language === 'html');
   const alone = await startCrossOriginServer({ '/': here(first!.code) });
   try {
     const page = await profile.context.newPage();
@@ -106,8 +88,8 @@ test('the standalone page example runs', async () => {
   }
 });
 
-for (const example of examples.filter(({ language, info }) => language === 'js' && info === '')) {
-  test(`on a page of another origin: ${where(example)}`, async () => {
+for (const example of embeddedExamples.filter(needsBrowser)) {
+  test(`on a page of another origin: ${example.place}`, async () => {
     const failure = await elsewhere.evaluate(async (code) => {
       const url = URL.createObjectURL(new Blob([code], { type: 'text/javascript' }));
       const { importFrom } = globalThis as unknown as { importFrom(url: string): Promise<unknown> };
@@ -127,11 +109,11 @@ test("the examples for the site's console run", async () => {
   const page = await profile.context.newPage();
   await page.goto(cluster.server.url);
   await listen(page);
-  for (const example of examples.filter(
+  for (const example of sdkExamples.filter(
     ({ language, info }) => language === 'js' && info === 'site',
   )) {
     await page.evaluate(`(async () => { ${example.code} })()`);
-    expect(await linesOf(page), where(example)).toEqual(documentedOutputOf(example.code));
+    expect(await linesOf(page), example.place).toEqual(documentedOutputOf(example.code));
   }
 });
 
@@ -144,12 +126,12 @@ test('the Node examples run', async () => {
     LULL_IDENTITY: test.info().outputPath('identity'),
     FORCE_COLOR: '0',
   };
-  for (const example of examples.filter(
+  for (const example of sdkExamples.filter(
     ({ language, info }) => language === 'js' && info === 'node',
   )) {
     await writeFile(file, example.code);
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
-    expect(stdout.trimEnd().split('\n'), where(example)).toEqual(documentedOutputOf(example.code));
+    expect(stdout.trimEnd().split('\n'), example.place).toEqual(documentedOutputOf(example.code));
   }
 });
 
@@ -174,7 +156,7 @@ test('the shell examples run', async () => {
       LULL_URL: cluster.server.url,
       LULL_IDENTITY: join(folder, 'identity'),
     };
-    const all = [...examples, ...guides];
+    const all = [...sdkExamples, ...guides];
     for (const { info, code } of all)
       if (info.startsWith('file=')) await writeFile(join(folder, info.slice('file='.length)), code);
     const gateway = spawn(process.execPath, [program, 'gateway'], {
@@ -195,11 +177,4 @@ test('the shell examples run', async () => {
     await ended;
     await rm(folder, { recursive: true });
   }
-});
-
-test('every example is of a kind that is run here, or compiled by web/client/sdk/remote/declarations.test.ts', () => {
-  const kinds = new Set(
-    examples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
-  );
-  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
 });

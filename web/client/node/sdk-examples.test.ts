@@ -1,0 +1,32 @@
+// The manual's examples that need no browser. sdk-examples.spec.ts runs the others.
+import { expect, test } from 'vitest';
+import { documentedOutputOf } from '../../../e2e/harness/markdown-examples.ts';
+import { embeddedExamples, needsBrowser, sdkExamples } from '../../../e2e/harness/sdk-examples.ts';
+import * as sdk from '../sdk/remote/sdk.ts';
+import { RunningNetwork } from './testing/running-network.ts';
+
+test.each(
+  embeddedExamples.filter((one) => !needsBrowser(one)).map(({ place, code }) => [place, code]),
+)('%s prints the documented output', async (_, code) => {
+  const network = await RunningNetwork.open('examples', 1);
+  const printed: string[] = [];
+  const log = (...parts: unknown[]) =>
+    printed.push(
+      parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
+    );
+  const body = code.replace(/^import (.*) from '.*\/sdk\.js';$/m, 'const $1 = sdk;');
+  // oxlint-disable-next-line typescript/no-implied-eval -- the example is text
+  await new Function('sdk', 'console', `return (async () => { ${body} })()`)(
+    { ...sdk, connect: () => network.throughFrame() },
+    { log },
+  );
+  expect(printed).toEqual(documentedOutputOf(code));
+  expect(printed).not.toEqual([]);
+});
+
+test('every example is of a kind that is run, or compiled by declarations.test.ts', () => {
+  const kinds = new Set(
+    sdkExamples.map(({ language, info }) => `${language} ${info.replace(/=.*/, '')}`.trim()),
+  );
+  expect(kinds).toEqual(new Set(['html', 'js', 'js site', 'js node', 'js file', 'sh', 'ts']));
+});
