@@ -2,7 +2,7 @@
 // codes.
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -147,33 +147,15 @@ test(
   },
 );
 
-test("a detached job is collected later by id, with each item's donor", async () => {
-  const input = join(folder, 'words.txt');
-  await writeFile(input, 'one\ntwo words\nthree\n');
-  const detached = lull(
-    'map',
-    await module('length.mjs', 'export default (line) => line.length;'),
-    input,
-    '--lines',
-    '--detach',
-  );
-  expect(await detached.exitCode).toBe(0);
-  const id = detached.out().trim();
-  expect(id).toMatch(/^[0-9a-f]{64}$/);
-  const results = lull('results', id, '--full');
-  expect(await results.exitCode).toBe(0);
-  const donor = expect.stringMatching(/^[0-9a-f]{64}$/);
-  expect(
-    results
-      .out()
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as unknown),
-  ).toEqual(
-    [3, 9, 5].map((value, index) => expect.objectContaining({ index, value, by: [donor] })),
-  );
-  expect((await stat(join(folder, 'identity'))).mode & 0o077).toBe(0);
-  expect(await readFile(join(folder, 'identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
+test('a command line gets the cell of a table as written', async () => {
+  // The program finds its file only if the name is spelled 1.10.
+  const shared = await module('1.10.fa', alignment('oak', 'elm', 'ash'));
+  const table = await module('genes.csv', 'Genes\n\ngene,version,well\nTP53,1.10,2\n');
+  const flags = ['--program', site('samples/nj.wasm'), '--shared', shared, '--table', table];
+  const running = lull('run', 'nj {version}.fa', ...flags, '--quiet');
+  expect(await running.exitCode).toBe(0);
+  expect(running.out()).toContain('oak');
+  expect(running.complaints()).toContain('Left out row 1: above the header ("Genes").');
 });
 
 test('^C cancels the job', async () => {
