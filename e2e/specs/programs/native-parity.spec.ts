@@ -1,13 +1,13 @@
-// C and C++ programs, built with the recipes in the manual, behave under `lull run` like their
-// native builds. Needs clang and wasi-libc.
+// A C program, built with the manual's recipe, reads clocks under `lull run` as it would natively.
 import { execFile } from 'node:child_process';
-import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { extname, join } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '@playwright/test';
 import { openCluster } from '../../harness/cluster.ts';
+import { buildTool } from '../../harness/native-builds.ts';
 
 const pathOf = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
 let site: Awaited<ReturnType<typeof openCluster>>;
@@ -35,30 +35,8 @@ function exec(file: string, ...args: string[]) {
 const lullRun = (...args: string[]) =>
   exec(process.execPath, pathOf('../../../web/terminal/lull.mjs'), 'run', 'tool {}', ...args);
 
-async function build(compiler: string, source: string): Promise<void> {
-  const name = `tool${extname(source)}`;
-  await copyFile(pathOf(`../../fixtures/programs/${source}`), join(cwd, name));
-  const manual = await readFile(pathOf('../../../docs/guides/programs.md'), 'utf8');
-  await exec(
-    'sh',
-    '-c',
-    manual.split('`').find((code) => code.startsWith(`${compiler} --target`))!,
-  );
-  await exec(compiler, '-o', 'native', name);
-}
-
-for (const [compiler, source, args] of [
-  ['clang', 'probe.c', ['reopen', 'seek', 'files']],
-  ['clang++', 'streams.cpp', ['1', '2']],
-] as const)
-  test(`${source} prints what its native build prints into a pipe`, async () => {
-    await build(compiler, source);
-    const native = await exec('sh', '-c', 'for arg; do ./native "$arg"; done | cat', 'sh', ...args);
-    expect((await lullRun(':::', ...args)).stdout).toBe(native.stdout);
-  });
-
 test('time budgets are real, and time-based seeds differ between items and repeat only with --seed', async () => {
-  await build('clang', 'probe.c');
+  await buildTool(cwd, 'clang', 'probe.c');
   const draw = async (...options: string[]) => {
     const { stdout, stderr } = await lullRun(
       ...options,

@@ -1,0 +1,32 @@
+// C and C++ programs, built with the recipes in the manual, print in the WASI engine what their
+// native builds print.
+import { execFileSync } from 'node:child_process';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { CommandResult } from '../../../worker/engines/command-result.ts';
+import { openCommand } from '../../../worker/engines/testing/open-command.ts';
+import { buildTool } from '../../harness/native-builds.ts';
+
+test.each([
+  ['probe.c', 'clang', ['reopen', 'seek', 'files']],
+  ['streams.cpp', 'clang++', ['1', '2']],
+])('%s prints what its native build prints into a pipe', async (source, compiler, args) => {
+  const cwd = await mkdtemp(join(tmpdir(), 'lull-native-'));
+  onTestFinished(() => rm(cwd, { recursive: true }));
+  await buildTool(cwd, compiler, source);
+  const program = await openCommand(await readFile(join(cwd, 'tool.wasm')), {
+    code: 'tool {}',
+    version: 3,
+  });
+  for (const [index, arg] of args.entries()) {
+    const native = execFileSync('sh', ['-c', './native "$0" | cat', arg], {
+      cwd,
+      encoding: 'utf8',
+    });
+    const { stdout } = (await program.run(arg, { index })) as CommandResult;
+    expect(native).not.toBe('');
+    expect(stdout).toBe(native);
+  }
+});
