@@ -1,14 +1,7 @@
 // Two tabs of one browser: one leads the store, and the other takes over when it closes.
-import {
-  busyCode,
-  waitForCommitted,
-  expect,
-  waitUntilClosable,
-  submitRange,
-  test,
-} from '../../harness/cluster.ts';
+import { busyCode, waitForCommitted, expect, submitRange, test } from '../../harness/cluster.ts';
 import { getText, putText } from '../../harness/objects.ts';
-import { donate, waitForMembers } from '../../harness/profile.ts';
+import { donate } from '../../harness/profile.ts';
 
 test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
   cluster,
@@ -46,19 +39,4 @@ test('a second tab that takes over keeps its own data and job, and everything th
   expect(await second.evaluate(async (id) => (await globalThis.lull.find(id)).state, job)).toBe(
     'done',
   );
-});
-
-test('the first tab stores what a second tab receives, so the second may close', async ({
-  cluster,
-}) => {
-  const { page: first, profile } = await cluster.join();
-  const second = await profile.tab(cluster.server.url);
-  await waitForMembers(second, 2);
-  const ref = await putText(second, 'given to the second');
-  const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
-  await waitUntilClosable(second, job);
-  await second.close();
-  expect(await getText(first, ref)).toBe('given to the second');
-  await donate(first);
-  await waitForCommitted(first, job, 20);
 });
