@@ -138,22 +138,6 @@ test.describe('a job on two donors', () => {
       ],
     });
   });
-
-  test('a job fails when more items failed than it allows', async () => {
-    const job = await page.evaluate(async () => {
-      const code =
-        'export default (item) => { if (item % 2 === 1) throw new Error("odd"); return item; };';
-      return (
-        await globalThis.lull.submit({
-          name: 'Odd',
-          code,
-          inputs: { range: [0, 40] },
-          failuresMax: 5,
-        })
-      ).id;
-    });
-    expect(await page.evaluate((id) => globalThis.lull.job(id)!.done, job)).toBe('failed');
-  });
 });
 
 test('a full disk loses nothing: the donor reports it and the job finishes', async ({

@@ -239,3 +239,15 @@ test('a home member that knows of no work cannot hide a job from another group',
   expect(await net.settle((await net.map(60)).values())).toEqual(tripled(60));
   expect(net.tabs.slice(3).filter(({ started }) => started.length === 0)).toEqual([]);
 });
+
+test.each([
+  [19, 'failed'],
+  [20, 'done'],
+])('a job with 20 failed items that allows %i has %s as its end', async (failuresMax, end) => {
+  const net = await TestNetwork.open('failures', {
+    groups: 1,
+    script: (index) => (index % 2 === 1 ? { ms: 5, error: 'odd' } : { ms: 5, value: index }),
+  });
+  const job = await net.map(40, { failuresMax });
+  expect(await net.settle(job.done)).toBe(end);
+});
