@@ -1,5 +1,4 @@
-// Usage statements match for donors and submitter, on the pages and the command line. An app's
-// anomalies are reported.
+// Usage statements match for donors and submitter, on the pages and the command line.
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -38,41 +37,6 @@ test("the manual's examples print the documented output", async () => {
     `(async (lines, console = { log: (...parts) => lines.push(parts.join(' ')) }) => {${code}; return lines; })([])`,
   );
   expect(lines).toEqual(documentedOutputOf(code));
-});
-
-test("an app's calls are charged to their callers", async () => {
-  const of = await submitterPage.evaluate(
-    async () =>
-      (await globalThis.lull.host('export const onCall = (text) => text;', { name: 'Echo' })).id,
-  );
-  for (const page of [submitterPage, submitterPage, ...donorPages])
-    await page.evaluate((id) => globalThis.lull.app(id).call('x'.repeat(1_000)), of);
-  const taken = await usageAt(submitterPage, { of, by: 'submitter' });
-  expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
-  expect(taken.total).toMatchObject({ users: 3, cost: 2 });
-  expect(taken.total.outputBytes).toBeGreaterThanOrEqual(4_000);
-  for (const donor of donorPages)
-    expect(await usageAt(donor, { of, by: 'submitter' })).toEqual(taken);
-  await submitterPage.evaluate((id) => globalThis.lull.app(id).end(), of);
-});
-
-test("an app's page reports when its responses change", async () => {
-  const id = await submitterPage.evaluate(
-    async () =>
-      (await globalThis.lull.host('export const onCall = (n) => "x".repeat(n);', { name: 'Pad' }))
-        .id,
-  );
-  await submitterPage.goto(`${cluster.server.url}/apps/${id}`);
-  await submitterPage.evaluate(async (of) => {
-    await globalThis.lull.ready;
-    const app = globalThis.lull.app(of);
-    // Each call of `findings` takes one sample.
-    for (let n = 0; n < 30; n++) await app.call(n < 25 ? 1_000 : 9_000).then(app.findings);
-  }, id);
-  await expect(submitterPage.getByRole('region', { name: 'Anomalies' })).toContainText(
-    'give nine times as much output as before',
-  );
-  await submitterPage.evaluate((of) => globalThis.lull.app(of).end(), id);
 });
 
 test('donors and submitter have the same statement for a compiled program, and can save it', async () => {

@@ -104,3 +104,15 @@ test('a lone visitor can donate to run an app, and block that app later', async 
   await page.click('Never run A list');
   await page.eventually(() => expect(resources()?.limits.never).toEqual([app.id]));
 });
+
+test("an app's page reports when its responses change", async () => {
+  const { net, owner } = await keepers('anomalies', 1);
+  const app = await net.settle(owner.lull.host('first', { args: 'x'.repeat(1_000) }));
+  await net.settle(app.call('x'.repeat(9_000)));
+  // Each call of `findings` takes one sample.
+  for (let n = 0; n < 30; n++)
+    await net.settle(app.call(n < 25 ? 'code' : 'all').then(app.findings));
+  await openPage(net, owner, `/apps/${app.id}`)
+    .part('region', 'Anomalies')
+    .shows('give nine times as much output as before');
+});

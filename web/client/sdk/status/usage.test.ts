@@ -22,6 +22,7 @@ import { jobFindings } from './anomaly-findings.ts';
 import type { UsageOptions } from '../../api/usage-types.ts';
 import { usageOf } from './usage.ts';
 import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
+import { hostTestApp } from '../testing/hosted-app.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { decodeEvent } from '../../../kernel/formats/signed-event.ts';
 
@@ -359,4 +360,18 @@ test("an app's calls are monitored automatically", async () => {
   expect(await clock.finish(app.findings())).toMatchObject([
     { measure: 'output', sentence: expect.stringMatching(/^4 calls with /) },
   ]);
+});
+
+test("an app's calls are charged to their callers, alike in every tab", async () => {
+  const { app, done, owner, donors } = await hostTestApp(2);
+  await done(app.call('x'.repeat(1_000)));
+  for (const { lull } of [owner, ...donors]) await done(lull.app(app.id).call('all'));
+  const perCall = { ...rates, cpuHour: 0, memoryGiBHour: 0, transferGiB: 0, thousandCalls: 500 };
+  const usage = ({ kernel }: TestPeer) =>
+    done(usageOf(kernel.bus, perCall, { of: app.id, by: 'submitter' }));
+  const taken = await usage(owner);
+  expect(taken.rows.map(({ calls }) => calls!).toSorted((a, b) => a - b)).toEqual([1, 1, 2]);
+  expect(taken.total).toMatchObject({ users: 3, cost: 2 });
+  expect(taken.total.outputBytes).toBeGreaterThanOrEqual(3_000);
+  for (const donor of donors) expect(await usage(donor)).toEqual(taken);
 });
