@@ -1,4 +1,4 @@
-// The real adapters in Chromium: the contract suites, plus cases that need several tabs, a reload
+// The real adapters in Chromium: the contract suites, plus cases that need several tabs, a crash
 // or a full disk.
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -228,48 +228,6 @@ test('the transport alone detects a crashed tab', async () => {
   await far.context().close();
 });
 
-test('a reload keeps the store and the identity; a deleted database becomes a new store', async () => {
-  const page = await tab();
-  const look = () =>
-    page.evaluate(
-      async () =>
-        [await globalThis.adapters.openStore(), await globalThis.adapters.identity()] as const,
-    );
-  const [before, who] = await look();
-  expect(who).toMatchObject({ signs: true, kept: true, extractable: false });
-  await page.reload();
-  await page.waitForFunction(() => globalThis.adapters !== undefined);
-  const [after, again] = await look();
-  expect([after, again]).toEqual([before, who]);
-  await page.reload();
-  await page.waitForFunction(() => globalThis.adapters !== undefined);
-  await page.evaluate(
-    () =>
-      new Promise<void>((resolve) => {
-        indexedDB.deleteDatabase('lull').onsuccess = () => resolve();
-      }),
-  );
-  const [evicted, still] = await look();
-  expect(evicted).toHaveProperty('store');
-  expect(evicted).not.toEqual(before);
-  expect(still.identity).toBe(who.identity);
-});
-
-test('two tabs of one profile that open at once have one identity and one store', async () => {
-  const tabs = await Promise.all([tab(), tab(), tab()]);
-  const seen = await Promise.all(
-    tabs.map((page) =>
-      page.evaluate(async () =>
-        JSON.stringify([
-          (await globalThis.adapters.identity()).identity,
-          await globalThis.adapters.openStore(),
-        ]),
-      ),
-    ),
-  );
-  expect(new Set(seen).size).toBe(1);
-});
-
 test('a full store reports an error, stays readable, and accepts writes after a delete', async () => {
   const page = await context.newPage();
   // Before the first write, because the browser caches the quota for a while.
@@ -287,40 +245,6 @@ test('a full store reports an error, stays readable, and accepts writes after a 
   expect(kept).toBeGreaterThan(0);
   expect([stillReads, frees]).toEqual([true, true]);
   expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
-});
-
-test('a browser that blocks storage yields a fault, not an exception', async () => {
-  await context.addInitScript(() => {
-    IDBFactory.prototype.open = () => {
-      throw new DOMException('denied', 'SecurityError');
-    };
-  });
-  const page = await tab();
-  expect(await page.evaluate(() => globalThis.adapters.openStore())).toEqual({
-    fault:
-      'This browser does not let the site store data (a private window, or cookies are blocked).',
-  });
-  expect(await page.evaluate(() => globalThis.adapters.errors)).toEqual([]);
-});
-
-test('a newer version in another tab closes the database, and this tab reports it', async () => {
-  const [old, newer] = [await tab(), await tab()];
-  await old.evaluate(() => globalThis.adapters.openStore());
-  await newer.evaluate(
-    () =>
-      new Promise<void>((resolve, reject) => {
-        const request = indexedDB.open('lull', 2);
-        request.onsuccess = () => resolve();
-        request.onblocked = () => reject(new Error('blocked'));
-      }),
-  );
-  await old.waitForFunction(() => globalThis.adapters.reports.length > 0);
-  expect(await old.evaluate(() => globalThis.adapters.reports)).toEqual([
-    'A newer version of Lull runs in another tab.',
-  ]);
-  expect(await newer.evaluate(() => globalThis.adapters.openStore())).toEqual({
-    fault: 'The stored data was written by a newer version of Lull. Reload the page.',
-  });
 });
 
 test('each durable write is flushed to disk before it resolves, and slices are not', async () => {

@@ -1,4 +1,5 @@
 import 'fake-indexeddb/auto';
+import { openDB } from 'idb';
 import { expect, test, vi } from 'vitest';
 import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
 import type { Outcome } from '../../kernel/lib/outcome.ts';
@@ -147,4 +148,12 @@ test('a previous identity can be restored or removed, but the current one cannot
     fault: { code: 'not-found' },
   });
   expect(hexOf(value(await again.exportSeed()))).toBe(hexOf(value(await first.exportSeed())));
+});
+
+test('a new identity is kept, with a signing key that scripts cannot export', async () => {
+  const opened = await openIdentity({ name: 'sealed', random: seededRandom('sealed') });
+  expect(value(opened).persistent).toBe(true);
+  const database = await openDB('sealed');
+  expect(await database.get('keys', 'current')).toHaveProperty('working.extractable', false);
+  database.close();
 });

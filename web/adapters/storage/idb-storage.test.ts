@@ -162,7 +162,7 @@ test('retries a temporary open failure, but not a refusal', async () => {
   const refusing = failing('SecurityError', 9);
   expect(await openStorage({ name, random: seededRandom('refused') })).toMatchObject({
     ok: false,
-    fault: { code: 'storage' },
+    fault: { code: 'storage', message: expect.stringContaining('cookies are blocked') },
   });
   expect(refusing.mock.calls).toHaveLength(1);
   refusing.mockRestore();
