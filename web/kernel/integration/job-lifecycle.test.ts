@@ -151,3 +151,14 @@ describe('a group of kernels', () => {
     expect(valuesOf(await group.results(submitter, job))).toEqual(doubled(200));
   });
 });
+
+it('without a binding a tab runs alone, and computes its own job', async () => {
+  const group = new TestGroup({ seed: 'no binding', script: quick });
+  const tab = await group.start('alone', { boot: (text) => text.replace(/<binding [^>]*\/>/, '') });
+  expect(tab.kernel.local).toBe(true);
+  await group.donate(tab);
+  const job = await group.submit(tab, 50, undefined, false);
+  expect(await group.ended(tab, job, 60_000)).toMatchObject({ state: 'done' });
+  expect(valuesOf(await group.results(tab, job))).toEqual(doubled(50));
+  expect(tab.bugs).toEqual([]);
+});

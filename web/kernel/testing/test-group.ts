@@ -50,6 +50,8 @@ export interface StartOptions {
   readonly mayGoDormant?: boolean;
   /** Replaces the real services, to simulate a buggy or malicious tab. */
   readonly services?: ServiceCatalogue;
+  /** Edits the site's boot document. */
+  readonly boot?: (document: string) => string;
   /** Services to omit. */
   readonly without?: readonly string[];
   /** Overrides the group's script, to simulate a dishonest donor. */
@@ -103,7 +105,12 @@ export class TestGroup extends World {
     );
     const opening = this.openTab({
       name: `${this.options.seed} ${options.identityOf ?? name}`,
-      boot: { bootDocument, catalogue, network: 'test', ...options.network },
+      boot: {
+        bootDocument: options.boot?.(bootDocument) ?? bootDocument,
+        catalogue,
+        network: 'test',
+        ...options.network,
+      },
       cores: options.cores ?? 2,
       scout: options.scout,
       clock: this.clock,
