@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { casesFor, table } from '../../client/node/testing/shared-folder-cases.ts';
 import { templates } from '../samples/templates.ts';
+import { evaluatingSandbox } from '../../client/sdk/testing/evaluating-sandbox.ts';
 import { TestNetwork, tripleIn } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 import { draftStore } from './draft/draft-store.ts';
@@ -298,4 +299,37 @@ test('a large folder is summarised, tried and packed', async () => {
   expect((await submit(page)).manifest).toMatchObject({
     shared: [{ role: 'listing' }, { role: 'pack' }],
   });
+});
+
+test('a table is previewed, corrected, computed, and returned with its columns', async () => {
+  const net = await TestNetwork.open('doses', { groups: 0 });
+  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
+  const page = openPage(net, tab, '/jobs/new');
+  draftStore.change(emptyDraft);
+  await page.fillAll({
+    Name: 'Doses',
+    'Input type': 'table',
+    Input: 'Trial of May\n\nid;2020;dose\n007;1,234;a\n008;5,678;b\n009;9;c\nSum;15,912;\n',
+  });
+  await page.part('list', 'Notes on the table').shows('Trial of May');
+  await page.click('Submit job');
+  await page.shows('The table needs your decision');
+  await page.click(/A comma/, 'radio');
+  const preview = page.part('region', 'Table preview');
+  await preview.find('cell', '1.234');
+  await page.shows('That is 3 items.');
+  await page.fill('Type of id', 'number');
+  await preview.find('cell', '7');
+  await page.toggle('Row 6');
+  await page.shows('That is 2 items.');
+  await page.write(
+    'Code',
+    'export default (row) => { if (row.id > 7) throw new Error("too much"); return 2 * row[2020]; }',
+  );
+
+  await submit(page);
+  await net.settle(tab.lull.jobs()[0]!.done);
+  expect(await page.download('Download CSV')).toBe(
+    'id,2020,dose,result,error\r\n007,1.234,a,2.468,\r\n008,5.678,b,,too much\r\n',
+  );
 });
