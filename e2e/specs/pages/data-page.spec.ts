@@ -97,36 +97,6 @@ test(
   },
 );
 
-test('persistent storage is requested on the first upload or donation, not before', async ({
-  cluster,
-}) => {
-  const profile = await cluster.profile();
-  await profile.context.addInitScript(() => {
-    const asked = { times: 0 };
-    Object.assign(globalThis, { asked });
-    StorageManager.prototype.persist = () => {
-      asked.times++;
-      return Promise.resolve(asked.times > 1);
-    };
-  });
-  const times = (page: Page) =>
-    page.evaluate(() => (globalThis as unknown as { asked: { times: number } }).asked.times);
-  const page = await profile.tab(`${cluster.server.url}/data`);
-  await expect(page.getByText('The browser may clear this when space runs short.')).toBeVisible();
-  expect(await times(page)).toBe(0);
-  await dropNoise(page, 'a.bin', 1024);
-  await expect(page.getByText('it declined to keep the data permanently')).toBeVisible();
-  expect(await times(page)).toBe(1);
-  await page.getByRole('button', { name: 'Ask again' }).click();
-  await expect(page.getByText('Kept until you remove it.')).toBeVisible();
-
-  const donor = await profile.tab(cluster.server.url);
-  await page.close();
-  expect(await times(donor)).toBe(0);
-  await donor.getByRole('button', { name: 'Start donating' }).click();
-  await expect.poll(() => times(donor)).toBe(1);
-});
-
 test('a full disk and cleared storage each show a message, and the page keeps working', async ({
   cluster,
 }) => {

@@ -1,5 +1,6 @@
 import { fireEvent } from '@testing-library/dom';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { durableStorage } from '../../adapters/storage/persistence-request.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { copiedBy, showsRows } from '../testing/page-content.ts';
 import { openPage } from '../testing/test-page.ts';
@@ -115,4 +116,31 @@ test('the code of a job that is named after its file has one extension', async (
   const table = openPage(net, net.tabs[0]!, '/data').part('table', 'Code and input of my jobs');
   await table.find('link', 'gen.mjs');
   await table.find('link', 'gen.reduce.mjs');
+});
+
+test('persistent storage is requested on the first upload or donation, not before', async () => {
+  const net = await TestNetwork.open('persistence', { groups: 1, size: 1 });
+  const persist = vi
+    .fn<() => Promise<boolean>>()
+    .mockResolvedValueOnce(false)
+    .mockResolvedValue(true);
+  const load = (path: string) =>
+    openPage(net, net.tabs[0]!, path, {
+      durable: durableStorage({ persisted: async () => false, persist }),
+    });
+  const page = load('/data');
+  await page.shows('The browser may clear this when space runs short.');
+  expect(persist).not.toHaveBeenCalled();
+  await page.chooseFiles('Upload a file', new File(['a'], 'a.txt'));
+  await page.shows('it declined to keep the data permanently');
+  expect(persist).toHaveBeenCalledOnce();
+  await page.click('Ask again');
+  await page.shows('Kept until you remove it.');
+
+  persist.mockClear();
+  const home = load('/');
+  await home.find('button', 'Start donating');
+  expect(persist).not.toHaveBeenCalled();
+  await home.click('Start donating');
+  await home.eventually(() => expect(persist).toHaveBeenCalledOnce());
 });
