@@ -9,7 +9,6 @@ import {
   collectJobResults,
   expect,
   openCluster,
-  openProfile,
   submitRange,
   waitingCode,
 } from '../../harness/cluster.ts';
@@ -131,7 +130,8 @@ test('a store node reports refused results, which return with their donor or are
   expect((await shell.run(cli('results', id))).stdout === expected).toBe(true);
   await small.says(/has refused data/);
   donor.child.kill();
-  await Promise.all([donor.ended, small.end('SIGTERM')]);
+  const [, exitCode] = await Promise.all([donor.ended, small.end('SIGTERM')]);
+  expect(exitCode).toBe(0);
 
   const restarted = start('1');
   await restarted.says(joined);
@@ -141,7 +141,7 @@ test('a store node reports refused results, which return with their donor or are
   await Promise.all([returned.ended, restarted.end('SIGTERM')]);
   expect(returned.output.stdout.split('\n')[0]).toBe(donor.output.stdout.split('\n')[0]);
 
-  await start('64').says(joined);
+  await start('64').says(/keeps up to 64 MiB/);
   const reading = shell.start(cli('results', id));
   await reading.prints(`lull retry ${id} --unreadable`);
   expect((await shell.run(cli('retry', id, '--unreadable'))).stderr).toMatch(
@@ -150,24 +150,4 @@ test('a store node reports refused results, which return with their donor or are
   // The same profile again, without the limit of its last run.
   shell.start(cli('donors', '1'));
   expect((await reading.ended).stdout === expected).toBe(true);
-});
-
-test('lull start --store serves a site whose Network page shows the store', async () => {
-  const site = lull('start', '--store', '--port', '0', '--quota', '64');
-  const port = portIn(await site.says(listening));
-  await site.says(/keeps up to 64 MiB/);
-  const profile = await openProfile();
-  try {
-    const page = await profile.tab(`http://localhost:${port}/network`);
-    await page.getByRole('row').filter({ hasText: 'storing' }).getByRole('button').click();
-    await expect(
-      page.getByText(
-        'This store node stores jobs, files and results for every group, and does not compute.',
-      ),
-    ).toBeVisible();
-    await expect(page.getByText(/of 64 Mi?B stored for others/)).toBeVisible();
-  } finally {
-    await profile.close();
-  }
-  expect(await site.end('SIGTERM')).toBe(0);
 });

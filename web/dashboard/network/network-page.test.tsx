@@ -120,3 +120,15 @@ test('a job shared between groups shows its home, its copies and its clock', asy
   await card.click('triple');
   await card.stopsShowing('Local vector clock');
 });
+
+test('a store node is listed with its quota', async () => {
+  const net = await TestNetwork.open('store node', { groups: 0 });
+  const store = await net.join('store', false, { profileRole: 'store' });
+  await net.setLimits([store], { storageMiB: 64 });
+  const page = openPage(net, await net.join('visitor', false), '/network');
+  await page.part('row', /storing/).click(/./);
+  await page.shows(
+    'This store node stores jobs, files and results for every group, and does not compute.',
+  );
+  await page.shows(/of 64 Mi?B stored for others/);
+});
