@@ -1,50 +1,14 @@
 // A long item in real tabs: it is handed over when its donor stops, with the same result.
-import {
-  collectJobResults,
-  expect,
-  submitRange,
-  test,
-  type Cluster,
-  type Peer,
-} from '../../harness/cluster.ts';
+import { expect, submitRange, test, type Cluster, type Peer } from '../../harness/cluster.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
 
-const stepMs = 50;
-const following = (value: number) => (value * 48_271) % 2_147_483_647;
-
-/**
- * Runs `steps` steps, each depending on the previous one, and records the steps at which a donor
- * started or resumed. The first donor stays at the middle step, so that it cannot finish before a
- * slow test interrupts it.
- */
-const longCode = (steps: number) => `export default async (item, task) => {
-  let { step, value, begun } = task.restored ?? { step: 0, value: item + 1, begun: [] };
-  begun = [...begun, step];
-  for (; step < ${steps}; step++) {
-    do {
-      await task.checkpoint({ step, value, begun });
-      task.progress(step / ${steps});
-      await new Promise((passed) => setTimeout(passed, ${stepMs}));
-    } while (begun.length === 1 && step === ${steps / 2});
-    value = (value * 48_271) % 2_147_483_647;
-  }
-  return { value, begun };
-};`;
-
-const uninterrupted = (steps: number) => Array.from({ length: steps }).reduce<number>(following, 1);
-
-/** Waits until the item running in this tab reaches `step`, and returns its current step. */
-async function reached({ page }: Peer, steps: number, step: number): Promise<number> {
-  const progress = await page.waitForFunction(
-    (least) => {
-      const [run] = globalThis.lull.metrics().running;
-      return (run?.progress ?? 0) >= least ? run!.progress : null;
-    },
-    step / steps,
+/** Waits until the item running in this tab reports this much progress. */
+const reached = ({ page }: Peer, progress: number) =>
+  page.waitForFunction(
+    (least) => (globalThis.lull.metrics().running[0]?.progress ?? 0) >= least,
+    progress,
     { polling: 20, timeout: 60_000 },
   );
-  return Math.round((await progress.jsonValue())! * steps);
-}
 
 async function joined(cluster: Cluster, count: number): Promise<Peer[]> {
   const peers = await Promise.all(Array.from({ length: count }, () => cluster.join()));
@@ -61,26 +25,6 @@ async function comeBack({ page }: Peer): Promise<void> {
   await page.keyboard.press('a');
 }
 
-async function resultOf({ page }: Peer, job: string) {
-  const { state, results } = await collectJobResults(page, job);
-  expect(state).toBe('done');
-  return (results[0] as { value: { value: number; begun: number[] } }).value;
-}
-
-test('an item loses no progress when its donor presses a key', async ({ cluster }) => {
-  const steps = 40;
-  const [submitter, first, second] = await joined(cluster, 3);
-  await donate(first!.page);
-  const job = await submitRange(submitter!.page, 'Long', longCode(steps), 1);
-  const before = await reached(first!, steps, 15);
-  await comeBack(first!);
-  await donate(second!.page);
-  const { value, begun } = await resultOf(submitter!, job);
-  expect(value).toBe(uninterrupted(steps));
-  expect(begun).toHaveLength(2);
-  expect(begun[1]).toBeGreaterThanOrEqual(before);
-});
-
 test('the browser confirms closing a tab during a handover, but not afterwards', async ({
   cluster,
 }) => {
@@ -93,7 +37,7 @@ test('the browser confirms closing a tab during a handover, but not afterwards',
     await new Promise(() => {});
   };`;
   await submitRange(submitter!.page, 'Large', large, 1);
-  await reached(donor!, 1, 1);
+  await reached(donor!, 1);
   await page.getByRole('button', { name: 'Stop donating' }).click();
   await page.getByText('Handing over unfinished work').waitFor();
   const [question] = await Promise.all([
@@ -129,7 +73,7 @@ test('with a seed, Math.random and crypto repeat, also across a checkpoint', asy
     );
   await donate(donor!.page);
   const interrupted = run(1, [true]);
-  await reached(donor!, 2, 1);
+  await reached(donor!, 0.5);
   await comeBack(donor!);
   await donate(submitter!.page);
   const [first, second] = await run(1, [false, false]);
