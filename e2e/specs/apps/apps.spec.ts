@@ -12,8 +12,7 @@ import {
 import { hostCommandApp } from '../../harness/test-apps.ts';
 import { expect, sharedGroup, test } from '../../harness/cluster.ts';
 import { builtProgram, preparedProgram } from '../../harness/compiled-programs.ts';
-import { donate, waitForMembers } from '../../harness/profile.ts';
-import { openThrottledTab } from '../../harness/throttled-tab.ts';
+import { donate } from '../../harness/profile.ts';
 import { sized } from '../../harness/soak-size.ts';
 
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
@@ -170,42 +169,6 @@ test('a 64 MiB program moves under load, and leaves a donor whose user returns',
   await expect
     .poll(() => infoOf(keeper.page, id))
     .toMatchObject({ here: false, members: [before] });
-});
-
-test('an app of 20 MiB answers before most of it has arrived, and refuses a chunk that was tampered with', async ({
-  cluster,
-}) => {
-  const profile = await cluster.profile();
-  await profile.context.addInitScript(`{
-    globalThis.line = { sent: 0, tampers: false };
-    const { send } = RTCDataChannel.prototype;
-    RTCDataChannel.prototype.send = function (data) {
-      line.sent += data.byteLength;
-      send.call(this, line.tampers && data.byteLength > 8000 ? new Uint8Array(data).with(-1, 255) : data);
-    };
-  }`);
-  const page = await openThrottledTab(
-    profile,
-    { latencyMs: 5, bytesPerSecond: 2e6 },
-    cluster.server.url,
-  );
-  await cluster.donor();
-  await waitForMembers(page, 2);
-  const code = `export const onCall = async (n, _, task) => (await task.read('atlas', n << 20, (n << 20) + 1))[0];`;
-  const id = await page.evaluate(async (text) => {
-    const atlas = new Uint8Array(20 << 20).map((_, at) => at >> 20);
-    return (await globalThis.lull.host(text, { shared: { atlas } })).id;
-  }, code);
-  expect(await callApp(page, id, 7)).toBe(7);
-  const sentMiB = (await page.evaluate<number>('line.sent')) / 2 ** 20;
-  console.log(`first answer after ${sentMiB.toFixed(1)} of 20 MiB`);
-  expect(sentMiB).toBeLessThan(10);
-  await page.evaluate('line.tampers = true');
-  await expect(callApp(page, id, 19)).rejects.toThrow(
-    /atlas cannot be read.*did not match its hash/,
-  );
-  await page.evaluate('line.tampers = false');
-  expect(await callApp(page, id, 19)).toBe(19);
 });
 
 test(

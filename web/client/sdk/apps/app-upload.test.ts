@@ -16,7 +16,15 @@ async function slowOwner() {
   await group.joined([owner, ...donors, slow], 3);
   const leave = () => group.crash(slow);
   const copiesSent = () => uplink.sentBytes / atlas.length;
-  return { lull: slow.lull, other: owner.lull, clock, done, leave, copiesSent };
+  return {
+    network: group.network,
+    lull: slow.lull,
+    other: owner.lull,
+    clock,
+    done,
+    leave,
+    copiesSent,
+  };
 }
 
 test('an app answers before half of its file is sent, and the file is sent once', async () => {
@@ -46,4 +54,16 @@ test('the upload ends with the app', async () => {
   await done(app.uploaded());
   await clock.advance(10_000);
   expect(copiesSent()).toBeLessThan(0.5);
+});
+
+test('a call fails while the chunk that it reads is tampered with, and succeeds afterwards', async () => {
+  const { network, lull, done } = await slowOwner();
+  const app = await done(lull.host('first', { shared: { atlas } }));
+  expect(await done(app.call({ read: 7 * mebibyte }))).toBe(7);
+  network.intercept = (message) => (message.length > 8_000 ? message.with(-1, 255) : message);
+  await expect(done(app.call({ read: 19 * mebibyte }))).rejects.toThrow(
+    /atlas cannot be read.*did not match its hash/,
+  );
+  network.intercept = (message) => message;
+  expect(await done(app.call({ read: 19 * mebibyte }))).toBe(19);
 });
