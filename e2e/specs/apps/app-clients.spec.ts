@@ -1,5 +1,4 @@
-// Apps from external clients: another site's page, the command line, and Python through the
-// gateway.
+// Apps from external clients: the command line, and Python through the gateway.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -7,8 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { connect } from '../../../web/client/sdk/remote/connect.ts';
-import { startCrossOriginServer } from '../../../web/client/node/chromium/cross-origin-server.ts';
 import { notesProgram } from '../../../worker/engines/testing/line-programs.ts';
 import { expect, sharedDonors, test as base } from '../../harness/cluster.ts';
 
@@ -30,51 +27,6 @@ const test = base.extend<{ home: { cwd: string; env: NodeJS.ProcessEnv } }>({
     });
     await rm(cwd, { recursive: true });
   },
-});
-
-test("another site's page hosts an app, and calls beyond the concurrency limit stay in order", async () => {
-  const { cluster } = site;
-  const other = await startCrossOriginServer();
-  try {
-    const page = await (await cluster.profile()).context.newPage();
-    await page.goto(other.origin);
-    const output = await page.evaluate(async (url) => {
-      const { importFrom } = globalThis as unknown as {
-        importFrom(url: string): Promise<{ connect: typeof connect }>;
-      };
-      const sdk = await importFrom(`${url}/sdk.js`);
-      const [net, stranger] = await Promise.all([
-        sdk.connect(url),
-        sdk.connect(url, { identity: '1'.repeat(64) }),
-      ]);
-      const app = await net.host(
-        (_, state: { count?: number }) => (state.count = (state.count ?? 0) + 1),
-        { name: 'Counter' },
-      );
-      const counts = await Promise.all(Array.from({ length: 2_000 }, () => app.call(null)));
-      const streamed: unknown[] = [];
-      for await (const count of stranger.app(app.id).stream([null, null])) streamed.push(count);
-      const refusal = await stranger.app(app.id).end().catch(String);
-      const names = net.apps().map(({ name }) => name);
-      await app.end();
-      return {
-        inOrder: counts.every((count, at) => count === at + 1),
-        streamed,
-        refusal,
-        names,
-        ended: app.info?.ended,
-      };
-    }, cluster.server.url);
-    expect(output).toEqual({
-      inOrder: true,
-      streamed: [2_001, 2_002],
-      refusal: expect.stringContaining('owner'),
-      names: ['Counter'],
-      ended: true,
-    });
-  } finally {
-    await other.close();
-  }
 });
 
 test('a terminal hosts a compiled program, invites a caller, upgrades it and lists it', async ({

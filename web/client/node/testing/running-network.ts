@@ -27,16 +27,25 @@ export class RunningNetwork {
     private readonly submitter: Tab,
   ) {}
 
-  static async open(seed: string, donors: number): Promise<RunningNetwork> {
+  static async open(
+    seed: string,
+    donors: number,
+    sandboxOf = evaluatingSandbox,
+  ): Promise<RunningNetwork> {
     const net = await TestNetwork.open(seed, { groups: 0, size: donors + 1 });
     // Clients compute expiry dates from the real time.
     net.clock.skip(Date.now() - net.clock.wall());
     const submitter = await net.join('submitter', false, { sandbox: noSandbox });
     for (let n = 0; n < donors; n++)
-      await net.join(`donor ${n}`, true, { sandbox: evaluatingSandbox(net.clock) });
+      await net.join(`donor ${n}`, true, { sandbox: sandboxOf(net.clock) });
     await net.joined(net.tabs, donors);
     runClock(net);
     return new RunningNetwork(net, submitter);
+  }
+
+  /** The submitter, then the donors. */
+  get tabs(): readonly Tab[] {
+    return this.net.tabs;
   }
 
   /** The `lull` global of the site's own pages. */
@@ -53,8 +62,8 @@ export class RunningNetwork {
   }
 
   /** Under the limits of an embedding page, and with every message serialised. */
-  throughFrame(): Promise<NodeNet> {
-    const kernel = { ...this.#host(), runsCode: false };
+  throughFrame(tab = this.submitter): Promise<NodeNet> {
+    const kernel = { ...this.#host(tab), runsCode: false };
     const [port, hostPort] = serialisingPorts();
     const host = new EmbedHost({
       analyze: lazyAnalyzer,
@@ -68,15 +77,15 @@ export class RunningNetwork {
   }
 
   /** Each client has its own name, so that none repeats another's nonces. */
-  #host() {
-    return hostOf(this.net, { ...this.submitter, name: `client ${this.#connections++}` });
+  #host(tab = this.submitter) {
+    return hostOf(this.net, { ...tab, name: `client ${this.#connections++}` });
   }
 
   async #connect(port: Port, close: () => Promise<void>): Promise<NodeNet> {
     const closed = deferred<void>();
     const { net, up } = createPortConnection(port, 'http://localhost', {
       onEnd: () => closed.resolve(),
-      runReduce: reduceRunner(() => this.submitter.kernel.self.identity),
+      runReduce: reduceRunner((): string => net.self.identity),
     });
     onTestFinished(close);
     await up;
