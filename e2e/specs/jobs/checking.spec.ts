@@ -17,13 +17,10 @@ const identityOf = ({ page }: Peer) => page.evaluate(() => globalThis.lull.self.
 
 test(
   'a donor that lies is caught, and the submitter reads only correct results',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ cluster }) => {
     test.setTimeout(600_000);
-    const { honestAnswers, items, itemMs } = sized({
-      ci: { honestAnswers: 0, items: 60, itemMs: 20 },
-      soak: { honestAnswers: 100, items: 1_500, itemMs: 200 },
-    });
+    const [honestAnswers, items, itemMs] = [100, 1_500, 200];
     const liar = await joinLiar(cluster, honestAnswers);
     await donate(liar.page);
     const { page } = (await cluster.donorsAndSubmitter(3)).submitter;

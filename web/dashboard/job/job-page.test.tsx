@@ -362,6 +362,20 @@ test('a checked job says how it was checked, and which donors agreed on an item'
   for (const { lull } of net.tabs.slice(1)) expect(item.text).toContain(lull.self.name);
 });
 
+test('a donor that lies is caught and named, and the submitter reads only correct results', async () => {
+  const net = await openGroup('liar', {
+    size: 5,
+    script: (index, tab) => ({ ms: 200, value: tab === 'tab 4' ? -1 : 3 * index }),
+  });
+  const liar = net.tabs[4]!.lull.self;
+  const job = await net.map(40, { redundancy: 'adaptive' });
+  expect(await net.settle(job.values())).toEqual(tripled(40));
+  expect((await net.settle(job.overview())).caught).toMatchObject([{ identity: liar.identity }]);
+  await openPage(net, net.tabs[0]!, `/jobs/${job.id}`)
+    .part('region', 'Checks')
+    .shows(`${liar.name} returned results that other donors contradicted`);
+});
+
 test('a long item is moved to another donor', async () => {
   const net = await openGroup('move', {
     size: 3,
