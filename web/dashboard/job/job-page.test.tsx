@@ -364,12 +364,19 @@ test('a checked job says how it was checked, and which donors agreed on an item'
 
 test('a donor that lies is caught and named, and the submitter reads only correct results', async () => {
   const net = await openGroup('liar', {
-    size: 5,
-    script: (index, tab) => ({ ms: 200, value: tab === 'tab 4' ? -1 : 3 * index }),
+    size: 4,
+    script: (index, tab) => ({ ms: 500, value: tab === 'tab 3' ? -1 : 3 * index }),
   });
-  const liar = net.tabs[4]!.lull.self;
-  const job = await net.map(40, { redundancy: 'adaptive' });
-  expect(await net.settle(job.values())).toEqual(tripled(40));
+  const liar = net.tabs[3]!.lull.self;
+  let items = 10;
+  const job = await net.map(items, { redundancy: 'adaptive', open: true });
+  // However the parts fall, the liar eventually loses enough votes.
+  while (items < 500 && (await net.settle(job.overview())).caught === undefined) {
+    await net.settle(job.append({ range: [items, (items += 10)] }));
+    await net.eventually(() => job.progress.committed === items);
+  }
+  await net.settle(job.close());
+  expect(await net.settle(job.values())).toEqual(tripled(items));
   expect((await net.settle(job.overview())).caught).toMatchObject([{ identity: liar.identity }]);
   await openPage(net, net.tabs[0]!, `/jobs/${job.id}`)
     .part('region', 'Checks')
