@@ -12,7 +12,8 @@ async function expectFileAndJobs(lull: Lull, dump: Dump): Promise<void> {
     expect(await readJobWith(lull, id)).toEqual(contents);
   const unfinished = await lull.find(dump.unfinished);
   expect(unfinished.progress).toMatchObject({ items: 20, committed: 10 });
-  if (dump.deleted !== undefined) await expect(lull.find(dump.deleted)).rejects.toThrow('deleted');
+  for (const id of dump.deleted === undefined ? [] : [dump.deleted])
+    await expect(lull.find(id)).rejects.toThrow('deleted');
   await lull.donate(true, { cores: 1, idleAfterSeconds: 0, whenBusy: 'ignore' });
   expect(await unfinished.values()).toEqual(Array.from({ length: 20 }, (_, n) => 2 * n));
   expect(await unfinished.done).toBe('done');
@@ -32,7 +33,8 @@ test.each([...formats.keys()])(
     await expectFileAndJobs(lull, dump);
     const { id, calls } = dump.cancelled;
     expect((await lull.find(id)).state).toBe('cancelled');
-    if (format >= since.statements) expect((await lull.usage({ of: id })).total.calls).toBe(calls);
+    if (format < since.statements) return;
+    expect((await lull.usage({ of: id })).total.calls).toBe(calls);
   },
 );
 

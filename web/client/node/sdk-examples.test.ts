@@ -1,4 +1,5 @@
 // The manual's examples that need no browser. sdk-examples.spec.ts runs the others.
+import { compileFunction } from 'node:vm';
 import { expect, test } from 'vitest';
 import { documentedOutputOf } from '../../../e2e/harness/markdown-examples.ts';
 import { embeddedExamples, needsBrowser, sdkExamples } from '../../../e2e/harness/sdk-examples.ts';
@@ -15,8 +16,7 @@ test.each(
       parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
     );
   const body = code.replace(/^import (.*) from '.*\/sdk\.js';$/m, 'const $1 = sdk;');
-  // oxlint-disable-next-line typescript/no-implied-eval -- the example is text
-  await new Function('sdk', 'console', `return (async () => { ${body} })()`)(
+  await compileFunction(`return (async () => { ${body} })()`, ['sdk', 'console'])(
     { ...sdk, connect: () => network.throughFrame() },
     { log },
   );

@@ -1,5 +1,6 @@
 // A sandbox that runs a test's own JavaScript in this realm, on a virtual clock. It has the real
 // codecs and file reader, but no isolation, limits, metering or checkpoints.
+import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import { describeThrown } from '../../../../worker/item/describe-error.ts';
 import { encodeResult, inputOf } from '../../../../worker/item/item-value-codec.ts';
@@ -18,6 +19,7 @@ import type { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
 type ItemFunction = (item: unknown, task: object) => unknown;
 
 const itemMs = 1;
+const filename = 'evaluated.mjs';
 
 /** `import()` would load it in real time. */
 function defaultExportOf(code: string | Uint8Array, clock: VirtualClock): ItemFunction {
@@ -26,8 +28,7 @@ function defaultExportOf(code: string | Uint8Array, clock: VirtualClock): ItemFu
   const script = transform(source, { transforms: ['imports'] }).code;
   const setTimeout = (run: () => void, ms: number) => clock.after(ms, run);
   const globals = { exports, setTimeout, ...heldFiles };
-  // oxlint-disable-next-line typescript/no-implied-eval -- running code is a sandbox's job
-  new Function(...Object.keys(globals), script)(...Object.values(globals));
+  compileFunction(script, Object.keys(globals), { filename })(...Object.values(globals));
   return exports.default;
 }
 
@@ -59,7 +60,7 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
           const value = await compute(inputOf(span, index), taskOf(index));
           batch.add(index, encodeResult(value, resultItemBytesMax), itemMs, undefined);
         } catch (thrown) {
-          batch.add(index, new Uint8Array(), itemMs, describeThrown(thrown, index, '<anonymous>'));
+          batch.add(index, new Uint8Array(), itemMs, describeThrown(thrown, index, filename));
         }
         emit({ type: 'results', results: batch.take() });
       }
