@@ -1,6 +1,7 @@
 // Runs a suite of suites.mjs: run-tests.mjs [--full | --soak] [step or spec file ...]
 // A failed step does not stop the run, so one run shows every failure.
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { ensureBrowser } from '../../client/node/chromium/browser.mjs';
 import { ensureReady, orExit } from '../../terminal/prepare.mjs';
@@ -25,18 +26,25 @@ const steps =
 await ensureReady();
 const CHROMIUM = await orExit(ensureBrowser);
 
-const records = steps.map(({ name, command: [program = '', ...args], env }) =>
-  recordStep(name, (TEST_RECORDS) => {
-    console.log(`\n== ${name}`);
-    const { status, error } = spawnSync(program, args, {
+/** @param {import('./suites.mjs').Step} step @param {string} TEST_RECORDS */
+async function passes({ name, command: [program = '', ...args], env }, TEST_RECORDS) {
+  console.log(`\n== ${name}`);
+  try {
+    const child = spawn(program, args, {
       stdio: 'inherit',
       env: { ...process.env, CHROMIUM, TEST_RECORDS, ...env },
       shell: process.platform === 'win32',
     });
-    if (error !== undefined) console.error(error.message);
+    const [status] = await once(child, 'exit');
     return status === 0;
-  }),
-);
+  } catch (error) {
+    console.error(String(error));
+    return false;
+  }
+}
+
+const records = [];
+for (const step of steps) records.push(await recordStep(step.name, (file) => passes(step, file)));
 saveRun(suiteName, records);
 console.log(summaryOf(records));
 if (records.some(({ passed }) => !passed)) process.exitCode = 1;

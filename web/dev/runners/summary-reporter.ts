@@ -1,15 +1,9 @@
 // A reporter for both Playwright and Vitest that records each test's duration and failure for
 // summary.mjs.
-import { appendFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import type { TestCase as BrowserTest, TestResult } from '@playwright/test/reporter';
 import type { TestCase as UnitTest } from 'vitest/node';
-import type { TestRecord } from './summary.mjs';
-
-function record(entry: TestRecord): void {
-  const file = process.env['TEST_RECORDS'];
-  if (file !== undefined) appendFileSync(file, `${JSON.stringify(entry)}\n`);
-}
+import { record } from './step-records.ts';
 
 function causeOf(message = ''): string {
   const text = stripVTControlCharacters(message).replaceAll(/\s+/g, ' ');
@@ -18,6 +12,13 @@ function causeOf(message = ''): string {
 }
 
 export default class SummaryReporter {
+  /** Playwright; the worker itself records its process, in e2e/playwright.config.ts. */
+  onTestBegin({ parent }: BrowserTest, { workerIndex }: TestResult): void {
+    // Not the test's own location, which may be in a helper.
+    const file = `e2e/${parent.titlePath()[2]}`;
+    record({ worker: String(workerIndex), file });
+  }
+
   /** Playwright; the path begins with the root suite and the project. */
   onTestEnd(test: BrowserTest, { duration, error }: TestResult): void {
     record({

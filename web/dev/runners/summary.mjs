@@ -1,35 +1,69 @@
-// Records the steps of a test run in test-results/summary, and reports their times, the slowest
-// tests and the failures. `node web/dev/runners/summary.mjs quick full` reports the last run of
-// those suites.
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Records the steps of a test run in test-results/summary, and reports their times, the costliest
+// files, the slowest tests and the failures. `node web/dev/runners/summary.mjs quick full` reports
+// the last run of those suites.
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { CpuMeter } from './cpu-meter.mjs';
+import { canMeasureCpu } from './process-tree.mjs';
 
 /**
+ * @typedef {import('./cpu-meter.mjs').WorkerRecord} WorkerRecord
  * @typedef {{ readonly title: string, readonly ms: number, readonly failure?: string }} TestRecord
  * @typedef {{ readonly name: string, readonly ms: number, readonly passed: boolean,
- * readonly tests: readonly TestRecord[] }} StepRecord
+ * readonly tests: readonly TestRecord[], readonly cpuMs?: number,
+ * readonly cpuMsByFile?: Readonly<Record<string, number>> }} StepRecord CPU times need Linux.
  */
 
 const folder = fileURLToPath(new URL('../../../test-results/summary', import.meta.url));
 const slowestShown = 15;
+const costliestShown = 25;
+const sampleEveryMs = 500;
 
 /**
- * Runs a step, whose test runner appends its records to the given file (summary-reporter.ts).
+ * Runs a step, whose test runner appends its records to the given file (step-records.ts).
  * @param {string} name
- * @param {(recordsFile: string) => boolean} run Returns whether the step passed.
- * @returns {StepRecord}
+ * @param {(recordsFile: string) => Promise<boolean>} run Returns whether the step passed.
+ * @returns {Promise<StepRecord>}
  */
-export function recordStep(name, run) {
+export async function recordStep(name, run) {
   mkdirSync(folder, { recursive: true });
   const file = join(folder, `${process.pid}.jsonl`);
-  writeFileSync(file, '');
+  const descriptor = openSync(file, 'w+');
+  const meter = canMeasureCpu ? new CpuMeter() : undefined;
+  /** @type {TestRecord[]} */
+  const tests = [];
+  let unfinished = Buffer.alloc(0);
+  const sample = () => {
+    // Continues where the last read ended, which may be within a line.
+    const bytes = Buffer.concat([unfinished, readFileSync(descriptor)]);
+    const end = bytes.lastIndexOf('\n') + 1;
+    unfinished = bytes.subarray(end);
+    for (const line of bytes.toString('utf8', 0, end).split('\n').filter(Boolean)) {
+      const record = /** @type {TestRecord | WorkerRecord} */ (JSON.parse(line));
+      if ('worker' in record) meter?.note(record);
+      else tests.push(record);
+    }
+    meter?.sample();
+  };
+  const sampling = setInterval(sample, sampleEveryMs);
   const startedAt = performance.now();
-  const passed = run(file);
+  const passed = await run(file);
   const ms = Math.round(performance.now() - startedAt);
-  const lines = readFileSync(file, 'utf8').split('\n').filter(Boolean);
+  clearInterval(sampling);
+  sample();
+  closeSync(descriptor);
   rmSync(file);
-  return { name, ms, passed, tests: lines.map((line) => JSON.parse(line)) };
+  const cpu = meter && { cpuMs: meter.cpuMs, cpuMsByFile: meter.cpuMsByFile };
+  return { name, ms, passed, tests, ...cpu };
 }
 
 /** @param {string} suite @param {readonly StepRecord[]} steps */
@@ -53,12 +87,24 @@ export function summaryOf(steps) {
   const tests = steps.flatMap((step) => step.tests);
   const slowest = tests.toSorted((a, b) => b.ms - a.ms).slice(0, slowestShown);
   const failed = tests.filter(({ failure }) => failure !== undefined);
-  const stepLine = (/** @type {StepRecord} */ { name, ms, passed, tests: { length } }) =>
-    `${seconds(ms)}  ${passed ? 'passed' : 'FAILED'}  ${name}${length > 0 ? ` (${length} tests)` : ''}`;
-  const totalMs = steps.reduce((sum, { ms }) => sum + ms, 0);
+  const costliest = steps
+    .flatMap(({ name, cpuMsByFile = {} }) =>
+      Object.entries(cpuMsByFile).map(([file, ms]) => ({ title: `${file} (${name})`, ms })),
+    )
+    .toSorted((a, b) => b.ms - a.ms)
+    .slice(0, costliestShown);
+  const hasCpu = steps.some(({ cpuMs }) => cpuMs !== undefined);
+  const times = (/** @type {readonly StepRecord[]} */ some) => {
+    const total = (/** @type {'ms' | 'cpuMs'} */ key) =>
+      seconds(some.reduce((sum, step) => sum + (step[key] ?? 0), 0));
+    return hasCpu ? `${total('ms')} ${total('cpuMs')} CPU` : total('ms');
+  };
+  const stepLine = (/** @type {StepRecord} */ step) =>
+    `${times([step])}  ${step.passed ? 'passed' : 'FAILED'}  ${step.name}${step.tests.length > 0 ? ` (${step.tests.length} tests)` : ''}`;
   const sections = {
     'slowest tests': slowest.map(({ title, ms }) => `${seconds(ms)}  ${title}`),
-    steps: [...steps.map(stepLine), `${seconds(totalMs)}  in all`],
+    'costliest files': costliest.map(({ title, ms }) => `${seconds(ms)} CPU  ${title}`),
+    steps: [...steps.map(stepLine), `${times(steps)}  in all`],
     'failed tests': failed.map(({ title, failure }) => `${title}\n    ${failure}`),
   };
   return Object.entries(sections)

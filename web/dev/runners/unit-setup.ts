@@ -1,6 +1,19 @@
 // Runs before each file of unit tests.
+import { readlinkSync } from 'node:fs';
+import { basename, relative } from 'node:path';
 import fc from 'fast-check';
 import { expect } from 'vitest';
+import { canMeasureCpu } from './process-tree.mjs';
+import { record } from './step-records.ts';
+
+if (canMeasureCpu) {
+  const thread = basename(readlinkSync('/proc/thread-self'));
+  record({
+    worker: thread,
+    task: Number(thread),
+    file: relative('.', expect.getState().testPath!),
+  });
+}
 
 // Property tests try the same cases in every run, so that they cannot fail by chance. The soak tries new ones.
 if (process.env['SOAK'] === undefined) fc.configureGlobal({ seed: 1 });

@@ -19,6 +19,8 @@ from lull._calls.open_job import job_registry
 from lull._shipping.local_packages import _LocalPackage
 from lull._typed_json import dump_fields
 
+pytest_plugins = ["step_records"]
+
 HERE = pathlib.Path(__file__).parent
 SCIENTIFIC_PACKAGES = {"numpy", "pandas", "scipy", "scikit_learn", "matplotlib"}
 # No test may download from the internet.
