@@ -650,6 +650,36 @@ describe('a ledger', () => {
     await group.stop();
   });
 
+  it('does not acknowledge an event that a cancel removes during its write', async () => {
+    const group = cluster('cancel during a write');
+    const [ada, bob] = await group.of('ada', 'bob');
+    const [own, received] = [await group.createJob(ada!, 10), await group.createJob(ada!, 10)];
+    const { write } = bob!.storage;
+    const cancelDuringNextWrite = (job: JobId) => {
+      bob!.storage.write = async (ops) => {
+        bob!.storage.write = write;
+        unwrap(await group.write(ada!, job, cancel));
+        return write(ops);
+      };
+    };
+
+    cancelDuringNextWrite(own);
+    expect(await group.clock.finish(group.write(bob!, own, computed([0, 4])))).toMatchObject({
+      fault: { code: 'refused', message: 'The job was cancelled.' },
+    });
+
+    const events = [(await forged(ada!, received, 5, computed([0, 4]))).signed];
+    cancelDuringNextWrite(received);
+    const reply = await group.clock.finish(
+      bob!.bus.ask(ledgerContract, 'events', 'insert', { job: received, events }),
+    );
+    expect(unwrap(reply).body).toEqual({
+      held: 0,
+      refused: [{ at: 0, why: 'The job was cancelled.' }],
+    });
+    await group.stop();
+  });
+
   it('drops a job a day after it expired', async () => {
     const group = cluster('expiry');
     const [ada] = await group.of('ada', 'bob');

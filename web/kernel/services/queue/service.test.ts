@@ -444,7 +444,7 @@ describe('a holder', () => {
     expect(unwrap(await a!.storage.keys('records', ''))).toEqual([]);
   });
 
-  it('retries a failed deletion as soon as storage works again', async () => {
+  it('retries a failed deletion until storage works again', async () => {
     const cluster = new QueueCluster('abc');
     const inner = memoryStorage(seededRandom('refusing'), { durable: true });
     let refuses = false;
@@ -461,6 +461,7 @@ describe('a holder', () => {
     unwrap(await cluster.append(a, singles(1, 1)));
     refuses = true;
     await cluster.decide([0, 1]);
+    await cluster.clock.advance(60_000);
     expect(unwrap(await inner.keys('records', ''))).toHaveLength(2);
     refuses = false;
     await cluster.clock.advance(6_000);
