@@ -391,7 +391,8 @@ describe('the storage quota', () => {
     world.view();
     const pinned = await world.put(one, [bytesOf(500_000, 'pinned')]);
     await world.get(two, pinned.id, 0, true);
-    expect(two.usedBytes()).toBeGreaterThanOrEqual(0);
+    await world.clock.advance(1_000);
+    expect(await slicesOf(two)).toHaveLength(1);
     two.donating = true;
     world.view();
     const stored = await world.put(one, [bytesOf(700_000, 'kept')]);
