@@ -2,7 +2,6 @@
 // Vite plugin for the programs that samples run, under /samples: our own, compiled for WASI preview
 // 1, and SQLite.
 import { fileURLToPath } from 'node:url';
-import asc from 'assemblyscript/asc';
 import type { Plugin } from 'vite';
 import { sqliteLibrary, sqliteWasm } from '../../dashboard/samples/apps/sqlite-files.ts';
 
@@ -36,6 +35,8 @@ export const samplePrograms = (): Plugin => ({
 });
 
 export async function compiledProgram(name: string): Promise<Uint8Array<ArrayBuffer>> {
+  // It is slow to load, and every run of Vitest imports this plugin.
+  const { default: asc } = await import('assemblyscript/asc');
   let wasm: Uint8Array<ArrayBuffer> | undefined;
   const { error, stderr } = await asc.main(
     [
