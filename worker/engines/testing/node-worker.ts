@@ -70,29 +70,37 @@ function bundled(entry: string): Promise<Uint8Array> {
 }
 
 /** The bytecode of earlier Workers' packages, without which large ones take seconds to import. */
-const codeCache: Uint8Array[] = [];
+export interface CodeCacheEntries {
+  all(): readonly Uint8Array[];
+  add(entry: Uint8Array): void;
+}
+
+const entries: Uint8Array[] = [];
+const inMemory: CodeCacheEntries = { all: () => entries, add: (entry) => void entries.push(entry) };
 
 export class EngineInNode {
   #worker: Worker;
+  readonly #codeCache: CodeCacheEntries;
   #nextId = 0;
   readonly #waiting = new Map<number, (response: EngineResponse) => void>();
   /** The log lines of the last call. */
   logs: readonly string[] = [];
 
-  private constructor(worker: Worker) {
+  private constructor(worker: Worker, codeCache: CodeCacheEntries) {
     this.#worker = worker;
+    this.#codeCache = codeCache;
     worker.on('message', (response: EngineResponse) => this.#waiting.get(response.id)?.(response));
   }
 
-  static async start(engine: string): Promise<EngineInNode> {
+  static async start(engine: string, codeCache = inMemory): Promise<EngineInNode> {
     const workerData = {
       engine: await bundled(engine),
       host: await bundled('engines/testing/host.ts'),
-      codeCache: concatBytes(codeCache).buffer,
+      codeCache: concatBytes(codeCache.all()).buffer,
     };
     const worker = new Worker(start, { eval: true, workerData });
     await new Promise((resolve, reject) => worker.once('message', resolve).once('error', reject));
-    return new EngineInNode(worker);
+    return new EngineInNode(worker, codeCache);
   }
 
   async open(job: Omit<TestEngineJob, 'args'> & { readonly args?: unknown }): Promise<void> {
@@ -123,7 +131,7 @@ export class EngineInNode {
     });
     this.#waiting.delete(id);
     this.logs = response.logs;
-    codeCache.push(...response.compiled);
+    for (const entry of response.compiled) this.#codeCache.add(entry);
     if (response.thrown !== undefined)
       throw Object.assign(new Error(response.thrown.message), response.thrown);
     return response.value;

@@ -8,6 +8,7 @@ import { decodeForPython, decodeValue } from '../../../web/data/values/decode-va
 import { plainJsonReplacer } from '../../../web/data/text/json/plain-json.ts';
 import { parseTypedJson, typedJsonReplacer } from '../../../web/data/text/json/typed-json.ts';
 import { pythonAssets } from '../../../web/dev/build/python-assets.ts';
+import { bytecodeOnDisk } from './bytecode-on-disk.ts';
 import { EngineInNode, unpacked, type TestEngineJob } from './node-worker.ts';
 
 interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
@@ -21,7 +22,8 @@ interface Job extends Pick<TestEngineJob, 'code' | 'shared' | 'semantics'> {
 
 /** A Worker keeps the memory of every Python that it has started, and each wheel adds to that. */
 const loadPerWorker = 20;
-const startEngine = () => EngineInNode.start('engines/python.ts');
+const bytecode = await bytecodeOnDisk();
+const startEngine = () => EngineInNode.start('engines/python.ts', bytecode);
 const assets = unpacked(await pythonAssets());
 let engine = await startEngine();
 let load = 0;
