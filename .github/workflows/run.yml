@@ -42,7 +42,8 @@ jobs:
           path: /cache/lull-tests
           key: ${{ inputs.arguments }}-${{ hashFiles('.ci/run', 'package-lock.json', 'e2e/harness/**', 'worker/rewriter/**') }}
           restore-keys: ${{ inputs.arguments }}-
-      - run: .ci/run ${{ inputs.arguments }}
+      # Firefox does not start as root in a home that belongs to another user, as the runner's does.
+      - run: HOME=/root .ci/run ${{ inputs.arguments }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
