@@ -1,6 +1,7 @@
 // The steps of each test command. Between them, `quick` and `full` run every test once, except
 // those tagged @soak-only; suites.full.test.ts checks that.
 import { availableParallelism } from 'node:os';
+import { delimiter } from 'node:path';
 
 /**
  * @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?:
@@ -27,9 +28,16 @@ export const quick = [
   { name: 'browser', command: [...playwright, '--project', 'quick', '--workers', '2'] },
 ];
 
+/** A folder with a newer `node`, on which simulations take less time. .ci/run sets it. */
+const newerNode = process.env['UNIT_NODE_FOLDER'];
+
 /** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
 export const full = [
-  { name: 'unit', command: [...unitTests, '--project', 'full', '--project', 'isolated'] },
+  {
+    name: 'unit',
+    command: [...unitTests, '--project', 'full', '--project', 'isolated'],
+    ...(newerNode && { env: { PATH: `${newerNode}${delimiter}${process.env['PATH']}` } }),
+  },
   {
     name: 'fixtures',
     command: ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/tools/build-fixtures.ts'],
