@@ -11,6 +11,7 @@ import { startServer } from '../harness/server.ts';
 import { apps } from './apps.ts';
 import { calls } from './call-latency.ts';
 import { coding } from './coding.ts';
+import { coldStart } from './cold-start.ts';
 import { dask } from './dask.ts';
 import { defaultDonor } from './default-donor.ts';
 import { foreign } from './competing-load.ts';
@@ -56,6 +57,7 @@ const figures = [
   'results',
   'dask',
   'packages',
+  'start',
   'line',
 ] as const;
 const wanted = new Set(process.argv.slice(2));
@@ -69,7 +71,7 @@ if (unknown.length > 0) {
 const pairs = 10;
 const efficiencyPairs = 7;
 const needsWheels =
-  wanted.size === 0 || ['dask', 'packages', 'donor'].some((name) => wanted.has(name));
+  wanted.size === 0 || ['dask', 'packages', 'start', 'donor'].some((name) => wanted.has(name));
 const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
@@ -125,6 +127,7 @@ try {
     await donate((await open()).page);
     await packages(server.url);
   });
+  await measure('start', async () => coldStart(server.url, (await open()).page));
 } finally {
   await server.stop();
 }
