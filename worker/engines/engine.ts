@@ -61,6 +61,11 @@ export interface CodeCache {
   /** What earlier sandboxes have appended, concatenated. */
   readonly entries: ArrayBuffer;
   append(entry: Uint8Array): void;
+  /**
+   * What other sandboxes have appended since. While the job loads, it waits for one that is
+   * compiling. Empty if this one should compile for itself. One call at a time; it may reject.
+   */
+  newer(): Promise<ArrayBuffer>;
 }
 
 /**

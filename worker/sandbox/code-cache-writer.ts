@@ -10,7 +10,7 @@ export class CodeCacheWriter {
   #freeBytes: number;
 
   constructor(
-    private cache: Blob,
+    cache: Blob,
     private readonly send: (update: CodeCacheUpdate) => void,
   ) {
     this.#freeBytes = codeCacheBytesMax - cache.size;
@@ -18,7 +18,7 @@ export class CodeCacheWriter {
 
   /** False if it does not fit. */
   add(entry: Uint8Array): boolean {
-    if ((this.#freeBytes -= entryCostOf(entry)) < 0) return false;
+    if ((this.#freeBytes -= entryCostOf(entry.buffer.byteLength)) < 0) return false;
     // A Blob cannot be made of a resizable buffer.
     this.#added.push(entry.slice());
     return true;
@@ -26,7 +26,6 @@ export class CodeCacheWriter {
 
   flush(): void {
     if (this.#added.length === 0) return;
-    this.cache = new Blob([this.cache, ...this.#added.splice(0)]);
-    this.send({ t: 'code-cache', cache: this.cache });
+    this.send({ t: 'code-cache', entries: new Blob(this.#added.splice(0)) });
   }
 }

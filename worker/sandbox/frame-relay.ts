@@ -19,7 +19,11 @@ import {
   type StillMessage,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 import { isIsolated } from '../../web/kernel/lib/jobs/runtimes.ts';
-import { isCodeCacheEntry } from '../../web/kernel/protocol/sandbox/code-cache.ts';
+import {
+  isCodeCacheEntry,
+  isNewerCodeRequest,
+  newerCodeRequest,
+} from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import { memoryReportsMax } from '../../web/kernel/protocol/sandbox/memory-use.ts';
 import type { SandboxEvent, SandboxJob } from '../../web/kernel/protocol/sandbox/sandbox-types.ts';
 import { CheckpointThrottle } from './checkpoint-throttle.ts';
@@ -132,6 +136,12 @@ function relay(host: MessagePort): void {
       return cacheWriter.add(data.entry)
         ? undefined
         : die('flood', 'The code overfilled its cache.');
+    if (cacheWriter !== undefined && isNewerCodeRequest(data)) {
+      if (pendingReads.has(newerCodeRequest.id))
+        return die('flood', 'The code made too many requests at once.');
+      pendingReads.add(newerCodeRequest.id);
+      return host.postMessage(newerCodeRequest);
+    }
     const request = parseWorkerRequest(data, job);
     if (request === 'wrong')
       return die('garbled', 'The code sent a request that is not valid for its job.');
@@ -172,6 +182,7 @@ function relay(host: MessagePort): void {
       case 'failed':
         if (!loading) return die('garbled', 'The code sent an invalid message.');
         loading = false;
+        cacheWriter?.flush();
         for (const url of urls) URL.revokeObjectURL(url);
         urls = [];
         return emit(
@@ -298,7 +309,7 @@ function relay(host: MessagePort): void {
         creditsOut -= message.messages;
         return sendToWorker({ t: 'credits', messages: message.messages });
       case 'ping': {
-        // A stop during a long import or item then loses little.
+        // Other sandboxes may be waiting for it, and a stop during a long item then loses little.
         cacheWriter?.flush();
         if (clock.isPaused) {
           const pong = () => sendToPage({ t: 'pong', n: message.n, stalledMs: 0 });

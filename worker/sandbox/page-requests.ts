@@ -1,7 +1,8 @@
 // The Worker's requests to the page: reading chunks of shared files, within the relay's concurrency
-// limit, and storing checkpoints.
+// limit, storing checkpoints, and fetching compiled code.
 import { concatBytes } from '../../web/kernel/lib/bytes/bytes.ts';
 import type { FileLike } from '../../web/kernel/lib/encoding/file-values.ts';
+import { newerCodeRequest } from '../../web/kernel/protocol/sandbox/code-cache.ts';
 import {
   readBytesMax,
   pendingRequestsMax,
@@ -9,13 +10,15 @@ import {
   type WorkerRequest,
 } from '../../web/kernel/protocol/sandbox/frame-messages.ts';
 
+export type PageRequest = WorkerRequest | typeof newerCodeRequest;
+
 export class PageRequests {
   readonly #pending = new Map<number, (response: HostResponse) => void>();
   readonly #waiting: (() => void)[] = [];
-  #nextId = 1;
+  #nextId = newerCodeRequest.id + 1;
 
   constructor(
-    private readonly post: (question: WorkerRequest, transfer?: Transferable[]) => void,
+    private readonly post: (question: PageRequest, transfer?: Transferable[]) => void,
     private readonly bytesOf: (file: FileLike) => Promise<ArrayBuffer>,
   ) {}
 
@@ -39,6 +42,14 @@ export class PageRequests {
     const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
     this.post({ t: 'keep', id, index, state }, [state.buffer]);
     await response;
+  }
+
+  /** See `CodeCache.newer`. */
+  async newerCode(): Promise<ArrayBuffer> {
+    const { id } = newerCodeRequest;
+    const response = new Promise<HostResponse>((resolve) => this.#pending.set(id, resolve));
+    this.post(newerCodeRequest);
+    return this.bytesOf((await response).file!);
   }
 
   onResponse(response: HostResponse): void {

@@ -35,7 +35,7 @@ import { Prober } from '../timing/contention-probe.ts';
 import { describeThrown, LoadError } from '../item/describe-error.ts';
 import { encodeResult, inputOf } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
-import { PageRequests } from './page-requests.ts';
+import { PageRequests, type PageRequest } from './page-requests.ts';
 import { PackedFiles } from '../item/packed-files.ts';
 import { runCheck } from './run-check.ts';
 import {
@@ -75,6 +75,7 @@ const post = scope.postMessage.bind(scope) as (
     | WorkerToFrame
     | StillMessage
     | SafepointMessage
+    | PageRequest
     | CodeCacheEntry
     | { readonly t: 'suspended' },
   transfer?: Transferable[],
@@ -408,7 +409,8 @@ function describe(thrown: unknown, index: number): SandboxError {
 async function openCodeCache(file: FileLike): Promise<CodeCache | undefined> {
   // The job can do without it.
   const entries = await bytesOf(file).catch(() => undefined);
-  return entries && { entries, append: (entry) => post({ t: 'compiled', entry }) };
+  const newer = () => pageRequests.newerCode();
+  return entries && { entries, newer, append: (entry) => post({ t: 'compiled', entry }) };
 }
 
 function reportIdle(job: SandboxJob): void {

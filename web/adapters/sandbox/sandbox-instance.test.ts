@@ -1,13 +1,26 @@
 import { beforeEach, expect, test } from 'vitest';
 import { killedWorkerMsMax } from '../../kernel/limits.ts';
 import type { FrameToHost, HostToFrame } from '../../kernel/protocol/sandbox/frame-messages.ts';
+import { newerCodeRequest } from '../../kernel/protocol/sandbox/code-cache.ts';
 import type { SandboxEvent } from '../../kernel/protocol/sandbox/sandbox-types.ts';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
+import { loadTimeLimitMs } from './load-time-limit.ts';
 import { createInstance, gracefulPauseMsMax, pauseMsMax, rewindMsMax } from './sandbox-instance.ts';
+import { SharedCodeCache } from './shared-code-cache.ts';
 import { SharedProcess } from './shared-process.ts';
 
 let clock: VirtualClock;
 let process: SharedProcess;
+
+const job = {
+  runtime: 'js',
+  code: '',
+  args: new Uint8Array(),
+  seed: '',
+  epochMs: 0,
+  itemMs: 1_000,
+  resultItemBytesMax: 1,
+} as const;
 
 beforeEach(() => {
   clock = new VirtualClock();
@@ -27,15 +40,6 @@ function running({ isPausable = true, stops = true } = {}) {
       if (message.t === 'rewind' && relay.responds) emit({ t: 'rewound', isClean: relay.isClean });
       if (message.t === 'ping' && relay.responds) emit({ t: 'pong', n: message.n, stalledMs: 0 });
     });
-  const job = {
-    runtime: 'js',
-    code: '',
-    args: new Uint8Array(),
-    seed: '',
-    epochMs: 0,
-    itemMs: 1_000,
-    resultItemBytesMax: 1,
-  } as const;
   const instance = createInstance(
     { port, process, remove: (mayBeRunning) => process.leave(port, mayBeRunning) },
     { job, engine: undefined, modules: [], codeCache: undefined },
@@ -148,4 +152,47 @@ test('a paused sandbox lives as long as it responds, and its death blames no ite
   sandbox.relay.responds = false;
   await clock.advance(4_000);
   expect(sandbox.deaths).toMatchObject([{ cause: 'unresponsive', index: null }]);
+});
+
+/** A sandbox that never finishes loading, and has asked for newer entries of `cache`. */
+function loading(cache: SharedCodeCache) {
+  const began = clock.now();
+  const seen: string[] = [];
+  const port = new EventTarget() as MessagePort;
+  const emit = (data: object) => port.dispatchEvent(new MessageEvent('message', { data }));
+  port.postMessage = (message: HostToFrame) => {
+    if (message.t === 'answer') seen.push('answer');
+    if (message.t === 'ping')
+      clock.after(0, () => emit({ t: 'pong', n: message.n, stalledMs: clock.now() - began }));
+  };
+  const instance = createInstance(
+    { port, process, remove: (mayBeRunning) => process.leave(port, mayBeRunning) },
+    { job, engine: undefined, modules: [], codeCache: cache.open() },
+    clock,
+    { event: ({ type }) => void seen.push(type) },
+  );
+  emit(newerCodeRequest);
+  return { ...instance, emit, seen };
+}
+
+test.each(['is killed', 'has loaded'])('no one waits for a sandbox that %s', async (end) => {
+  const cache = new SharedCodeCache(clock, () => undefined);
+  const [first, second] = [loading(cache), loading(cache)];
+  await clock.advance(0);
+  expect([first.seen, second.seen]).toEqual([['answer'], []]);
+  if (end === 'is killed') first.kill();
+  else first.emit({ t: 'event', event: { type: 'ready' } });
+  await clock.advance(0);
+  expect(second.seen).toEqual(['answer']);
+});
+
+test("waiting for another sandbox's code does not count against the load time limit", async () => {
+  const cache = new SharedCodeCache(clock, () => undefined);
+  const [first, second] = [loading(cache), loading(cache)];
+  const limitMs = loadTimeLimitMs(job, false);
+  await clock.advance(2 * limitMs - 100);
+  expect(first.seen).toEqual(['answer', 'failed']);
+  expect(second.seen).toEqual(['answer']);
+  await clock.advance(1_000);
+  expect(second.seen).toEqual(['answer', 'failed']);
 });

@@ -8,8 +8,11 @@ import type {
   SandboxHost,
   SandboxInstance,
 } from '../../kernel/platform.ts';
-import { isCodeCacheUpdate } from '../../kernel/protocol/sandbox/code-cache.ts';
-import type { CodeCacheSlot } from './code-cache-store.ts';
+import {
+  isCodeCacheUpdate,
+  isNewerCodeRequest,
+  newerCodeRequest,
+} from '../../kernel/protocol/sandbox/code-cache.ts';
 import { loadTimeLimitMs } from './load-time-limit.ts';
 import {
   isPausedMessage,
@@ -32,6 +35,7 @@ import type {
   SandboxJob,
   SavedStateChunk,
 } from '../../kernel/protocol/sandbox/sandbox-types.ts';
+import type { CodeCacheSlot } from './shared-code-cache.ts';
 import type { SharedProcess } from './shared-process.ts';
 import { Watchdog, type SandboxState } from './watchdog.ts';
 
@@ -100,6 +104,7 @@ export function createInstance(
   const markDead = () => {
     state = 'dead';
     watchdog.stop();
+    codeCache?.endLoad();
     for (const settle of pendingSaves.splice(0)) settle(undefined);
     settleRewind?.(false);
   };
@@ -157,6 +162,7 @@ export function createInstance(
       ping: (n) => send({ t: 'ping', n }),
       fail: finish,
     });
+    codeCache?.beginLoad();
     send({
       t: 'open',
       job,
@@ -231,7 +237,8 @@ export function createInstance(
       });
       return;
     }
-    if (message.t === 'pong') return watchdog.onPong(message.n, message.stalledMs);
+    if (message.t === 'pong')
+      return watchdog.onPong(message.n, message.stalledMs - (codeCache?.waitedMs() ?? 0));
     if (message.t === 'up') return undefined;
     if (message.t === 'rewound') return settleRewind?.(message.isClean);
     if (message.t === 'pausable') return void (isPausable = true);
@@ -248,6 +255,7 @@ export function createInstance(
     switch (event.type) {
       case 'ready':
         state = 'ready';
+        codeCache?.endLoad();
         break;
       case 'failed':
       case 'dead':
@@ -286,7 +294,12 @@ export function createInstance(
       return;
     }
     if (codeCache !== undefined && isCodeCacheUpdate(event.data)) {
-      codeCache.replace(event.data.cache as Blob);
+      codeCache.append(event.data.entries as Blob);
+      return;
+    }
+    if (codeCache !== undefined && isNewerCodeRequest(event.data)) {
+      const { id } = newerCodeRequest;
+      void codeCache.newer().then((file) => send({ t: 'answer', id, file, message: '' }));
       return;
     }
     const request =

@@ -55,7 +55,7 @@ interface WarmFrame {
 
 export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   const { clock, url = '/sandbox.html' } = options;
-  const codeCaches = new CodeCacheStore();
+  const codeCaches = new CodeCacheStore(clock);
   let keepWarm = false;
   let warm: WarmFrame | undefined;
   let rewarm: Cancel | undefined;

@@ -18,7 +18,9 @@ def cache_imports(folder: str, cache: Any) -> None:
         if args or options or type(data) is not bytes or not str(path).startswith(folder):
             return uncached(loader, data, path, *args, **options)
         key = source_hash(os.fsencode(path) + b"\0" + data).hex()
-        if (cached := cache.load(key)) is not None:
+        while (cached := cache.load(key)) is None and cache.awaitNewer() and not cache.isFetching():
+            pass
+        if cached is not None:
             return loads(cached.to_bytes())
         code = compile(data, path, "exec", dont_inherit=True)
         cache.store(key, to_js(dumps(code)))

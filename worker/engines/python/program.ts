@@ -77,9 +77,10 @@ export async function openProgram(
 
   async function opened(): Promise<Program> {
     let environment = environmentAfter(0);
-    if (rewound !== undefined) [interpreter, rewound] = [rewound, undefined];
-    else {
-      interpreter = await start();
+    const isNew = rewound === undefined;
+    [interpreter, rewound] = [rewound ?? (await start()), undefined];
+    bytecode?.beginLoad(interpreter.switcher);
+    if (isNew) {
       await interpreter.install(context, bytecode);
       interpreter.startDraws = environment.loadDraws;
       if (context.isRewindable) await interpreter.prepareForReuse();
@@ -135,6 +136,8 @@ export async function openProgram(
     rewind() {
       const data = context.shared.filter(({ role }) => role !== 'package');
       const dataBytes = data.reduce((sum, { bytes }) => sum + bytes, 0);
+      // A rewind drops the response that the next job would wait for.
+      if (bytecode?.isFetching()) return false;
       if (running === undefined || !interpreter.rewind(dataBytes)) return false;
       [rewound, running, task] = [interpreter, undefined, undefined];
       return true;

@@ -43,6 +43,7 @@ const jobs = {
       codeCache: {
         entries: codeCache,
         append: (entry) => void compiled.push(entry),
+        newer: async () => new ArrayBuffer(0),
       },
       restartItem: () => newTask(),
       read,
