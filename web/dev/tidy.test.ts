@@ -148,7 +148,7 @@ const layers: readonly {
   {
     layer: 'dev',
     files: /^web\/dev\//,
-    uses: ['lib', 'text', 'worker', 'samples', 'node', 'terminal'],
+    uses: ['lib', 'text', 'worker', 'signaling', 'samples', 'node', 'terminal'],
   },
   {
     layer: 'api',
