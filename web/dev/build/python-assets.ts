@@ -38,9 +38,10 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
     cachedFile([compiler], () => compiledLibrary(compiler)),
   ]);
   const libraryBytes = await readFile(library);
-  // The snapshot holds the offsets of the library's files.
+  // The snapshot holds the offsets of the library's files, and a trampoline that depends on V8.
   const snapshot = await cachedFile(
     [
+      process.versions.v8,
       libraryBytes,
       modules,
       JSON.stringify(pythonOptions),
