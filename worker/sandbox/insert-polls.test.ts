@@ -19,6 +19,10 @@ test.each([
   'let i = 0; while ((i++) < 1e4); i',
   'let i = 0\nwhile (i < 1e4) i++\n++i\ni',
   'let i = 0; do++i;while (i < 1e4); i',
+  'let i = 0, s = 0; if (!i) do { if (i % 3) continue; s++ } while (i++, i < 1e4); else s = -1; [i, s]',
+  'let i = 0; do if (++i === 256 * 40) break; while (true)\n++i',
+  'let i = 0, s = 0; a: do { if (i % 2) continue a; s++ } while (++i < 1e4); s',
+  'let s = 0; a: for (let i = 0; i < 1e5; i++) if (s++ > 1e4) break a; s',
   'let i = 0; for (;;) if (++i > 1e4) break; i',
   'let s = 0; a: for (let i = 0; i < 1e4; i++) { if (i % 2) continue a; s += i } s',
   'let s = 0; a: b: for (let i = 0; i < 1e4; i++) { if (i % 2) continue a; s += i } s',
@@ -44,6 +48,13 @@ test('a tight loop polls rarely, and one that calls built-ins every time', () =>
   const pollsOf = (step: string) =>
     run(insertPolls(`const next = (x) => x + 1; for (let i = 0; i < 2560; i++) ${step}`)).polls;
   expect(['Math.sqrt(i)', 'next(i)', '[i].sort()'].map(pollsOf)).toEqual([10, 10, 2560]);
+});
+
+test.each([
+  'let i = 0; do i++; while (i < 2600)',
+  'a: for (let i = 0; i < 2560; i++) if (i < 0) break a',
+])('%s polls rarely too', (source) => {
+  expect(run(insertPolls(source)).polls).toBe(10);
 });
 
 test('a parser with polls parses its own source as before', () => {

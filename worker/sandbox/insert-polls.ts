@@ -19,6 +19,10 @@ export const insertedTexts = {
   whileTest: `1){let ${fuel}=${iterationsPerPoll};while(${hasFuel}&&(`,
   testEnd: `/*${pollName}*/)`,
   loopEnd: `;if(${fuel}>=0)break;${pollName}()}`,
+  doBody: `{let ${fuel}=${iterationsPerPoll};do`,
+  doTest: `(/*${fuel}*/`,
+  doTestEnd: `)&&${hasFuel}`,
+  doEnd: `;if(${fuel}>=0)break;}while(!${pollName}());`,
 } as const;
 
 interface Insertion {
@@ -46,15 +50,23 @@ function insertionsIn(program: Program): Insertion[] {
   const insertions = new Map<Node, readonly Insertion[]>();
   // Children are visited first, so a node contains whatever was last seen at or after its start.
   const lastSeenAt = { call: -1, slowOrCapturing: -1 };
+  const lastContinueAt = new Map<string, number>();
   full(program, (node) => {
     const hasCall = lastSeenAt.call >= node.start;
     const isSimple = lastSeenAt.slowOrCapturing < node.start;
     if (isLoop(node))
       insertions.set(node, (isSimple ? stripMine(node) : undefined) ?? pollAtStart(node));
     else if (isFunction(node) && (hasCall || !isSimple)) insertions.set(node, pollAtStart(node));
-    // `continue label` would reach the outer loop.
-    if (node.type === 'LabeledStatement' && isLoop(node.body))
-      insertions.set(node.body, pollAtStart(node.body));
+    if (node.type === 'ContinueStatement' && node.label)
+      lastContinueAt.set(node.label.name, node.start);
+    // After strip mining, the label would name the outer loop.
+    if (
+      node.type === 'LabeledStatement' &&
+      (lastContinueAt.get(node.label.name) ?? -1) > node.start
+    ) {
+      const loop = labelled(node) as Loop;
+      insertions.set(loop, pollAtStart(loop));
+    }
     // A built-in such as `sort` may call even the simplest function for seconds.
     if (node.type === 'CallExpression')
       for (const argument of node.arguments)
@@ -73,6 +85,8 @@ type FunctionNode = Extract<AnyNode, { type: `${string}Function${string}` }>;
 
 const isLoop = (node: Node): node is Loop => /^(?:For|While|DoWhile)/.test(node.type);
 const isFunction = (node: Node): node is FunctionNode => node.type.includes('Function');
+const labelled = (node: AnyNode): AnyNode =>
+  node.type === 'LabeledStatement' ? labelled(node.body) : node;
 
 /** It may run a built-in, which polls nowhere, on a large value. */
 function mayBeSlow(node: AnyNode): boolean {
@@ -90,8 +104,14 @@ function pollAtStart(node: Loop | FunctionNode): Insertion[] {
 
 /** The loop must create no closure, because its iterations come to share their variables. */
 function stripMine(loop: Loop): Insertion[] | undefined {
-  if (loop.type !== 'ForStatement' && loop.type !== 'WhileStatement') return undefined;
-  if (!loop.test) return undefined;
+  if (!('test' in loop) || !loop.test) return undefined;
+  if (loop.type === 'DoWhileStatement')
+    return [
+      { offset: loop.start + 'do'.length, text: insertedTexts.doBody },
+      { offset: loop.test.start, text: insertedTexts.doTest },
+      { offset: loop.test.end, text: insertedTexts.doTestEnd },
+      { offset: loop.end, text: insertedTexts.doEnd },
+    ];
   const text = insertedTexts[loop.type === 'ForStatement' ? 'forTest' : 'whileTest'];
   return [
     { offset: loop.test.start, text },
