@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'vite';
 import { WebSocketServer } from 'ws';
-import { isolationHeader } from '../../signaling/http/security-headers.ts';
+import { isolationHeaders } from '../../signaling/http/security-headers.ts';
 import { engineFilesOfSite } from '../../web/dev/build/engines-plugin.ts';
 import { pythonAssets } from '../../web/dev/build/python-assets.ts';
 import { sandboxHtml } from '../../web/dev/build/sandbox-page-plugin.ts';
@@ -67,8 +67,10 @@ export async function startAttackSite(): Promise<AttackSite> {
     const path = (request.url ?? '/').split('?')[0]!;
     if (path.startsWith('/hit/')) return judged(request, response);
     const page = pages.get(path);
-    if (page !== undefined)
-      return answer(response.setHeader(...isolationHeader), 'text/html; charset=utf-8', page);
+    if (page !== undefined) {
+      response.setHeaders(new Headers(isolationHeaders(request.url)));
+      return answer(response, 'text/html; charset=utf-8', page);
+    }
     if (path === '/plain-worker.js') return answer(response, 'text/javascript', plainWorker);
     void readFile(join(outDir, path === '/' ? 'host.html' : path)).then(
       (bytes) => answer(response, typeOf(path), bytes),

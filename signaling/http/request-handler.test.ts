@@ -107,6 +107,9 @@ describe('the site', () => {
     );
     expect(headers.get('x-frame-options')).toBeNull();
     expect(headers.get('document-isolation-policy')).toBe('isolate-and-require-corp');
+    const shared = (await server.get('/sandbox.html?shared-process')).headers;
+    expect(shared.get('document-isolation-policy')).toBeNull();
+    expect(shared.get('content-security-policy')).toBe(headers.get('content-security-policy'));
   });
 
   test('/embed may be framed by any site, under a stricter policy than other pages', async () => {

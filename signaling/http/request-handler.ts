@@ -187,7 +187,7 @@ export class RequestHandler {
     file: SiteFile,
   ): Promise<void> {
     const headers: Record<string, string> = {
-      ...headersOf(path, file, request.headers.host, this.context.allowedFeatures),
+      ...headersOf(path, file, request, this.context.allowedFeatures),
       'Cache-Control': file.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
       ETag: file.etag,
       Vary: 'Accept-Encoding',
@@ -261,10 +261,10 @@ const crossOriginPaths = new Set(['/sdk.js', '/sdk.d.ts']);
 function headersOf(
   path: string,
   file: SiteFile,
-  host: string | undefined,
+  { url, headers: { host } }: IncomingMessage,
   allowedFeatures?: readonly string[],
 ): Record<string, string> {
-  if (path === '/sandbox.html') return sandboxHeaders(file.bytes.toString());
+  if (path === '/sandbox.html') return sandboxHeaders(file.bytes.toString(), url);
   if (path === embedPath) return embedHeaders(host);
   if (crossOriginPaths.has(path) || path.startsWith('/samples/')) return sharedHeaders();
   if (path.endsWith('.html')) return pageHeaders(host, allowedFeatures);

@@ -143,21 +143,24 @@ export function metaPolicy(html: string): string | undefined {
 
 /**
  * In Chromium this gives the frame shared memory, through which it pauses synchronous code. Unlike
- * COEP it isolates no other page, and only a frame that has a process of its own.
+ * COEP it isolates no other page. It also costs a process, so a frame can ask for a shared one.
  */
-export const isolationHeader = ['Document-Isolation-Policy', 'isolate-and-require-corp'] as const;
+export const isolationHeaders = (url = ''): Record<string, string> =>
+  url.endsWith('?shared-process')
+    ? {}
+    : { 'Document-Isolation-Policy': 'isolate-and-require-corp' };
 
 /**
  * For the frame in which foreign code runs. It repeats the policy of the page's own <meta>, which
  * pins its bootstrap script by hash, and adds what a <meta> cannot say. `sandbox` keeps the page
  * without an origin even when someone opens it by its address.
  */
-export function sandboxHeaders(html: string): Record<string, string> {
+export function sandboxHeaders(html: string, url?: string): Record<string, string> {
   const policy = metaPolicy(html) ?? "default-src 'none'";
   return {
     ...commonHeaders,
     'Content-Security-Policy': `${policy.replace(/;$/, '')}; frame-ancestors 'self'; sandbox allow-scripts`,
-    [isolationHeader[0]]: isolationHeader[1],
+    ...isolationHeaders(url),
     'Permissions-Policy': permissions([]),
   };
 }

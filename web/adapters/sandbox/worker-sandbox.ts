@@ -63,25 +63,31 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
   /** After a failed fetch, the cached page is used until this time. */
   let serverDownUntil = Number.NEGATIVE_INFINITY;
 
-  async function openFrame(dropped?: AbortSignal): Promise<Outcome<Frame>> {
+  async function openFrame(address: string, dropped?: AbortSignal): Promise<Outcome<Frame>> {
     if (process.size >= framesMax)
       return failure('overloaded', `This tab already runs ${process.size} sandboxes.`);
     const cached = isSiteCached();
     if (!cached || clock.now() >= serverDownUntil) {
-      const opened = await tryFrame('fetched', cached ? fetchMsMax : frameUpMsMax, dropped);
+      const opened = await tryFrame(
+        address,
+        'fetched',
+        cached ? fetchMsMax : frameUpMsMax,
+        dropped,
+      );
       if (opened.ok || !cached || dropped?.aborted === true) return opened;
       serverDownUntil = clock.now() + serverDownMs;
     }
-    return tryFrame('kept', frameUpMsMax, dropped);
+    return tryFrame(url, 'kept', frameUpMsMax, dropped);
   }
 
   function tryFrame(
+    address: string,
     from: PageSource,
     upMsMax: number,
     dropped?: AbortSignal,
   ): Promise<Outcome<Frame>> {
     return new Promise((resolve) => {
-      const element = frameElement(url, from);
+      const element = frameElement(address, from);
       const { port1: port, port2 } = new MessageChannel();
       const frame = { element, port };
       process.enter(port);
@@ -137,7 +143,7 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
     rewarm = undefined;
     if (!keepWarm || warm !== undefined) return;
     const dropping = new AbortController();
-    const making: WarmFrame = { opened: openFrame(dropping.signal), dropping };
+    const making: WarmFrame = { opened: openFrame(url, dropping.signal), dropping };
     warm = making;
     void making.opened.then((opened) => {
       if (!opened.ok && warm === making) warm = undefined;
@@ -153,13 +159,15 @@ export function workerSandbox(options: WorkerSandboxOptions): Sandbox {
       if (!engine.ok) return engine;
       const modules = await layerSources(job, host);
       if (!modules.ok) return modules;
-      let opened = await takeWarm();
+      // An isolated frame gets its own process, and would compile the engine and packages again.
+      const address = engine.value === undefined ? url : `${url}?shared-process`;
+      let opened = address === url ? await takeWarm() : undefined;
       // A warm frame dies silently if another frame crashes their shared process.
       if (opened?.ok && !(await isResponsive(opened.value, clock))) {
         closeFrame(opened.value);
         opened = undefined;
       }
-      opened ??= await openFrame();
+      opened ??= await openFrame(address);
       if (keepWarm && rewarm === undefined) rewarm = clock.after(rewarmAfterMs, makeWarm);
       if (!opened.ok) return opened;
       const frame = opened.value;

@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'vite';
-import { isolationHeader } from '../../../signaling/http/security-headers.ts';
+import { isolationHeaders } from '../../../signaling/http/security-headers.ts';
 import { recordPackages } from './bundled-packages.ts';
 
 const runtimeId = 'virtual:task-runtime';
@@ -24,11 +24,11 @@ export function sandboxPage(): Plugin {
       mode = config.mode;
     },
     configureServer(server) {
-      server.middlewares.use('/sandbox.html', (_request, response, next) => {
+      server.middlewares.use('/sandbox.html', (request, response, next) => {
         sandboxHtml({ mode }).then((html) => {
           response.setHeader('Content-Type', 'text/html; charset=utf-8');
           response.setHeader('Cache-Control', 'no-store');
-          response.setHeader(...isolationHeader);
+          response.setHeaders(new Headers(isolationHeaders(request.url)));
           response.end(html);
         }, next);
       });
