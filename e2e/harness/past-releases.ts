@@ -10,7 +10,12 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const install = ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
 
 /** The commits whose installed clients are tested against the current site. */
-export const releases = { '0.1.0': 'f0c8a37', '0.2.0': '851ad735', 'wire 4': '6de6c55c' } as const;
+export const releases = {
+  '0.1.0': 'f0c8a37',
+  '0.2.0': '851ad735',
+  'wire 4': '6de6c55c',
+  'wire 10': '77b6a7af',
+} as const;
 
 export interface BuiltRelease {
   readonly server: string;

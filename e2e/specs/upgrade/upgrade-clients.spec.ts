@@ -197,3 +197,26 @@ test.describe(() => {
     expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
   });
 });
+
+test.describe(() => {
+  test.use({ version: 'wire 10' });
+
+  test('clients that release what they have received work against the new site, and its gateway', async ({
+    release,
+    shell,
+  }) => {
+    await release.upgrade();
+    const [stopGateway] = await Promise.all([
+      shell.start('The gateway is at', release.cli, 'gateway'),
+      shell.start('All are donating', release.cli, 'donors', '1'),
+    ]);
+    const outputs = await Promise.all([
+      shell.run(process.execPath, release.cli, 'map', 'square.mjs', '--range', '1..4'),
+      shell.run('python3', '-B', 'pool.py'),
+    ]);
+    expect(outputs).toEqual(['1\n4\n9\n', '[1, 2]\n']);
+    await stopGateway();
+    await shell.start('The gateway is at', currentCli, 'gateway');
+    expect(await shell.run('python3', '-B', 'pool.py'), 'with the new gateway').toBe('[1, 2]\n');
+  });
+});
