@@ -72,6 +72,6 @@ export async function withNet(
   try {
     return await Promise.race([untilInterrupted(context.signal), use(net)]);
   } finally {
-    await net.close();
+    await net.close({ wait: false });
   }
 }

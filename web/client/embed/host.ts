@@ -36,6 +36,7 @@ import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../kernel/protocol/contracts/membership.ts';
 import { groupsContract } from '../../kernel/protocol/contracts/groups.ts';
 import type { KernelHost } from '../sdk/host/kernel-host.ts';
+import { isSoleCopy } from '../sdk/storage/is-sole-copy.ts';
 
 export interface EmbedHostOptions {
   readonly lull: LocalLull;
@@ -63,6 +64,7 @@ const costly = new Set<string>([
   'put',
   'get',
   'deleteFile',
+  'isSoleCopy',
   'storage',
   'host',
   'findApps',
@@ -290,6 +292,8 @@ export class EmbedHost {
       }
       case 'deleteFile':
         return this.#lull.deleteFile(argsOf(method, args)[0] as ObjectRef | string);
+      case 'isSoleCopy':
+        return isSoleCopy(this.options.kernel.bus(), argsOf(method, args)[0]);
       case 'storage':
         return this.#lull.storage();
       case 'usage': {

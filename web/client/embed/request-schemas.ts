@@ -135,6 +135,7 @@ const argsSchemas = {
   ]),
   get: oneObject,
   deleteFile: oneObject,
+  isSoleCopy: v.strictTuple([objectIdSchema]),
   /** The options are checked where they are used. */
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   analyze: v.strictTuple([

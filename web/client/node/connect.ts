@@ -5,6 +5,7 @@ import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
 import type { JobSpec } from '../api/types.ts';
 import { auditLocally } from './auditing.ts';
+import { handoverOf, withoutHandover, type Handover } from './handover.ts';
 import { defaultIdentityFile, readOrCreateIdentity } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';
 import { openChannel } from './open-channel.ts';
@@ -23,13 +24,13 @@ export interface NodeConnectOptions extends ConnectOptions {
   /** Whether to start an embedded site if no site is specified or running. Default: true. */
   readonly embed?: boolean;
   /**
-   * Called when an embedded site starts, an audit cannot run, or an option is unknown. Default:
-   * prints to standard error.
+   * Called when an embedded site starts, an audit cannot run, an option is unknown, or `close`
+   * finds sole copies. Default: prints to standard error.
    */
   readonly onNotice?: (message: string) => void;
 }
 
-export interface NodeNet extends Omit<Net, 'close'> {
+export interface NodeNet extends Omit<Net, 'close'>, Handover {
   /** The site runs inside this process, so its jobs end with the connection. */
   readonly embedded: boolean;
   /** Resolves when the connection has ended for any reason, and its resources are released. */
@@ -39,8 +40,6 @@ export interface NodeNet extends Omit<Net, 'close'> {
    * if necessary.
    */
   hasPythonPackage(name: string): Promise<boolean>;
-  /** Closes the connection. The process does not exit until this is called. */
-  close(): Promise<void>;
 }
 
 const connectNames = {
@@ -137,16 +136,14 @@ async function open(
       throw error;
     });
   }
-  const disconnect = net.close;
-  const close = () => {
-    disconnect();
-    return closed;
-  };
+  const handover = embedded
+    ? withoutHandover(connection, closed)
+    : handoverOf(connection, closed, options.onNotice ?? printNotice);
   const hasPythonPackage = async (name: string) => {
     const { SitePackages } = await import('../sdk/runtimes/site-packages.ts');
     return (await SitePackages.open(siteFetch(opened.address))).has(name);
   };
-  return Object.assign(net, { embedded, closed, close, hasPythonPackage });
+  return Object.assign(net, handover, { embedded, closed, hasPythonPackage });
 }
 
 async function findSite(

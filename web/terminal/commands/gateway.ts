@@ -29,7 +29,7 @@ export const gateway: CommandDefinition<GatewayCommand> = {
     Gateway: {
       '--port <n>': 'Port to listen on. Default: any free port.',
       '--host <address>': 'Address to listen on. Default: 127.0.0.1 (this machine only).',
-      '--attached': 'Exit when standard input closes.',
+      '--attached': 'Exit when standard input closes, once other peers have its jobs and files.',
     },
     Site: { ...urlFlag, ...identityFlag, ...localFlag },
   },

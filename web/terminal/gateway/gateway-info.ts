@@ -13,6 +13,7 @@ export const features = {
   attachedItems: 'So can the bytes and files in its items.',
   transientJobs: 'Jobs take the option `transient`.',
   releases: 'Jobs can be acknowledged, released and deleted.',
+  handover: 'Before it exits, the gateway hands over what GET /sole-copies lists.',
 };
 
 export interface GatewayInfo {
@@ -43,3 +44,11 @@ export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
   ...Object.fromEntries(Object.keys(features).map((name) => [name, true])),
   ...about,
 });
+
+/** lull.py recognises it by its first words. */
+export const soleCopyNote = (kind: 'job' | 'file', { attached }: GatewayInfo): string =>
+  `Only the gateway has this ${kind} so far. Until a donor or a store takes a copy, ${
+    attached
+      ? `the gateway stays in the background (process ${process.pid}): leave this machine on`
+      : 'leave the gateway running'
+  }.`;

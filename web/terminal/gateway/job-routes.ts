@@ -3,7 +3,7 @@ import { jobMethods } from '../../client/api/job-methods.ts';
 import { pageItemsMax } from '../../client/api/method.ts';
 import { descriptorOf } from '../../client/api/runtimes.ts';
 import type { RangeSet } from '../../kernel/lib/collections/range-map.ts';
-import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
+import { hasEnded, wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job, JobSpec } from '../../client/api/types.ts';
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
@@ -15,6 +15,7 @@ import {
 } from '../output/formatted-result-stream.ts';
 import { jobStatusReportOf } from '../output/job-status.ts';
 import { firstGracePeriodMs, gracePeriodMs } from './attached-jobs.ts';
+import { soleCopyNote } from './gateway-info.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
 import { jobWithFilesType, parseJobWithFiles, splitBody } from './parse-job-with-files.ts';
 import { json, methodRoutes, type RequestContext, type GatewayRoute } from './route.ts';
@@ -158,16 +159,17 @@ export const jobRoutes: readonly GatewayRoute[] = [
     async handle(exchange) {
       const { net, query } = exchange;
       const encodedValues = net.encodedValues === true;
-      const job = await submit(
-        exchange,
+      const spec =
         exchange.type === jobWithFilesType
           ? await parseJobWithFiles(await exchange.upload(), encodedValues)
-          : await parseJobRequest(exchange.body(), encodedValues),
-      );
+          : await parseJobRequest(exchange.body(), encodedValues);
+      const job = await submit(exchange, spec);
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
       if ('form' in query || 'order' in query) return streamResults(job, exchange);
       if (query['attached'] === 'on') exchange.delayExit(exchange.attachedJobs.expectStream(job));
-      return jobStatusReportOf(job, net);
+      const status = jobStatusReportOf(job, net);
+      if (job.closable || hasEnded(job) || spec.transient || net.embedded) return status;
+      return { ...status, notes: [...job.notes, soleCopyNote('job', exchange.about)] };
     },
   },
   {

@@ -1,6 +1,6 @@
 // The list of all gateway routes.
 import { appRoutes } from './app-routes.ts';
-import { networkInfoOf } from './gateway-info.ts';
+import { networkInfoOf, soleCopyNote } from './gateway-info.ts';
 import { jobRoutes, setJobHeaders } from './job-routes.ts';
 import { json, type GatewayRoute } from './route.ts';
 import { binary, list, object, text } from './schemas.ts';
@@ -25,11 +25,22 @@ export const routes: readonly GatewayRoute[] = [
     body: { '*/*': binary },
     status: 201,
     responses: json('ObjectRef'),
-    handle: async ({ net, query: { name }, upload, uploads, type }) =>
-      uploads.put(net, await upload(), {
+    async handle({ net, about, query: { name }, upload, uploads, type, header }) {
+      const stored = await uploads.put(net, await upload(), {
         ...(name !== undefined && { name }),
         ...(type !== undefined && { type }),
-      }),
+      });
+      if ('copies' in stored && stored.copies === 0 && !net.embedded)
+        header('Lull-Notes', JSON.stringify([soleCopyNote('file', about)]));
+      return stored;
+    },
+  },
+  {
+    method: 'get',
+    path: '/sole-copies',
+    summary: 'Lists the unfinished jobs and the files that only the gateway has',
+    responses: json(object({ jobs: list(text()), files: list(text()) })),
+    handle: ({ net }) => net.soleCopies(),
   },
   {
     method: 'get',

@@ -11,16 +11,25 @@ import type { NodeNet } from '../../client/node/connect.ts';
 import { configFolder } from '../../client/node/folders.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { GatewayCommand } from '../commands/gateway.ts';
-import { connectFor, type CommandContext } from '../command-context.ts';
+import {
+  connectFor,
+  exitCodes,
+  untilInterrupted,
+  type CommandContext,
+} from '../command-context.ts';
+import { succeedsInTime } from '../handlers/job-waits.ts';
 import { gatewayInfoOf } from './gateway-info.ts';
 import { gatewayServer } from './server.ts';
 
-/** @throws LullError if the site cannot be reached; UsageError if the port is not available */
+/**
+ * Returns the exit code.
+ * @throws LullError if the site cannot be reached; UsageError if the port is not available
+ */
 export async function runGateway(
   command: GatewayCommand,
   context: CommandContext,
   stdin: Readable,
-): Promise<void> {
+): Promise<number> {
   const { host, port, local } = command;
   const { signal } = context;
   const token = randomBytes(24).toString('base64url');
@@ -38,6 +47,7 @@ export async function runGateway(
   const file = join(configFolder(context.env), 'gateway');
   let line = '';
   let url = '';
+  let exitCode: number;
   const unfinished = new Set<Promise<unknown>>();
   const delayExit = (work: Promise<unknown>) => {
     const settled: Promise<unknown> = Promise.allSettled([work]).then(() =>
@@ -84,8 +94,25 @@ export async function runGateway(
     );
     await Promise.race([drained, signal.aborted || once(signal, 'abort')]);
     server.closeAllConnections();
-    await connection.close();
+    const net = await connection.last();
+    exitCode = net === undefined ? exitCodes.success : await handOver(net, signal);
   }
+  return exitCode;
+}
+
+/**
+ * Clients were given the ids of jobs and files, so the gateway outlasts its script or a first Ctrl-C
+ * until other peers have them. Returns the exit code.
+ */
+async function handOver(net: NodeNet, signal: AbortSignal): Promise<number> {
+  const closing = net.close({ wait: true });
+  if (signal.reason === exitCodes.interrupted) await closing;
+  else await Promise.race([closing, untilInterrupted(signal)]);
+  // A file may have been copied since it was last checked.
+  await succeedsInTime(net.soleCopies());
+  await net.close({ wait: false });
+  const { jobs, files } = await net.soleCopies();
+  return jobs.length + files.length === 0 ? exitCodes.success : exitCodes.failed;
 }
 
 /**
@@ -102,6 +129,6 @@ function reconnecting(first: NodeNet, open: () => Promise<NodeNet>) {
   void use(Promise.resolve(first));
   return {
     current: () => opening ?? use(open()),
-    close: async () => (await opening?.catch(() => undefined))?.close(),
+    last: async () => opening?.catch(() => undefined),
   };
 }

@@ -97,7 +97,7 @@ const status: PropertiesOf<JobStatusReport> = {
   others: integer('Members of the network besides the gateway.'),
   notes: list(
     text(),
-    'Notes on what was skipped in the input table or left as text. Absent if there are none.',
+    'Warnings: about the input table, a near expiry, or a new job that only the gateway has. Absent if there are none.',
   ),
 };
 

@@ -102,7 +102,8 @@ export async function runJobCommand(
     net = await connectFor(command, context, { embed: !command.detach, local: command.local });
     return await new JobRunner(net, command, context, outputs).submit(command, submission);
   } finally {
-    await net?.close();
+    // A job that should continue has been handed over by now.
+    await net?.close({ wait: false });
     await outputs?.close();
     await files.close();
   }

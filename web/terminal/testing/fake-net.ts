@@ -72,6 +72,7 @@ export function fakeNet(
     job: () => job,
     find: async () => job,
     findJobs: async () => [job],
+    soleCopies: async () => ({ jobs: [], files: [] }),
     peers: () => [],
     groups: () => [],
     close: async () => undefined,

@@ -133,7 +133,7 @@ export class TestGateway {
     const stop = () => peer.kernel.stop();
     const { port } = openPeerChannel({ lull: createLull(kernel), kernel, stop }, '');
     const closed = deferred<void>();
-    const { net, up } = createPortConnection(port, 'http://localhost', {
+    const { net, up, soleCopies } = createPortConnection(port, 'http://localhost', {
       onEnd: () => closed.resolve(),
       runReduce: reduceRunner(() => peer.kernel.self.identity),
     });
@@ -143,6 +143,7 @@ export class TestGateway {
       embedded: false,
       closed: closed.promise,
       close: stop,
+      soleCopies: async () => soleCopies.ids,
       hasPythonPackage: async (name: string) => (await SitePackages.open(fetch)).has(name),
       submit: async (spec: JobSpec) => this.#withLog(await submit(spec), spec),
     });

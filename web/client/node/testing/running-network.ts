@@ -15,16 +15,21 @@ import { TestNetwork, type Tab } from '../../sdk/testing/test-network.ts';
 import type { Lull } from '../../api/types.ts';
 import { PortEvents } from '../channel.ts';
 import type { NodeNet } from '../connect.ts';
+import { handoverOf } from '../handover.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
 import { openPeerChannel } from '../peer/peer-channel.ts';
 import { reduceRunner } from '../reduce.ts';
 
 export class RunningNetwork {
+  /** What `onNotice` has received. */
+  readonly notices: string[] = [];
+  #onNotice: ((message: string) => void) | undefined;
   #connections = 0;
 
   private constructor(
     private readonly net: TestNetwork,
     private readonly submitter: Tab,
+    private readonly withClock: ReturnType<typeof runClock>,
   ) {}
 
   static async open(
@@ -39,13 +44,21 @@ export class RunningNetwork {
     for (let n = 0; n < donors; n++)
       await net.join(`donor ${n}`, true, { sandbox: sandboxOf(net.clock) });
     await net.joined(net.tabs, donors);
-    runClock(net);
-    return new RunningNetwork(net, submitter);
+    return new RunningNetwork(net, submitter, runClock(net));
   }
 
   /** The submitter, then the donors. */
   get tabs(): readonly Tab[] {
     return this.net.tabs;
+  }
+
+  nextNotice(): Promise<string> {
+    return new Promise((resolve) => (this.#onNotice = resolve));
+  }
+
+  async addDonor(): Promise<void> {
+    const sandbox = evaluatingSandbox(this.net.clock);
+    await this.withClock(() => this.net.join(`donor ${this.tabs.length}`, true, { sandbox }));
   }
 
   /** The `lull` global of the site's own pages. */
@@ -83,16 +96,20 @@ export class RunningNetwork {
 
   async #connect(port: Port, close: () => Promise<void>): Promise<NodeNet> {
     const closed = deferred<void>();
-    const { net, up } = createPortConnection(port, 'http://localhost', {
+    const connection = createPortConnection(port, 'http://localhost', {
       onEnd: () => closed.resolve(),
       runReduce: reduceRunner((): string => net.self.identity),
     });
+    const { net, up } = connection;
     onTestFinished(close);
     await up;
-    return Object.assign(net, {
+    const handover = handoverOf(connection, closed.promise.then(close), (message) => {
+      this.notices.push(message);
+      this.#onNotice?.(message);
+    });
+    return Object.assign(net, handover, {
       embedded: false,
       closed: closed.promise,
-      close,
       hasPythonPackage: async () => false,
     });
   }

@@ -9,6 +9,7 @@ import { createPortConnection } from './remote-net.ts';
 import { unreachableHint } from './unreachable-hint.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { checkConnectOptions, establish } from './establish.ts';
+import { guardUnload } from './unload-guard.ts';
 
 /**
  * Cached by site, identity and network, so that rerunning a notebook cell reuses the connection.
@@ -102,10 +103,12 @@ async function connectThroughFrame(
     onClose: onEnd,
     runReduce,
     onEnd: () => {
+      endGuard();
       frame.remove();
       onEnd();
     },
   });
+  const endGuard = guardUnload(window, connection.soleCopies);
   let hasAnswered = false;
   const listen = ({ source, origin, data }: MessageEvent<Partial<WindowMessage> | null>) => {
     const isFromFrame = source !== null && source === frame.contentWindow && origin === site;

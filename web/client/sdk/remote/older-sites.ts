@@ -19,6 +19,7 @@ export const laterMethods: readonly string[] = [
   'acknowledge',
   'release',
   'deleteFile',
+  'isSoleCopy',
   'storage',
 ];
 

@@ -60,6 +60,7 @@ export const netMethods = [
   'put',
   'get',
   'deleteFile',
+  'isSoleCopy',
   'storage',
   'usage',
   'host',

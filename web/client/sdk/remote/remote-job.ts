@@ -82,6 +82,8 @@ export class RemoteJob extends JobResults implements Job {
   readonly args: unknown;
   /** Whether results in input order leave Python values encoded by default. */
   isEncoded = false;
+  /** Whether the program has ever waited for the job's results or its end. */
+  wasAwaited = false;
   /** Sees appended items before they are sent. */
   checkItems: ((items: unknown) => void) | undefined;
   readonly #listeners = new Listeners();
@@ -102,6 +104,7 @@ export class RemoteJob extends JobResults implements Job {
   }
 
   get done(): Promise<JobState> {
+    this.wasAwaited = true;
     return this.#promises.done.promise;
   }
 
@@ -136,6 +139,7 @@ export class RemoteJob extends JobResults implements Job {
 
   stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
     noticeUnknown(others, optionNames.stream);
+    this.wasAwaited = true;
     if (encoded) {
       // An older site has only input order.
       const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');

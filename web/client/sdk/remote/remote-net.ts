@@ -25,6 +25,7 @@ import { noProgress } from '../jobs/job-snapshot.ts';
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { listOf } from '../inputs/input-forms.ts';
 import { withLaterFields } from './older-sites.ts';
+import { SoleCopies } from './sole-copies.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -41,6 +42,7 @@ export interface Connection {
   readonly net: Net;
   /** Resolves when the site's frame has joined a group, or found that it is alone. */
   readonly up: Promise<void>;
+  readonly soleCopies: SoleCopies;
   end(error: LullError): void;
 }
 
@@ -84,6 +86,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     },
   });
 
+  const soleCopies = new SoleCopies(calls);
   const preflight = new Preflight(
     async (request) =>
       calls.supports('analyze')
@@ -162,6 +165,8 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       args: spec.args,
     });
     byKey.set(key, job);
+    soleCopies.markFilesUsed();
+    if (spec.transient !== true) soleCopies.addJob(job);
     const start = async () => {
       checkOptions(spec);
       if ((spec.runtime ?? 'js') === 'js') {
@@ -254,11 +259,18 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       checkOptions(raw);
       const { signal, onProgress, ...options } = raw ?? {};
       // Copy the bytes, because cloning a view would send its entire underlying buffer.
-      return request('put', [bytesIn(data)?.slice() ?? data, options], { signal, onProgress });
+      const args = [bytesIn(data)?.slice() ?? data, options];
+      const stored = await request<Awaited<ReturnType<Lull['put']>>>('put', args, {
+        signal,
+        onProgress,
+      });
+      soleCopies.addFile(stored);
+      return stored;
     },
     async get(ref, raw) {
       noticeUnknown(raw, optionNames.get);
       checkOptions(raw);
+      soleCopies.markFilesUsed();
       return request('get', [ref], { signal: raw?.signal, onProgress: raw?.onProgress });
     },
     deleteFile: (ref) => request('deleteFile', [ref]),
@@ -275,7 +287,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       );
     },
   };
-  return { net, up, end };
+  return { net, up, soleCopies, end };
 }
 
 function unsendableOption(options: object): LullError | undefined {

@@ -1,0 +1,67 @@
+// Tracks the jobs and files of a connection that no other peer has yet.
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type { ObjectRef } from '../../api/types.ts';
+import type { PortCalls } from './port-calls.ts';
+import type { RemoteJob } from './remote-job.ts';
+
+const namedMax = 5;
+
+export interface SoleCopyIds {
+  readonly jobs: readonly string[];
+  readonly files: readonly string[];
+}
+
+export class SoleCopies {
+  readonly #jobs: RemoteJob[] = [];
+  readonly #files = new Map<string, { isUsed: boolean }>();
+  #refreshing: Promise<void> | undefined;
+
+  constructor(private readonly calls: PortCalls) {}
+
+  /** Files are as of the last `refresh`. */
+  get ids(): SoleCopyIds {
+    return { jobs: this.#soleJobs.flatMap(({ id }) => id || []), files: [...this.#files.keys()] };
+  }
+
+  /** Whether any was meant for later, as opposed to something that the program has given up on. */
+  get hasUnused(): boolean {
+    return (
+      this.#soleJobs.some(({ wasAwaited }) => !wasAwaited) ||
+      [...this.#files.values()].some(({ isUsed }) => !isUsed)
+    );
+  }
+
+  get #soleJobs(): RemoteJob[] {
+    return this.#jobs.filter((job) => !job.closable && !hasEnded(job));
+  }
+
+  addJob(job: RemoteJob): void {
+    this.#jobs.push(job);
+  }
+
+  addFile({ object, copies }: ObjectRef & { readonly copies?: number }): void {
+    if (copies === 0 && this.calls.supports('isSoleCopy'))
+      this.#files.set(object, { isUsed: false });
+  }
+
+  /** Call when the program downloads something or starts a job, which has its own files copied. */
+  markFilesUsed(): void {
+    for (const file of this.#files.values()) file.isUsed = true;
+  }
+
+  refresh(): Promise<void> {
+    return (this.#refreshing ??= this.#checkFiles().finally(() => (this.#refreshing = undefined)));
+  }
+
+  async #checkFiles(): Promise<void> {
+    for (const id of this.#files.keys())
+      if (!(await this.calls.call('isSoleCopy', [id]).catch(() => true))) this.#files.delete(id);
+  }
+}
+
+/** Empty if there are none. */
+export function describeSoleCopies({ jobs, files }: SoleCopyIds): string {
+  const names = [...jobs.map((id) => `job ${id}`), ...files.map((id) => `file ${id}`)];
+  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
+  return names.slice(0, namedMax).join(', ') + more;
+}
