@@ -22,7 +22,7 @@ export const exitCodes = {
 
 export interface CommandContext {
   readonly stdin: AsyncIterable<Uint8Array> & { readonly isTTY?: boolean };
-  readonly stdout: Pick<StdoutWriter, 'isTerminal' | 'write'>;
+  readonly stdout: Pick<StdoutWriter, 'isTerminal' | 'write' | 'isDelivered'>;
   readonly stderr: NodeJS.WriteStream;
   readonly env: Environment;
   /** Aborted by SIGINT, SIGTERM or SIGHUP; its reason is the exit code. */

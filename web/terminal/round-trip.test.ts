@@ -31,7 +31,10 @@ async function terminalWith(files: Readonly<Record<string, string>>) {
     const env = { LULL_IDENTITY: pathOf('identity') };
     const context = {
       stdin: Readable.from([]),
-      stdout: { isTerminal: false, write: async (text: string) => void (output.stdout += text) },
+      stdout: {
+        isDelivered: async () => true,
+        write: async (text: string) => void (output.stdout += text),
+      },
       stderr: { write: (text: string) => (output.stderr += text) },
       env,
       signal: new AbortController().signal,

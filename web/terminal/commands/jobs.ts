@@ -96,7 +96,7 @@ export const jobCommands = [
   defineJobCommand('logs', "Print the warnings and logs of a job's finished items"),
   defineJobCommand('pause', 'Pause a job'),
   defineJobCommand('resume', 'Resume a paused job'),
-  defineJobCommand('cancel', 'Cancel a job and discard its results'),
+  defineJobCommand('cancel', 'Stop a job for good, and keep its finished results'),
   defineJobCommand(
     'retry',
     "Retry a job's failed items, or the listed ones",

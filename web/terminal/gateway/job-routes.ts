@@ -45,9 +45,8 @@ const resultsQuery = {
   },
   acknowledge: {
     enum: ['on', 'off'],
-    default: 'on',
     description:
-      'on: once all results are sent, the job may make room. off: only after POST /jobs/{id}/acknowledge.',
+      'For the submitter. on: once all results are sent, the job may make room. off: only after POST /jobs/{id}/acknowledge. Default: on if the request submits the job or is attached.',
   },
   order: {
     enum: ['input', 'completed'],
@@ -95,6 +94,12 @@ async function* chunksOf(
   }
 }
 
+/** A gateway serves many programs, and a request for an existing job may come from any of them. */
+function acknowledges({ query, id, about }: RequestContext): boolean {
+  const isSubmitter = id === '' || query['attached'] === 'on' || about.attached;
+  return 'acknowledge' in query ? query['acknowledge'] === 'on' : isSubmitter;
+}
+
 function streamResults(job: Job, exchange: RequestContext): Promise<void> {
   const { query, attachedJobs, signal, delayExit } = exchange;
   if (query['attached'] !== 'on') return sendResults(job, exchange);
@@ -118,8 +123,7 @@ function sendResults(job: Job, exchange: RequestContext, sent?: RangeSet): Promi
     const formatted = new FormattedResultStream(job, form, options);
     yield* chunksOf(formatted, signal, sent);
     if (wasStopped(job)) throw new LullError('job-ended', job.reason || `The job is ${job.state}.`);
-    if (query['acknowledge'] !== 'off' && !formatted.hasOmissions)
-      exchange.acknowledgeWhenSent(job);
+    if (acknowledges(exchange) && !formatted.hasOmissions) exchange.acknowledgeWhenSent(job);
   }
   setJobHeaders(exchange, job.id);
   return exchange.stream(withAttachments ? attachmentsType : forms[form], chunks());
@@ -228,7 +232,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
     async handle(exchange) {
       const job = await exchange.job();
       const line = await toJsonLine(await job.reduced({ acknowledge: false }));
-      exchange.acknowledgeWhenSent(job);
+      if (acknowledges(exchange)) exchange.acknowledgeWhenSent(job);
       exchange.write('application/json', line.trimEnd());
     },
   },
@@ -269,7 +273,7 @@ export const jobRoutes: readonly GatewayRoute[] = [
   {
     method: 'post',
     path: '/jobs/{id}/acknowledge',
-    summary: 'Confirms that you have all results, so that the job may make room',
+    summary: 'Confirms that the submitter has all results, so that the job may make room',
     status: 202,
     responses: json(object({})),
     async handle({ job }) {

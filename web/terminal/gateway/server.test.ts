@@ -264,13 +264,14 @@ describe('authentication', () => {
 });
 
 describe('requests', () => {
-  test('results are acknowledged once they are sent, unless the client does that itself', async () => {
+  test('results are acknowledged once they are sent to the submitter, but not to a later reader', async () => {
     const acknowledge = vi.spyOn(net.job(id)!, 'acknowledge');
-    for (const path of ['results?acknowledge=off', 'logs'])
+    for (const path of ['results', 'reduced', 'results?attached=on&acknowledge=off', 'logs'])
       await (await ask(`/jobs/${id}/${path}`)).text();
     expect(acknowledge).not.toHaveBeenCalled();
-    await (await ask(`/jobs/${id}/results`)).text();
-    await vi.waitFor(() => expect(acknowledge).toHaveBeenCalledOnce());
+    await (await post('/jobs?form=json', '{ "inputs": [1] }')).text();
+    await (await ask(`/jobs/${id}/results?acknowledge=on`)).text();
+    await vi.waitFor(() => expect(acknowledge).toHaveBeenCalledTimes(2));
   });
 
   test('an upload is listed while it runs', async () => {

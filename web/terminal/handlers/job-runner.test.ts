@@ -31,7 +31,11 @@ async function ran(
   let complaints = '';
   const context = {
     stdin: Readable.from([]),
-    stdout: { isTerminal: false, write: async (text: string) => write(text) },
+    stdout: {
+      isTerminal: false,
+      write: async (text: string) => write(text),
+      isDelivered: async () => true,
+    },
     stderr: { write: (text: string) => (complaints += text) },
     env: { PATH: folder },
     signal,

@@ -131,6 +131,7 @@ class JobRunner {
   #isFeeding = false;
   #source: PreparedSubmission['source'] | undefined;
   #hasWritten = false;
+  #hasWrittenAll = false;
   #wasClosable = false;
   /** How many items' results have been written in full. */
   #savedItems = 0;
@@ -181,9 +182,10 @@ class JobRunner {
           return exitCodes.success;
         }
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding, job.ready]);
-        return job.state !== 'done' || (await this.#crossCheck(job, command, submission))
-          ? exitCode
-          : exitCodes.failed;
+        if (job.state !== 'done') return exitCode;
+        const agrees = await this.#crossCheck(job, command, submission);
+        await this.#acknowledge(job);
+        return agrees ? exitCode : exitCodes.failed;
       } catch (error) {
         if (isWaitingFor(job, 'no-storage') && !job.open && !this.net.embedded)
           this.#report(
@@ -236,6 +238,12 @@ class JobRunner {
       }
       return exitCodes.success;
     });
+  }
+
+  async #acknowledge(job: Job): Promise<void> {
+    if (!this.#hasWrittenAll || this.net.embedded) return;
+    // Closing the connection waits for this.
+    if (await this.context.stdout.isDelivered()) job.acknowledge().catch(() => undefined);
   }
 
   /** False if --cross-check was requested and did not succeed. */
@@ -316,8 +324,7 @@ class JobRunner {
     if (state !== 'done' || !isComplete || (this.#reduces && failures > 0)) return exitCodes.failed;
     if (this.#reduces)
       await this.#write(await toJsonLine(await job.reduced({ acknowledge: false })));
-    // Closing the connection waits for this.
-    if (!hasOmissions) job.acknowledge().catch(() => undefined);
+    this.#hasWrittenAll = !hasOmissions;
     return failures > 0 ? exitCodes.failed : exitCodes.success;
   }
 
@@ -402,7 +409,7 @@ class JobRunner {
     return exitCode;
   }
 
-  /** Stops the work and writes the finished results. Cancels only if that loses none of them. */
+  /** Stops the work and writes the finished results. A cancelled job may have to make room, so one with unwritten results stays paused. */
   async #stopJob(job: Job, cancels: boolean): Promise<void> {
     const isFarFromStart = job.id === '' && job.activity.kind === 'uploading';
     if (!isFarFromStart) await succeedsInTime(untilStarted(job));

@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { getSystemErrorMap, promisify } from 'node:util';
+import { awaitsEndOfPipe } from './pipe-reader.ts';
 
 export class OutputError extends Error {
   constructor(
@@ -31,6 +32,11 @@ export class StdoutWriter {
 
   get isTerminal(): boolean {
     return this.stream.isTTY === true;
+  }
+
+  /** Whether what was written has reached a file, a terminal, or a reader that wants all of it. */
+  async isDelivered(): Promise<boolean> {
+    return this.isTerminal || !(this.stream instanceof Socket) || awaitsEndOfPipe(this.stream.fd);
   }
 
   /** Resolves once all of `text` is written. @throws OutputError */
