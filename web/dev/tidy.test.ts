@@ -118,7 +118,7 @@ const layers: readonly {
   {
     layer: 'kernel',
     files:
-      /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind)\.ts$/,
+      /^web\/kernel\/(kernel|service-catalogue|memory-storage|storage-migration|write-behind|group-commit)\.ts$/,
     uses: ['lib', 'runtime', 'protocol', 'platform', 'services', 'managers'],
   },
   { layer: 'values', files: /^web\/data\/values\//, uses: ['lib'] },

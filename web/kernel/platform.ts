@@ -246,6 +246,11 @@ export type WriteOp =
 export interface WriteOptions {
   /** The write may resolve before it is durable, and a crash or a failing disk may then lose it. */
   readonly transient?: boolean | undefined;
+  /**
+   * The write may wait briefly to share the next one's transaction, and its outcome. Only for
+   * deletions, which cannot make the other fail for lack of space.
+   */
+  readonly deferrable?: boolean | undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { deferMsMax } from './group-commit.ts';
 import { failure, unwrap } from './lib/outcome.ts';
 import { memoryStorage } from './memory-storage.ts';
 import type { Storage, WriteOp } from './platform.ts';
@@ -9,6 +10,8 @@ import { vitestSuite } from './testing/vitest-suite.ts';
 import { bufferedBytesMax, writeBehindMs, WriteBehindStorage } from './write-behind.ts';
 
 const transient = { transient: true };
+const deferrable = { deferrable: true };
+const drop = (key: string): WriteOp[] => [{ table: 'meta', key, delete: true }];
 const put = (key: string, value: unknown): WriteOp[] => [{ table: 'meta', key, value }];
 const read = async (storage: Storage, key: string) => unwrap(await storage.get('meta', key));
 
@@ -75,4 +78,28 @@ test('a retry never overwrites a later write', async () => {
   const refused = storage.flush();
   await Promise.all([storage.write(put('a', 2)), refused.then(() => storage.flush())]);
   expect([await read(storage, 'a'), await read(disk, 'a')]).toEqual([2, 2]);
+});
+
+test('a deferrable write shares the next transaction, and never undoes a later write', async () => {
+  const { disk, transactions, storage } = open();
+  const dropping = storage.write([...drop('a'), ...drop('b')], deferrable);
+  await storage.write(put('b', 2));
+  expect(await dropping).toMatchObject({ ok: true });
+  expect([await read(disk, 'b'), transactions]).toEqual([2, [['a', 'b']]]);
+});
+
+test('a deferrable write goes alone if none follows, or the storage closes', async () => {
+  const { clock, transactions, storage } = open();
+  void storage.write(drop('a'), deferrable);
+  await clock.advance(deferMsMax);
+  void storage.write(drop('b'), deferrable);
+  storage.close();
+  expect(transactions).toEqual([['a'], ['b']]);
+});
+
+test('all writes of a refused transaction get its fault', async () => {
+  const { faults, storage } = open();
+  faults.refusals = 1;
+  const writes = [storage.write(drop('a'), deferrable), storage.write(put('b', 2))];
+  expect(await Promise.all(writes)).toMatchObject([{ ok: false }, { ok: false }]);
 });

@@ -2,6 +2,7 @@
 // small IndexedDB transaction costs milliseconds of processor time, whether it is flushed or not.
 //
 // Any other write takes the buffer to disk before itself, so a crash loses only the latest writes.
+import { GroupCommit, keyOf } from './group-commit.ts';
 import { success, type Outcome } from './lib/outcome.ts';
 import type { Clock, Storage, Table, WriteOp, WriteOptions } from './platform.ts';
 import { Timer } from './runtime/timer.ts';
@@ -19,6 +20,7 @@ interface BufferedOp {
 
 export class WriteBehindStorage implements Storage {
   readonly #buffer = new Map<string, BufferedOp>();
+  readonly #commits: GroupCommit;
   readonly #timer: Timer;
   #bytes = 0;
   /** While the disk refuses the buffer, all writes go to it directly, so that callers see why. */
@@ -29,6 +31,7 @@ export class WriteBehindStorage implements Storage {
     private readonly disk: Storage,
     clock: Clock,
   ) {
+    this.#commits = new GroupCommit(disk, clock);
     this.#timer = new Timer(clock, () => void this.flush());
   }
 
@@ -55,8 +58,11 @@ export class WriteBehindStorage implements Storage {
     return this.disk.keys(table, prefix);
   }
 
-  write(ops: readonly WriteOp[], { transient }: WriteOptions = {}): Promise<Outcome<void>> {
-    if (transient !== true || !this.#mayBuffer(ops)) return this.#writeThrough(ops);
+  write(
+    ops: readonly WriteOp[],
+    { transient, deferrable }: WriteOptions = {},
+  ): Promise<Outcome<void>> {
+    if (transient !== true || !this.#mayBuffer(ops)) return this.#writeThrough(ops, deferrable);
     for (const op of ops) {
       this.#remove(this.#buffer.get(keyOf(op)));
       this.#buffer.set(keyOf(op), { op, state: 'unsent' });
@@ -66,12 +72,8 @@ export class WriteBehindStorage implements Storage {
     return Promise.resolve(success(undefined));
   }
 
-  /** What the disk refuses stays in the buffer until the next flush. */
-  flush(): Promise<void> {
-    this.#timer.cancel();
-    const batch = [...this.#buffer.values()].filter(({ state }) => state === 'unsent');
-    if (batch.length > 0) this.#lastFlush = this.#send(batch);
-    return this.#lastFlush;
+  async flush(): Promise<void> {
+    await Promise.all([this.#flushBuffer(), this.#commits.flush()]);
   }
 
   estimate(): ReturnType<Storage['estimate']> {
@@ -88,9 +90,17 @@ export class WriteBehindStorage implements Storage {
     return this.durable && !(this.#isFailing && this.#bytes > 0) && bytes <= bufferedBytesMax;
   }
 
+  /** What the disk refuses stays in the buffer until the next flush. */
+  #flushBuffer(): Promise<void> {
+    this.#timer.cancel();
+    const batch = [...this.#buffer.values()].filter(({ state }) => state === 'unsent');
+    if (batch.length > 0) this.#lastFlush = this.#send(batch);
+    return this.#lastFlush;
+  }
+
   async #send(batch: readonly BufferedOp[]): Promise<void> {
     for (const buffered of batch) buffered.state = 'sent';
-    const written = await this.disk.write(batch.map(({ op }) => op));
+    const written = await this.#commits.write(batch.map(({ op }) => op));
     this.#isFailing = !written.ok;
     for (const buffered of batch) {
       if (written.ok) this.#remove(buffered);
@@ -98,11 +108,11 @@ export class WriteBehindStorage implements Storage {
     }
   }
 
-  async #writeThrough(ops: readonly WriteOp[]): Promise<Outcome<void>> {
-    void this.flush();
+  async #writeThrough(ops: readonly WriteOp[], deferrable = false): Promise<Outcome<void>> {
+    void this.#flushBuffer();
     const superseded = ops.flatMap((op) => this.#buffer.get(keyOf(op)) ?? []);
     for (const buffered of superseded) buffered.state = 'superseded';
-    const written = await this.disk.write(ops);
+    const written = await (deferrable ? this.#commits.defer(ops) : this.#commits.write(ops));
     for (const buffered of superseded) this.#remove(buffered);
     return written;
   }
@@ -115,6 +125,5 @@ export class WriteBehindStorage implements Storage {
   }
 }
 
-const keyOf = ({ table, key }: Pick<WriteOp, 'table' | 'key'>): string => `${table}/${key}`;
 const sizeOf = ({ value }: WriteOp): number =>
   opOverheadBytes + (value instanceof Uint8Array ? value.length : 0);

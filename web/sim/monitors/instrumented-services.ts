@@ -77,11 +77,11 @@ function instrumentQueue(
         );
       context.publish(publication, body);
     };
-    // A holder drops a transient record well before its disk sees the deletion.
+    // A holder drops a record well before its disk sees the deletion.
     const { storage } = context.platform;
     const write = storage.write.bind(storage);
     storage.write = (ops, options) => {
-      if (options?.transient === true) checker.deleting(store, ops);
+      if (options?.transient === true || options?.deferrable === true) checker.deleting(store, ops);
       return write(ops, options);
     };
     const service = factory({

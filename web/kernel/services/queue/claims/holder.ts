@@ -12,7 +12,7 @@ import {
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
 import { partsPerSubmitterMax, leaseMs, recordItemsMax, suspectAfterMs } from '../../../limits.ts';
-import type { Platform, WriteOp } from '../../../platform.ts';
+import type { Platform, WriteOp, WriteOptions } from '../../../platform.ts';
 import {
   heldRecordSchema,
   type Labels,
@@ -253,7 +253,7 @@ export class RecordHolder {
       ops.push({ table: 'records', key: id, value: encodeWire({ v: 2, ...record, slice }) });
       this.#pendingDeletes.delete(id);
     }
-    if (ops.length > 0) unwrap(await this.#write(ops, this.isTransient(head.job)));
+    if (ops.length > 0) unwrap(await this.#write(ops, { transient: this.isTransient(head.job) }));
     const added: QueuedRecord[] = [];
     for (const entry of fresh) {
       // It ended during the write; the next sweep deletes it.
@@ -350,7 +350,7 @@ export class RecordHolder {
     this.#set(id, after);
     const written = await this.#write(
       [{ table: 'locks', key: id, value: { fence: after.fence, owner: after.owner } }],
-      this.isTransient(entry.record.job),
+      { transient: this.isTransient(entry.record.job) },
     );
     if (!written.ok) {
       if (this.#locks.get(id) === after)
@@ -428,7 +428,9 @@ export class RecordHolder {
    * deletions, so that no ended record stays on disk.
    */
   async remove(ids: readonly RecordId[], ended: boolean): Promise<void> {
-    let transient = this.#pendingDeletes.size === 0;
+    // A retry goes alone: the write with which it failed may have been too large for the disk.
+    const deferrable = this.#pendingDeletes.size === 0;
+    let transient = deferrable;
     for (const id of ids) {
       const entry = this.records.remove(id, ended);
       transient &&= entry !== undefined && this.isTransient(entry.record.job);
@@ -446,16 +448,16 @@ export class RecordHolder {
         { table: 'records', key, delete: true },
         { table: 'locks', key, delete: true },
       ]),
-      transient,
+      { transient, deferrable },
     );
     if (!written.ok)
       for (const id of deletes.slice(0, pendingDeletesMax)) this.#pendingDeletes.add(id);
   }
 
   /** A second tab of the profile does not write to the store: what it holds ends with its page. */
-  #write(ops: readonly WriteOp[], transient = false): Promise<Outcome<void>> {
+  #write(ops: readonly WriteOp[], options?: WriteOptions): Promise<Outcome<void>> {
     return this.#isLeaderTab
-      ? this.platform.storage.write(ops, { transient })
+      ? this.platform.storage.write(ops, options)
       : Promise.resolve(success(undefined));
   }
 
