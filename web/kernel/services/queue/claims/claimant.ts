@@ -270,6 +270,8 @@ export class Claimant {
     if (claim === undefined) return;
     this.#drop(claim);
     claim.done = how === 'done';
+    // The events that have ended the record here reach all members, who then drop it unasked.
+    if (claim.done && claim.ended) return;
     for (const [store, fence] of claim.fences) this.#endLease(id, store, fence, how);
     if (how === 'done') this.hints.ended(id);
     else this.hints.released(id);
