@@ -512,14 +512,14 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 11,
+  version: 12,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: 'b8038b78133990f7',
-    directory: '382f2875509d7448',
+    directory: '8148116348f1db5d',
     executor: '08c6481e18f33418',
-    frame: 'adc6ccc76cf94abc',
+    frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',

@@ -2,8 +2,8 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 11;
-export const wireVersionMin = 11;
+export const wireVersion = 12;
+export const wireVersionMin = 12;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
@@ -69,6 +69,8 @@ export const inboundBytesPerLinkMax = 128 * 1024 * 1024;
 export const inboundBytesMax = 512 * 1024 * 1024;
 /** Bytes that a sender may stream on one link before the receiver has admitted the transfer. */
 export const eagerBytesMax = 1024 * 1024;
+/** Buffers of up to this size in all travel in their frame, which saves a chunk and its admission. */
+export const inlineBytesMax = 1024;
 export const requestsPerLinkMax = 512;
 export const outboundMessagesPerLinkMax = 2_048;
 export const outboundControlBytesMax = 32 * 1024 * 1024;

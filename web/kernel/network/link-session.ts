@@ -1,10 +1,12 @@
-// One authenticated link: frames on the control channel, buffers on the data channel. A protocol
-// violation closes the link with a reason and has no other effect.
+// One authenticated link: frames on the control channel, larger buffers on the data channel. A
+// protocol violation closes the link with a reason and has no other effect.
 //
 //     open --another link is preferred--> retiring --idle--> closed
 //       \--- bye, protocol error, flood, link closed ---------^
 import * as v from 'valibot';
 import type { IdentityId, PeerId, StoreId } from '../lib/ids.ts';
+import { totalLength } from '../lib/bytes/buffer-list.ts';
+import { concatBytes } from '../lib/bytes/bytes.ts';
 import { failure, type Fault } from '../lib/outcome.ts';
 import { parse } from '../lib/encoding/fast-validate.ts';
 import { TokenBucket } from '../lib/async/token-bucket.ts';
@@ -15,6 +17,7 @@ import {
   framesPerLinkBurstMax,
   framesPerLinkPerSecondMax,
   heardLinkStalledMsMax,
+  inlineBytesMax,
   linkStalledMsMax,
   relayBytesMax,
   relayBytesPerSecondMax,
@@ -238,13 +241,19 @@ export class LinkSession implements FrameCarrier {
     done: () => void = ignore,
   ): SendHandle {
     const nothing = { cancel: ignore };
-    const transfer = buffers.some((buffer) => buffer.length > 0) ? this.#takeTransfer() : 0;
-    const fault = this.send(transfer > 0 && 'buffers' in frame ? { ...frame, transfer } : frame);
+    const bytes = totalLength(buffers);
+    const transfer = bytes > inlineBytesMax ? this.#takeTransfer() : undefined;
+    const inline = bytes > 0 && transfer === undefined ? concatBytes(buffers) : undefined;
+    // Both are set, because a relayed frame still has those of the link on which it arrived.
+    const fault = this.send(
+      bytes > 0 && 'buffers' in frame ? { ...frame, transfer, inline } : frame,
+    );
     if (fault !== undefined) {
       failed(fault);
       return nothing;
     }
-    if (transfer === 0) return nothing;
+    if (inline !== undefined) done();
+    if (transfer === undefined) return nothing;
     this.#outbound().stream(transfer, buffers, done);
     return {
       cancel: () => {
@@ -419,17 +428,17 @@ export class LinkSession implements FrameCarrier {
 
   /** Admits or declines a frame's buffers, and notifies the sender. */
   #receiveWithBuffers(
-    {
-      buffers = [],
-      transfer = 0,
-    }: { readonly buffers?: readonly number[] | undefined; readonly transfer?: number | undefined },
+    { buffers = [], inline, transfer = 0 }: Pick<RelayFrame, 'buffers' | 'inline' | 'transfer'>,
     begin: () => IncomingFrame | undefined,
   ): void {
-    const hasData = buffers.some((length) => length > 0);
-    if (hasData !== transfer > 0 || (hasData && !this.#inbound.mayAnnounce(transfer)))
-      return this.#onProtocolError('a frame does not match its transfer');
+    const bytes = buffers.reduce((sum, length) => sum + length, 0);
+    const matches =
+      transfer === 0
+        ? bytes === (inline?.length ?? 0)
+        : bytes > 0 && inline === undefined && this.#inbound.mayAnnounce(transfer);
+    if (!matches) return this.#onProtocolError('a frame does not match its transfer');
     const incoming = begin();
-    if (!hasData) return incoming?.arrived(buffers.map(() => new Uint8Array(0)));
+    if (transfer === 0) return incoming?.arrived(splitInline(buffers, inline));
     if (incoming === undefined || buffers.some((length) => length > bufferBytesMax)) {
       this.#inbound.skip(transfer);
       this.send({ t: 'admit', transfer, go: false });
@@ -489,6 +498,13 @@ export class LinkSession implements FrameCarrier {
   }
 }
 
+/** Copies, so that no buffer shares its memory with another or with the frame. */
+function splitInline(lengths: readonly number[], inline: Uint8Array = noBytes): Uint8Array[] {
+  let at = 0;
+  return lengths.map((length) => new Uint8Array(inline.subarray(at, (at += length))));
+}
+
+const noBytes = new Uint8Array(0);
 const ignore = () => undefined;
 const noPeers: ReadonlySet<PeerId> = new Set();
 

@@ -78,6 +78,7 @@ const nearly = fc.record(
     trace: word,
     body: fc.anything({ maxDepth: 2 }),
     buffers: fc.array(number, { maxLength: 5 }),
+    inline: fc.uint8Array({ maxLength: 5 }),
     transfer: number,
     go: fc.boolean(),
     peers: fc.array(word, { maxLength: 3 }),
@@ -221,6 +222,16 @@ test.each<[string, string, (mallory: MisbehavingPeer) => void]>([
     'buffers without a transfer',
     'malformed',
     ({ send, request }) => send(request({ buffers: [100] })),
+  ],
+  [
+    'fewer inline bytes than announced',
+    'malformed',
+    ({ send, request }) => send(request({ buffers: [2, 2], inline: new Uint8Array(3) })),
+  ],
+  [
+    'inline bytes beside a transfer',
+    'malformed',
+    ({ send, request }) => send(request({ buffers: [3], inline: new Uint8Array(3), transfer: 1 })),
   ],
   [
     'a flood of frames',

@@ -31,6 +31,8 @@ const shelfContract = contract({
         v.strictObject({ text: v.string() }),
         v.strictObject({ text: v.string() }),
       ),
+      /** Replies with the request's buffers. */
+      replace: operation('member', empty, empty),
       /** Never responds. */
       lookup: operation('member', empty, empty),
     },
@@ -48,6 +50,7 @@ const shelf: ServiceFactory<typeof shelfContract> = (context) => ({
       insert: (_, call) => ({ lengths: call.buffers.map((buffer) => buffer.length) }),
       get: ({ bytes }) => new WithBuffers({ data: 0 }, [pattern(bytes)]),
       query: ({ text }) => ({ text }),
+      replace: (_, call) => new WithBuffers({}, call.buffers),
       lookup: () => new Promise(() => undefined),
     },
     secrets: { get: () => ({}) },
@@ -139,6 +142,26 @@ test('a one-way message is delivered without a response, also by relay and when 
   expect(after.ada.in).toBe(before.ada.in);
   expect(after.cy.in).toBeGreaterThan(before.cy.in);
   expect(after.cy.out).toBe(before.cy.out);
+});
+
+test('small buffers travel in their frame, and arrive with memory of their own', async () => {
+  const { clock, net, kernels } = await tabs(['ada', 'bob']);
+  const { ada, bob } = kernels as { ada: TestKernel; bob: TestKernel };
+  const buffers = [pattern(3), pattern(0), pattern(1_000)];
+  const echo = () =>
+    clock.finish(
+      ada.bus.ask(shelfContract, 'things', 'replace', {}, { peer: bob.self.peer, buffers }),
+    );
+  await echo();
+  let messages = 0;
+  net.intercept = (message) => {
+    messages++;
+    return message;
+  };
+  const reply = await echo();
+  const echoed = reply.ok ? reply.value.buffers : [];
+  expect([echoed, messages]).toEqual([buffers, 2]);
+  expect(echoed.map(({ buffer }) => buffer.byteLength)).toEqual([3, 0, 1_000]);
 });
 
 test('buffers arrive byte for byte, empty ones too, in both directions', async () => {

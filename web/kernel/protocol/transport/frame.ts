@@ -6,6 +6,7 @@ import {
   callTimeoutMsMax,
   groupPeersMax,
   bodyBytesMax,
+  inlineBytesMax,
 } from '../../limits.ts';
 import { encodeWire } from '../../lib/encoding/wire-codec.ts';
 import type { FaultCode } from '../../lib/outcome.ts';
@@ -40,11 +41,12 @@ const faultCodes = [
 ] as const satisfies readonly FaultCode[];
 
 /**
- * The lengths of the buffers that a frame refers to, in order of their index, and the transfer that
- * brings their bytes. Absent if there are no buffers.
+ * The lengths of the buffers that a frame refers to, in order of their index, and either their
+ * bytes or the transfer that brings them. Absent if there are no buffers.
  */
 const attached = {
   buffers: v.optional(listOf(v.pipe(natural, v.maxValue(0xffff_ffff)), buffersPerMessageMax)),
+  inline: v.optional(bytes(inlineBytesMax)),
   transfer: v.optional(v.pipe(natural, v.maxValue(0xffff_ffff))),
 };
 
