@@ -22,11 +22,13 @@ const devServer = process.env['LULL_DEV_SERVER'];
 const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engines/packages|[\w.-]+\.(json|whl|tgz))(/|\?|$)`;
 
 const sources = '{web,worker,signaling,e2e}';
+/** Tests of the full suite that use only virtual time, and so can run in the background. */
+const simulations = 'web/{sim,kernel/integration}/**/*.test.ts';
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,
   // Networks of whole kernels.
-  'web/{sim,kernel/integration}/**/*.test.ts',
+  simulations,
   'web/client/sdk/{apps,results,scenarios,status,storage}/**/*.test.ts',
   // Python, compilers and compiled programs.
   '{worker/rewriter,web/dashboard/samples,worker/codec,worker/engines,worker/machine}/**/*.test.ts',
@@ -100,7 +102,22 @@ export default defineConfig({
           environment: './web/dashboard/testing/dom-environment.ts',
         },
       },
-      { extends: true, root: '.', test: { name: 'full', include: fullSuite, exclude: isolated } },
+      {
+        extends: true,
+        root: '.',
+        test: { name: 'full', include: fullSuite, exclude: [...isolated, simulations] },
+      },
+      {
+        extends: true,
+        root: '.',
+        // In the background, a test may take twenty times as long.
+        test: {
+          name: 'simulations',
+          include: [simulations],
+          testTimeout: 1_800_000,
+          hookTimeout: 1_800_000,
+        },
+      },
       { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
     reporters: ['default', './web/dev/runners/summary-reporter.ts'],

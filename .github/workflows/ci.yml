@@ -19,7 +19,7 @@ jobs:
       matrix:
         arguments:
           - quick
-          - full unit
+          - full simulations unit
           - full python
           - full fixtures browser
           - full fixtures browser-alone

@@ -1,12 +1,10 @@
 // Runs a suite of suites.mjs: run-tests.mjs [--full | --soak] [step or spec file ...]
-// A failed step does not stop the run, so one run shows every failure.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import { ensureBrowser } from '../../client/node/chromium/browser.mjs';
 import { ensureReady, orExit } from '../../terminal/prepare.mjs';
+import { runSteps } from './step-queue.mjs';
 import { full, quick, soak, specStep } from './suites.mjs';
-import { recordStep, saveRun, summaryOf } from './summary.mjs';
+import { saveRun, summaryOf } from './summary.mjs';
 
 const { values, positionals: names } = await orExit(() =>
   parseArgs({
@@ -24,27 +22,9 @@ const steps =
       );
 
 await ensureReady();
-const CHROMIUM = await orExit(ensureBrowser);
+process.env['CHROMIUM'] = await orExit(ensureBrowser);
 
-/** @param {import('./suites.mjs').Step} step @param {string} TEST_RECORDS */
-async function passes({ name, command: [program = '', ...args], env }, TEST_RECORDS) {
-  console.log(`\n== ${name}`);
-  try {
-    const child = spawn(program, args, {
-      stdio: 'inherit',
-      env: { ...process.env, CHROMIUM, TEST_RECORDS, ...env },
-      shell: process.platform === 'win32',
-    });
-    const [status] = await once(child, 'exit');
-    return status === 0;
-  } catch (error) {
-    console.error(String(error));
-    return false;
-  }
-}
-
-const records = [];
-for (const step of steps) records.push(await recordStep(step.name, (file) => passes(step, file)));
+const records = await runSteps(steps);
 saveRun(suiteName, records);
 console.log(summaryOf(records));
 if (records.some(({ passed }) => !passed)) process.exitCode = 1;

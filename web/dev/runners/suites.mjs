@@ -5,7 +5,8 @@ import { delimiter } from 'node:path';
 
 /**
  * @typedef {{ readonly name: string, readonly command: readonly string[], readonly env?:
- * Readonly<Record<string, string>> }} Step
+ * Readonly<Record<string, string>>, readonly runs?: 'background' | 'alone' }} Step A background step
+ * may get very little of the processor, so it must not depend on real time.
  */
 
 const npx = ['npx', '--no-install'];
@@ -17,10 +18,11 @@ const simulator = ['node', 'web/dev/runners/run.mjs', '--plain', 'web/sim/main.t
 
 /** `npm test`: needs only Node and Chromium. @type {readonly Step[]} */
 export const quick = [
-  { name: 'types', command: [...npx, 'tsc', '-b'] },
+  { name: 'types', command: [...npx, 'tsc', '-b'], runs: 'background' },
   {
     name: 'lint',
     command: [...npx, 'oxlint', '--config', '.oxlintrc.json', '--type-aware', '--deny-warnings'],
+    runs: 'background',
   },
   { name: 'format', command: [...npx, 'oxfmt', '--check', '.'] },
   { name: 'unit', command: [...unitTests, '--project', 'quick'] },
@@ -30,13 +32,20 @@ export const quick = [
 
 /** A folder with a newer `node`, on which simulations take less time. .ci/run sets it. */
 const newerNode = process.env['UNIT_NODE_FOLDER'];
+const onNewerNode = newerNode ? { PATH: `${newerNode}${delimiter}${process.env['PATH']}` } : {};
 
 /** `npm run test:full`: needs what .ci/run installs. @type {readonly Step[]} */
 export const full = [
   {
     name: 'unit',
     command: [...unitTests, '--project', 'full', '--project', 'isolated'],
-    ...(newerNode && { env: { PATH: `${newerNode}${delimiter}${process.env['PATH']}` } }),
+    env: onNewerNode,
+  },
+  {
+    name: 'simulations',
+    command: [...unitTests, '--project', 'simulations'],
+    env: onNewerNode,
+    runs: 'background',
   },
   {
     name: 'fixtures',
@@ -44,7 +53,11 @@ export const full = [
   },
   { name: 'python', command: ['npm', 'run', 'test:python'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
-  { name: 'browser-alone', command: [...playwright, '--project', 'alone', '--workers', '1'] },
+  {
+    name: 'browser-alone',
+    command: [...playwright, '--project', 'alone', '--workers', '1'],
+    runs: 'alone',
+  },
 ];
 
 const env = { SOAK: '1' };

@@ -18,8 +18,8 @@ import { canMeasureCpu } from './process-tree.mjs';
 /**
  * @typedef {import('./cpu-meter.mjs').WorkerRecord} WorkerRecord
  * @typedef {{ readonly title: string, readonly ms: number, readonly failure?: string }} TestRecord
- * @typedef {{ readonly name: string, readonly ms: number, readonly passed: boolean,
- * readonly tests: readonly TestRecord[], readonly cpuMs?: number,
+ * @typedef {{ readonly name: string, readonly startedAt: number, readonly ms: number,
+ * readonly passed: boolean, readonly tests: readonly TestRecord[], readonly cpuMs?: number,
  * readonly cpuMsByFile?: Readonly<Record<string, number>> }} StepRecord CPU times need Linux.
  */
 
@@ -55,15 +55,15 @@ export async function recordStep(name, run) {
     meter?.sample();
   };
   const sampling = setInterval(sample, sampleEveryMs);
-  const startedAt = performance.now();
+  const startedAt = Date.now();
   const passed = await run(file);
-  const ms = Math.round(performance.now() - startedAt);
+  const ms = Date.now() - startedAt;
   clearInterval(sampling);
   sample();
   closeSync(descriptor);
   rmSync(file);
   const cpu = meter && { cpuMs: meter.cpuMs, cpuMsByFile: meter.cpuMsByFile };
-  return { name, ms, passed, tests, ...cpu };
+  return { name, startedAt, ms, passed, tests, ...cpu };
 }
 
 /** @param {string} suite @param {readonly StepRecord[]} steps */
@@ -74,13 +74,24 @@ export function saveRun(suite, steps) {
 /** @param {string} suite @returns {StepRecord[]} */
 function loadRun(suite) {
   const file = join(folder, `${suite}.json`);
-  if (!existsSync(file)) return [{ name: suite, ms: 0, passed: false, tests: [] }];
+  if (!existsSync(file)) return [{ name: suite, startedAt: 0, ms: 0, passed: false, tests: [] }];
   const steps = /** @type {StepRecord[]} */ (JSON.parse(readFileSync(file, 'utf8')));
   return steps.map((step) => ({ ...step, name: `${suite}: ${step.name}` }));
 }
 
 /** @param {number} ms */
 const seconds = (ms) => `${Math.round(ms / 1000)} s`.padStart(7);
+
+/** The time in which at least one of them ran. @param {readonly StepRecord[]} steps */
+function elapsedMs(steps) {
+  let [totalMs, countedUntil] = [0, 0];
+  for (const { startedAt, ms } of steps.toSorted((a, b) => a.startedAt - b.startedAt)) {
+    const from = Math.max(countedUntil, startedAt);
+    countedUntil = Math.max(countedUntil, startedAt + ms);
+    totalMs += countedUntil - from;
+  }
+  return totalMs;
+}
 
 /** @param {readonly StepRecord[]} steps */
 export function summaryOf(steps) {
@@ -95,9 +106,8 @@ export function summaryOf(steps) {
     .slice(0, costliestShown);
   const hasCpu = steps.some(({ cpuMs }) => cpuMs !== undefined);
   const times = (/** @type {readonly StepRecord[]} */ some) => {
-    const total = (/** @type {'ms' | 'cpuMs'} */ key) =>
-      seconds(some.reduce((sum, step) => sum + (step[key] ?? 0), 0));
-    return hasCpu ? `${total('ms')} ${total('cpuMs')} CPU` : total('ms');
+    const cpuMs = some.reduce((sum, step) => sum + (step.cpuMs ?? 0), 0);
+    return seconds(elapsedMs(some)) + (hasCpu ? ` ${seconds(cpuMs)} CPU` : '');
   };
   const stepLine = (/** @type {StepRecord} */ step) =>
     `${times([step])}  ${step.passed ? 'passed' : 'FAILED'}  ${step.name}${step.tests.length > 0 ? ` (${step.tests.length} tests)` : ''}`;

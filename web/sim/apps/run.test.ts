@@ -11,15 +11,11 @@ const seeds = [
   ]),
 ];
 
-test.each(seeds)(
-  'the call history is linearizable under faults, seed %s',
-  { timeout: 60_000 },
-  async (seed) => {
-    const { answered, violations } = await simulateApp(seed, 4);
-    expect(violations).toEqual([]);
-    expect(answered).toBeGreaterThan(10);
-  },
-);
+test.each(seeds)('the call history is linearizable under faults, seed %s', async (seed) => {
+  const { answered, violations } = await simulateApp(seed, 4);
+  expect(violations).toEqual([]);
+  expect(answered).toBeGreaterThan(10);
+});
 
 test.each(Object.entries(appPlants))('the check catches the planted bug: %s', async (_, plant) => {
   const found: string[] = [];

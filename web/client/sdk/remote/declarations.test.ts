@@ -102,7 +102,7 @@ beforeAll(() => {
     const name = /^(?:.*\/)?(\w+)\.ts\(/.exec(line)?.[1] ?? 'elsewhere';
     if (line.trim() !== '') complaints[name] = `${complaints[name] ?? ''}${line}\n`;
   }
-}, 60_000);
+});
 
 it('imports nothing', () => {
   expect(types).not.toMatch(/^import|\bfrom '/m);
