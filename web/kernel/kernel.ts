@@ -2,6 +2,7 @@
 import { hexOf } from './lib/bytes/bytes.ts';
 import { groupId, identityId, isHex64, makePeerId, type GroupId } from './lib/ids.ts';
 import { networkIdOf, trackerSaltOf } from './lib/identity/network-key-derivation.ts';
+import { networkNameOf } from './lib/identity/rotatable-key.ts';
 import { failure, success, type Outcome } from './lib/outcome.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { serviceStartMsMax, serviceStopMsMax } from './limits.ts';
@@ -30,10 +31,10 @@ import { WriteBehindStorage } from './write-behind.ts';
 export interface KernelOptions {
   /** The text of boot.xml. */
   readonly bootDocument: string;
-  /** The network's name: 'public' unless an invite was followed. */
+  /** The network's id: 'public' unless an invite was followed. */
   readonly network: string;
   /**
-   * The key of a private network, whose name is `networkIdOf(key)`. Only peers with the key are
+   * The key of a private network, whose id is `networkIdOf(key)`. Only peers with the key are
    * admitted.
    */
   readonly networkKey?: Uint8Array | undefined;
@@ -84,8 +85,12 @@ export async function startKernel(
     networkKey === undefined ? undefined : await networkIdOf(platform.digest.sha256, networkKey);
   if (expectedNetwork === undefined ? isHex64(network) : expectedNetwork !== network)
     return failure('refused', 'The network key does not match the network.');
-  const trackerSalt = networkKey && (await trackerSaltOf(platform.digest.sha256, networkKey));
-  return new Boot(platform, network, networkKey, trackerSalt, catalogue, bindings).run(plan.value);
+  const names = networkKey && {
+    network: await networkNameOf(platform.digest.sha256, networkKey),
+    networkId: network,
+    trackerSalt: await trackerSaltOf(platform.digest.sha256, networkKey),
+  };
+  return new Boot(platform, names ?? { network }, networkKey, catalogue, bindings).run(plan.value);
 }
 
 class Boot {
@@ -97,9 +102,8 @@ class Boot {
 
   constructor(
     private readonly platform: Platform,
-    network: string,
+    names: Pick<Self, 'network' | 'networkId' | 'trackerSalt'>,
     private readonly networkKey: Uint8Array | undefined,
-    trackerSalt: Uint8Array | undefined,
     private readonly catalogue: ServiceCatalogue,
     private readonly bindings: readonly Binding[],
   ) {
@@ -108,8 +112,7 @@ class Boot {
     const { identity } = platform.signer;
     this.#self = {
       identity,
-      network,
-      trackerSalt,
+      ...names,
       peer: makePeerId(identity, platform.random.bytes(8)),
       group: () => this.#group,
     };

@@ -57,6 +57,11 @@ export interface Self {
   /** The network's name: 'public' unless an invite was followed. */
   readonly network: string;
   /**
+   * Names a private network in the directory. Unlike `network`, it changes when the key is rotated,
+   * so holders of an earlier key do not meet the members.
+   */
+  readonly networkId?: string;
+  /**
    * In a private network, a secret derived from its key. It keeps the server from recognising the
    * keys that it tracks.
    */

@@ -4,7 +4,7 @@
 import { hexOf } from '../bytes/bytes.ts';
 import { encodeWire } from '../encoding/wire-codec.ts';
 
-type Sha256 = (bytes: Uint8Array) => Promise<Uint8Array>;
+export type Sha256 = (bytes: Uint8Array) => Promise<Uint8Array>;
 
 export const publicNetwork = 'public';
 

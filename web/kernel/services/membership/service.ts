@@ -165,13 +165,14 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     },
   };
 
+  const networkId = self.networkId ?? self.network;
   const prove = (challenge: Uint8Array) => platform.signer.sign(challenge);
 
   const joinGroup = () =>
     platform.directory.start(
       {
         ...contact,
-        network: self.network,
+        network: networkId,
         // Read at every reconnection, so that a server that has lost its state can still
         // reassemble the group.
         get lastGroup() {
@@ -191,7 +192,7 @@ export const membershipService: ServiceFactory<typeof membershipContract> = (con
     driver.feed({ type: 'moved', stay: new Set() });
     dialler.reset();
     publishNeighbourhood({ absorbed: [], neighbours: [] });
-    const network = dormantNetworkOf(self.network);
+    const network = dormantNetworkOf(networkId);
     platform.directory.start({ ...contact, network, store: null, lastGroup: null, prove }, deaf);
   };
 
