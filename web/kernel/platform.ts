@@ -268,8 +268,8 @@ export interface Storage {
   /** Keys only, by key order. */
   keys(table: Table, prefix: string): Promise<Outcome<readonly string[]>>;
   write(ops: readonly WriteOp[], options?: WriteOptions): Promise<Outcome<void>>;
-  /** Bytes used and allowed by the host, both estimates. */
-  estimate(): Promise<{ usedBytes: number; quotaBytes: number }>;
+  /** Bytes used and allowed by the host, both estimates, and whether writes are known to fail. */
+  estimate(): Promise<{ usedBytes: number; quotaBytes: number; refusesWrites?: boolean }>;
   close(): void;
 }
 

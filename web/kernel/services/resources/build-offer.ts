@@ -13,6 +13,7 @@ export interface OfferInputs {
   readonly evictableBytes?: number;
   /** 0 if the browser does not say. */
   readonly quotaBytes: number;
+  readonly refusesWrites?: boolean;
   readonly workers: WorkerCounts;
   readonly itemsPerSecond: number;
   readonly idleSeconds: number | undefined;
@@ -28,6 +29,7 @@ export function offerOf({
   storedBytes,
   evictableBytes = 0,
   quotaBytes,
+  refusesWrites = false,
   workers,
   itemsPerSecond,
   idleSeconds,
@@ -53,7 +55,7 @@ export function offerOf({
     },
     // Storing data for others needs no idle machine, only consent and free space.
     storage: {
-      keeps: consents && durable && usedMiB - evictableMiB < allowedMiB,
+      keeps: consents && durable && !refusesWrites && usedMiB - evictableMiB < allowedMiB,
       usedMiB,
       ...(evictableMiB > 0 && { evictableMiB }),
       allowedMiB,

@@ -115,6 +115,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
   /** By the whole site, its other networks included. */
   #usedBytes = 0;
   #quotaBytes = 0;
+  #refusesWrites = false;
   /** In this network only. The donor's limit applies to this. */
   #storedBytes = 0;
   #evictableBytes = 0;
@@ -375,6 +376,7 @@ class ResourcesService implements Service<typeof resourcesContract> {
       storedBytes: this.#storedBytes,
       evictableBytes: this.#evictableBytes,
       quotaBytes: this.#quotaBytes,
+      refusesWrites: this.#refusesWrites,
       workers: this.#counts,
       itemsPerSecond: this.#itemsPerSecond,
       idleSeconds: typicalIdleSeconds(
@@ -412,9 +414,10 @@ class ResourcesService implements Service<typeof resourcesContract> {
   async #watchStorage(): Promise<void> {
     const { platform, scope } = this.context;
     do {
-      const { usedBytes, quotaBytes } = await platform.storage.estimate();
+      const { usedBytes, quotaBytes, refusesWrites = false } = await platform.storage.estimate();
       this.#usedBytes = usedBytes;
       this.#quotaBytes = quotaBytes;
+      this.#refusesWrites = refusesWrites;
       this.#update();
     } while (await scope.sleep(30_000));
   }
