@@ -7,8 +7,11 @@ import { optionsFromEnvironment } from './options-from-environment.ts';
 import { lanAddresses } from './lan/lan-address.ts';
 import { defaultCertificateFile } from './lan/lan-certificate.ts';
 import { setUpLan, formatLanInstructions } from './lan/lan-setup.ts';
-import { startServer, type RunningServer } from './server.ts';
+import { startServer, type RunningServer, type ServerOptions } from './server.ts';
 import { checkSettingNames } from './setting-names.ts';
+
+type ServeOptions = Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'> &
+  Pick<ServerOptions, 'identity' | 'storeStates'>;
 
 /**
  * `distDirectory` contains site/ and previous/. `onListening` is called before the address is
@@ -16,10 +19,10 @@ import { checkSettingNames } from './setting-names.ts';
  * @throws Error with a one-line message for the user
  */
 export async function serve(
-  { environment, lan: isForLan }: Omit<Extract<ServerCommand, { kind: 'start' }>, 'kind'>,
+  { environment, lan: isForLan, ...given }: ServeOptions,
   distDirectory: string,
   onListening: (server: RunningServer) => void = () => undefined,
-): Promise<RunningServer> {
+): Promise<RunningServer & { readonly printedUrl: string }> {
   const siteDirectory = resolve(environment.SITE_DIRECTORY || join(distDirectory, 'site'));
   const previousSitesDirectory = resolve(
     environment.PREVIOUS_SITES || join(distDirectory, 'previous'),
@@ -42,6 +45,7 @@ export async function serve(
     : undefined;
   const server = await startServer({
     ...options,
+    ...given,
     ...lan?.options,
     siteDirectory,
     previousSitesDirectory,
@@ -51,7 +55,8 @@ export async function serve(
   onListening(server);
   const url = lan === undefined ? server.url : `https://${lan.address}:${server.port}`;
   console.log(`Lull is at ${url}`);
-  if (lan === undefined) return server;
+  const served = { ...server, printedUrl: url };
+  if (lan === undefined) return served;
   if (lan.error !== '') report(lan.error);
   console.log(await formatLanInstructions(lan, url, process.stdout.isTTY));
   const fingerprint = new X509Certificate(lan.options.tls!.cert).fingerprint256
@@ -60,5 +65,5 @@ export async function serve(
   console.log(
     `For terminals and scripts on other machines, set LULL_URL=${url} LULL_CERTIFICATE=${fingerprint}`,
   );
-  return server;
+  return served;
 }

@@ -81,6 +81,10 @@ export interface ServerOptions extends PackageSources {
   readonly description?: SiteDescription | undefined;
   /** Exceptions to the pages' Permissions-Policy. They never apply to the sandbox. */
   readonly allowedFeatures?: readonly string[];
+  /** Passed on in /config.json, so that stores and donors recognise the site at a new address. */
+  readonly identity?: unknown;
+  /** The states of the stores that run beside this server, by network, for /health. */
+  readonly storeStates?: () => Readonly<Record<string, string>>;
   readonly limits?: Partial<ServerLimits>;
   /** Receives unexpected problems, one line each. */
   readonly report: (message: string) => void;
@@ -182,6 +186,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       operator: operator?.key ?? null,
       turn: turn !== null,
       relay: limits.relayBytesPerDayMax > 0,
+      identity: options.identity,
       rates: options.rates,
       description: options.description,
       get fingerprint() {
@@ -199,7 +204,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     clock: (request, clientTime) =>
       clocks.exchange(requestAddress(request, options.proxyHops), clientTime),
     health: (request) => ({
-      status: 'ok',
+      ...storeHealth(options.storeStates?.() ?? {}),
       version: manifest.version,
       siteVersion: site.version,
       uptimeSeconds: Math.floor(uptimeSeconds()),
@@ -456,6 +461,13 @@ function listenErrorMessage(error: NodeJS.ErrnoException, port: number, host: st
     default:
       return `The server cannot listen on ${host}:${port}: ${error.message}`;
   }
+}
+
+/** The HTTP status stays 200, or a load balancer would take down a site that still works. */
+function storeHealth(stores: Readonly<Record<string, string>>) {
+  const states = Object.values(stores);
+  const isSound = states.every((state) => state === 'ok' || state === 'starting');
+  return { status: isSound ? 'ok' : 'degraded', ...(states.length > 0 && { stores }) };
 }
 
 function urlOf({ tls, host }: ServerOptions, port: number): string {
