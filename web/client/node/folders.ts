@@ -12,7 +12,7 @@ export const configFolder = (env: Environment): string =>
 export const cacheFolder = (env: Environment): string =>
   join(env['XDG_CACHE_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.cache'), 'lull');
 
-const dataFolder = (env: Environment): string =>
+export const dataFolder = (env: Environment): string =>
   join(env['XDG_DATA_HOME'] || env['LOCALAPPDATA'] || join(homedir(), '.local', 'share'), 'lull');
 
 /** Each network has its own folder, so that a private network's data is never served to another. */

@@ -28,7 +28,7 @@ export const donors: CommandDefinition<DonorsCommand> = {
   usage: '[count]',
   summary: 'Run donors on this machine in headless browsers',
   details:
-    'Runs until Ctrl-C. The default count is 3. Each donor has its own identity and limits, and one core by default.',
+    'Runs until Ctrl-C, and waits for the site if it is down. The default count is 3. Each donor has its own identity and limits, and one core by default.',
   examples: [
     'lull donors 1 --cores 8 --memory 4096',
     'lull donors 1 --url https://lull.example --share-of-time 50',

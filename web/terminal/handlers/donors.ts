@@ -1,15 +1,20 @@
 // Implements `lull donors`: runs headless donors until interrupted.
 import { homedir } from 'node:os';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { findBrowser } from '../../client/node/chromium/browser.mjs';
 import { donorsLocation } from '../../client/node/chromium/donors-location.ts';
 import { HeadlessDonor } from '../../client/node/chromium/headless-donor.ts';
 import { isSnap } from '../../client/node/chromium/snap.mjs';
-import { networkFolder, networkName } from '../../client/node/folders.ts';
-import { openSite } from '../../client/node/open-site.ts';
+import { dataFolder } from '../../client/node/folders.ts';
+import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';
+import { fetchSiteId } from '../../client/node/site-identity.ts';
 import { parseSiteUrl } from '../../client/node/site.ts';
 import type { DonorsCommand } from '../commands/donors.ts';
 import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
+import { waitForSite } from './wait-for-site.ts';
+
+/** Fails if LMDB's binary does not load. */
+const importLocks = () => import('../../client/node/chromium/donor-folders.ts');
 
 /** @throws LullError if a donor cannot be started */
 export async function runDonors(
@@ -17,18 +22,24 @@ export async function runDonors(
   context: CommandContext,
 ): Promise<void> {
   const { env, signal } = context;
-  const { address } = await openSite(parseSiteUrl(url), env, signal);
-  const preferred =
-    directory === undefined
-      ? networkFolder('donors', address, env)
-      : resolve(directory, networkName(address));
+  const opened = await waitForSite(parseSiteUrl(url), context);
+  if (opened === undefined) return;
+  const { address } = opened;
+  const siteId = await fetchSiteId(address);
+  const root = resolve(directory ?? join(dataFolder(env), 'donors'));
+  const preferred = await findNetworkFolder(root, address, siteId, (folder) =>
+    importLocks()
+      .then(({ hasRunningDonor }) => hasRunningDonor(folder))
+      .catch(() => false),
+  );
+  await labelFolder(preferred, address, siteId);
   const { parent, warning } = donorsLocation(preferred, {
     isChosen: directory !== undefined,
     isSnap: isSnap(findBrowser()),
     home: homedir(),
   });
   if (warning !== undefined) stderrReporter(context)(warning);
-  const locked = await import('../../client/node/chromium/donor-folders.ts')
+  const locked = await importLocks()
     .then(({ lockDonorFolders }) => lockDonorFolders(parent, count))
     .catch((error: Error) => {
       const [reason] = error.message.split('\n');

@@ -4,6 +4,12 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockFolder } from '../folder-lock.ts';
 
+export function hasRunningDonor(parent: string): boolean {
+  const { unlock } = lockFolder(join(parent, '1'));
+  unlock?.();
+  return unlock === undefined;
+}
+
 /**
  * The first `count` numbered folders in `parent` that no other process uses. They stay locked until
  * `unlock` or the end of the process.

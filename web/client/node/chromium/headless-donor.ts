@@ -10,6 +10,7 @@ import { siteLinkOf, type SiteAddress } from '../site.ts';
 import { importIdentityIntoProfile } from './import-identity.ts';
 import { followInvite } from './follow-invite.ts';
 import { hideDashboard } from './hide-dashboard.ts';
+import { moveToOrigin } from './move-origin.ts';
 import { donate, Profile } from './profile.ts';
 import { chromiumArgsForSite } from './site-args.ts';
 
@@ -47,6 +48,7 @@ export class HeadlessDonor {
         leavesSignals: true,
         folder,
       }));
+      if (folder !== undefined) await moveToOrigin(opened.context, folder, address.origin);
       if (secret !== undefined) await importIdentityIntoProfile(opened, address.origin, secret);
       const openTab = () => openDonorTab(opened, address, limits);
       const page = await openTab();
