@@ -49,6 +49,7 @@ export default defineConfig({
       input: {
         main: 'web/terminal/main.ts',
         index: inNode('index.ts'),
+        store: inNode('store/store-main.ts'),
         thread: inNode('peer/thread.ts'),
         'reduce-thread': inNode('reduce-thread.ts'),
       },

@@ -3,13 +3,15 @@ import { settingNames } from '../../../signaling/setting-names.ts';
 import { UsageError, type CommandDefinition } from './definition.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
+export type StoredNetwork = 'public' | 'private';
+
 export interface ServeCommand {
   readonly kind: 'start';
   readonly port: string | undefined;
   readonly lan: boolean;
   /** The origin at which visitors reach the site. Implies `store`. */
   readonly publicUrl: string | undefined;
-  readonly store: StoreSettings | undefined;
+  readonly store: (StoreSettings & { readonly networks: readonly StoredNetwork[] }) | undefined;
 }
 
 export const start: CommandDefinition<ServeCommand> = {
@@ -21,7 +23,7 @@ export const start: CommandDefinition<ServeCommand> = {
     'lull start --port 8080',
     'lull start --lan',
     'lull start --store --quota 50000',
-    'lull start --public https://lull.example',
+    'lull start --public https://lull.example --invite',
   ],
   flags: {
     Site: {
@@ -34,6 +36,8 @@ export const start: CommandDefinition<ServeCommand> = {
     Store: {
       '--store':
         "Also store the public network's jobs, files and results on disk, as lull store does.",
+      '--invite':
+        'Create a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key.',
       ...storeFlags,
     },
   },
@@ -43,9 +47,12 @@ export const start: CommandDefinition<ServeCommand> = {
     const [lan, address] = [flags.has('lan'), flags.last('public')];
     if (lan && address !== undefined) throw new UsageError('Use either --lan or --public.');
     const publicUrl = address === undefined ? undefined : parsePublicUrl(address);
-    const hasStore = flags.has('store') || publicUrl !== undefined;
+    const networks: StoredNetwork[] = [];
+    if (flags.has('store') || publicUrl !== undefined) networks.push('public');
+    if (flags.has('invite')) networks.push('private');
+    const hasStore = networks.length > 0;
     if (!hasStore) ignore(['directory', 'quota'], 'without --store');
-    const store = hasStore ? storeSettingsOf(flags) : undefined;
+    const store = hasStore ? { ...storeSettingsOf(flags), networks } : undefined;
     return { kind: 'start', port: flags.last('port'), lan, publicUrl, store };
   },
 };

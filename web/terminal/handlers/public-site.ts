@@ -1,9 +1,8 @@
 // What `lull start --public` implies for the server and its store. Explicit settings take precedence.
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { publicKeyFile } from '../../../signaling/operator/operator-files.ts';
-import { networkFolder, type Environment } from '../../client/node/folders.ts';
-import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
+import type { Environment } from '../../client/node/folders.ts';
 
 export interface PublicSite {
   readonly environment: Environment;
@@ -13,12 +12,8 @@ export interface PublicSite {
   readonly isBehindProxy: boolean;
 }
 
-export function publicSite(url: string, given: string | undefined, env: Environment): PublicSite {
+export function publicSite(url: string, directory: string, env: Environment): PublicSite {
   const isBehindProxy = !env['TLS_CERT'];
-  // The folder of --store. It does not depend on `url`, which a tunnel may change on every start.
-  const local = new URL(defaultSiteUrl);
-  if (env['PORT']) local.port = env['PORT'];
-  const directory = resolve(given ?? networkFolder('stores', parseSiteUrl(local), env));
   const defaults = {
     ...(isBehindProxy ? { TRUST_PROXY: '1' } : { HOST: '::', PORT: new URL(url).port || '443' }),
     CACHE_DIRECTORY: directory,

@@ -1,4 +1,5 @@
-// `lull start` with the real server on loopback. Only the store's peer is replaced.
+// `lull start` with the real server on loopback. Only the store's process is replaced.
+import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,21 +7,17 @@ import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { TestSocket } from '../../../signaling/testing/client.ts';
 import { makeSite } from '../../../signaling/testing/server-under-test.ts';
-import type { OpenedSite } from '../../client/node/open-site.ts';
+import type { ServeTask } from '../../client/node/store/store-messages.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { ServeCommand } from '../commands/site.ts';
 import { parseArguments } from '../parse-arguments.ts';
 import { publicSite } from './public-site.ts';
 import { runSite } from './start.ts';
 
-let onJoin: (joined: OpenedSite & { readonly folder: string }) => void;
-vi.mock('../../client/node/store/store-node.ts', () => ({
-  StoreNode: class {
-    readonly outdated = new Promise(() => undefined);
-    constructor(private readonly folder: string) {}
-    join = (opened: OpenedSite) => onJoin({ ...opened, folder: this.folder });
-    close = () => undefined;
-  },
+let onJoin: (task: ServeTask) => void;
+vi.mock('../../client/node/store/store-process.ts', () => ({
+  isRunning: async () => false,
+  runStoreProcess: (task: ServeTask, signal: AbortSignal) => (onJoin(task), once(signal, 'abort')),
 }));
 
 async function start(args: readonly string[], settings: Record<string, string> = {}) {
@@ -28,8 +25,13 @@ async function start(args: readonly string[], settings: Record<string, string> =
   onTestFinished(() => site.remove());
   const log = vi.spyOn(console, 'log').mockReturnValue();
   const [stderr, interrupt] = [new PassThrough(), new AbortController()];
-  const env = { SITE_DIRECTORY: site.directory, PYTHON_MIRROR: 'off', ...settings };
-  const joined = new Promise<Parameters<typeof onJoin>[0]>((resolve) => (onJoin = resolve));
+  const env = {
+    SITE_DIRECTORY: site.directory,
+    XDG_DATA_HOME: site.directory,
+    PYTHON_MIRROR: 'off',
+    ...settings,
+  };
+  const joined = new Promise<ServeTask>((resolve) => (onJoin = resolve));
   const running = runSite(
     parseArguments(['start', '--port', '0', ...args], {}) as ServeCommand,
     { env, stderr, signal: interrupt.signal } as unknown as CommandContext,

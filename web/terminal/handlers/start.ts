@@ -1,33 +1,72 @@
-// Implements `lull start`: serves a site until interrupted.
+// Implements `lull start`: serves a site, and supervises its stores, until interrupted.
 import { serve } from '../../../signaling/serve.ts';
 import { builtFile } from '../../client/node/built-files.ts';
-import type { ServeCommand } from '../commands/site.ts';
+import { labelFolder } from '../../client/node/network-folder.ts';
+import { defaultSiteUrl, parseSiteUrl, siteLinkOf } from '../../client/node/site.ts';
+import { openNetworkKey } from '../../client/node/store/network-key.ts';
+import { privateFolder } from '../../client/node/store/store-folder.ts';
+import type { ServeCommand, StoredNetwork } from '../commands/site.ts';
 import { untilInterrupted, exitCodes, type CommandContext } from '../command-context.ts';
 import { publicSite } from './public-site.ts';
+import { copySiteKey, siteFolder, siteIdentity } from './site-folder.ts';
+import { superviseStore } from './store.ts';
+import { waitForSite } from './wait-for-site.ts';
 
-export async function runSite(
-  { port, lan, publicUrl, store }: ServeCommand,
-  context: CommandContext,
-): Promise<number> {
+export async function runSite(command: ServeCommand, context: CommandContext): Promise<number> {
+  const { port, lan, publicUrl, store } = command;
   const env = { ...context.env, ...(port !== undefined && { PORT: port }) };
-  const site = publicUrl === undefined ? undefined : publicSite(publicUrl, store?.directory, env);
-  const server = await serve({ environment: site?.environment ?? env, lan }, builtFile('.')).catch(
-    (error: Error) => console.error(error.message),
-  );
+  const identity = await siteIdentity(command, env);
+  const folderAt = (url: string) => siteFolder(store?.directory, url, identity?.id, env);
+  const local = new URL(defaultSiteUrl);
+  if (env['PORT']) local.port = env['PORT'];
+  const site =
+    publicUrl === undefined ? undefined : publicSite(publicUrl, await folderAt(local.href), env);
+  const states = Object.fromEntries(store?.networks.map((each) => [each, 'starting']) ?? []);
+  const server = await serve(
+    { environment: site?.environment ?? env, lan, identity, storeStates: () => states },
+    builtFile('.'),
+  ).catch((error: Error) => console.error(error.message));
   if (server === undefined) return exitCodes.failed;
   if (site?.isBehindProxy) console.log(`Forward ${publicUrl} to that address, with WebSockets.`);
   if (site !== undefined) console.log(`Check the site with: npx lull doctor ${publicUrl}`);
+
+  const ending = new AbortController();
+  const storeContext = { ...context, signal: AbortSignal.any([context.signal, ending.signal]) };
+  let stores: Promise<void>[] = [];
   try {
-    if (store === undefined) await untilInterrupted(context.signal);
-    else {
+    if (store !== undefined) {
+      const folder = site?.directory ?? (await folderAt(server.url));
+      if (store.directory === undefined) await copySiteKey(folder, env);
       // The server's own certificate is valid only for the public name.
-      const url = site?.isBehindProxy === false ? publicUrl! : server.url;
-      const directory = site?.directory ?? store.directory;
-      const { runStore } = await import('./store.ts');
-      await runStore({ ...store, url, directory, publicUrl }, context);
+      const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
+      const key = store.networks.includes('private') ? await openNetworkKey(folder) : null;
+      if (key !== null) printInvite(publicUrl ?? server.printedUrl, key, lan);
+      const runStoreOf = async (network: StoredNetwork) => {
+        const networkKey = network === 'private' ? key : null;
+        const opened = await waitForSite({ ...address, networkKey }, storeContext);
+        if (opened === undefined) return;
+        const options = {
+          folder: network === 'private' ? privateFolder(folder) : folder,
+          quotaMiB: store.quotaMiB,
+          publicUrl,
+          onLocked: () => labelFolder(folder, address, identity?.id),
+          onState: (state: string) => (states[network] = state),
+        };
+        await superviseStore(opened, options, storeContext);
+      };
+      stores = store.networks.map(runStoreOf);
     }
+    await Promise.all([untilInterrupted(context.signal), ...stores]);
   } finally {
+    ending.abort();
+    await Promise.allSettled(stores);
     await server.close();
   }
   return exitCodes.success;
+}
+
+function printInvite(origin: string, networkKey: string, isForLan: boolean): void {
+  if (isForLan) console.log('That address and its QR code lead to the public network.');
+  console.log(`Invite link, for donors and as LULL_URL: ${siteLinkOf({ origin, networkKey })}`);
+  console.log("This server knows the network's key, so it can read its jobs and files.");
 }

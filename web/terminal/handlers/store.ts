@@ -1,81 +1,115 @@
-// Implements `lull store`: runs a store node until interrupted.
+// Implements `lull store`: supervises a store node until interrupted.
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { backoffMs } from '../../kernel/lib/async/backoff.ts';
 import { protocolVersion } from '../../kernel/limits.ts';
-import { networkFolder } from '../../client/node/folders.ts';
-import { openSite, type OpenedSite } from '../../client/node/open-site.ts';
-import { parseSiteUrl, type SiteAddress } from '../../client/node/site.ts';
+import { storesFolder } from '../../client/node/folders.ts';
+import { findNetworkFolder, labelFolder } from '../../client/node/network-folder.ts';
+import type { OpenedSite } from '../../client/node/open-site.ts';
+import { fetchSiteId } from '../../client/node/site-identity.ts';
+import { parseSiteUrl } from '../../client/node/site.ts';
 import { hasLoopbackStun, withPublicStun } from '../../client/node/store/public-stun.ts';
+import { isDiskFull } from '../../client/node/store/store-folder.ts';
+import type { StoreEvent } from '../../client/node/store/store-messages.ts';
+import { isRunning, runStoreProcess } from '../../client/node/store/store-process.ts';
+import {
+  diskFull,
+  StoreError,
+  storeRemedies,
+  type StoreStatus,
+} from '../../client/node/store/store-status.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { StoreCommand } from '../commands/store.ts';
-import { untilInterrupted, stderrReporter, type CommandContext } from '../command-context.ts';
+import { exitCodes, stderrReporter, type CommandContext } from '../command-context.ts';
+import { waitForSite } from './wait-for-site.ts';
 
-const retryMs = 2_000;
+const restartDelayMs = { first: 1_000, max: 60_000 };
 
-interface StoreOptions extends Omit<StoreCommand, 'kind'> {
-  /** The address at which other machines reach the site at `url`. */
+interface StoreOptions {
+  readonly folder: string;
+  readonly quotaMiB: number;
+  /** The address at which other machines reach the site. */
   readonly publicUrl?: string | undefined;
+  /** Called when the store has locked its folder. Until then, another site could adopt it. */
+  readonly onLocked: () => Promise<void>;
+  readonly onState?: (state: StoreStatus['state']) => void;
 }
 
 /** @throws LullError if the store cannot be started */
 export async function runStore(
-  { url, directory, quotaMiB, publicUrl }: StoreOptions,
+  { url, directory, quotaMiB }: StoreCommand,
   context: CommandContext,
-): Promise<void> {
-  const address = parseSiteUrl(url);
-  const folder = resolve(directory ?? networkFolder('stores', address, context.env));
-  const { StoreNode } = await import('../../client/node/store/store-node.ts').catch(
-    (error: Error) => {
-      const [reason] = error.message.split('\n');
-      throw new LullError(
-        'refused',
-        `A store needs the packages lmdb and node-datachannel, but one of them failed to load: ${reason}`,
-      );
-    },
+): Promise<number> {
+  const opened = await waitForSite(parseSiteUrl(url), context);
+  if (opened === undefined) return exitCodes.success;
+  const { address } = opened;
+  const siteId = await fetchSiteId(address);
+  const folder = resolve(
+    directory ?? (await findNetworkFolder(storesFolder(context.env), address, siteId, isRunning)),
   );
-  const store = new StoreNode(folder, stderrReporter(context));
-  try {
-    const opened = await waitForSite(address, context);
-    if (opened === undefined) return;
-    const mismatch = new LullError(
-      'refused',
-      `${address.origin} runs another version of Lull. A store must match the site's version.`,
-    );
-    if (opened.site.protocol !== protocolVersion) throw mismatch;
-    const site = withPublicStun(opened.site, url, publicUrl ?? url);
-    // A self-signed site serves only its local network.
-    if (hasLoopbackStun(site) && site.fingerprint === null)
-      stderrReporter(context)(
-        'Other networks may not reach this store directly. Pass the site\'s public address to "lull start --public" or "lull store --url".',
-      );
-    const name = await store.join({ ...opened, site }, quotaMiB);
-    console.log(
-      `The store ${name} keeps up to ${quotaMiB} MiB for ${publicUrl ?? address.origin} in ${folder}`,
-    );
-    await Promise.race([untilInterrupted(context.signal), store.outdated]);
-    if (!context.signal.aborted) throw mismatch;
-  } finally {
-    await store.close();
-  }
+  const onLocked = async () =>
+    directory === undefined ? labelFolder(folder, address, siteId) : undefined;
+  await superviseStore(opened, { folder, quotaMiB, onLocked }, context);
+  return context.signal.aborted ? exitCodes.success : exitCodes.failed;
 }
 
-/** Undefined if interrupted first. */
-async function waitForSite(
-  address: SiteAddress,
+/**
+ * Restarts the store when it fails. Resolves if it is too damaged to run, or when interrupted.
+ * @throws LullError if its folder or its version is wrong
+ */
+export async function superviseStore(
+  opened: OpenedSite,
+  { folder, quotaMiB, publicUrl = opened.address.origin, onLocked, onState }: StoreOptions,
   context: CommandContext,
-): Promise<OpenedSite | undefined> {
-  const { env, signal } = context;
-  let lastMessage = '';
-  while (!signal.aborted) {
+): Promise<void> {
+  const { signal } = context;
+  const report = stderrReporter(context);
+  const address = { ...opened.address, proxy: opened.address.proxy?.href };
+  const mismatch = new LullError(
+    'refused',
+    `${address.origin} runs another version of Lull. A store must match the site's version.`,
+  );
+  if (opened.site.protocol !== protocolVersion) throw mismatch;
+  const site = withPublicStun(opened.site, address.origin, publicUrl);
+  // A self-signed site serves only its local network.
+  if (hasLoopbackStun(site) && site.fingerprint === null)
+    report(
+      'Other networks may not reach this store directly. Pass the site\'s public address to "lull start --public" or "lull store --url".',
+    );
+
+  let last: StoreStatus = { state: 'starting' };
+  const update = (status: StoreStatus) => {
+    if (status.state === last.state) return;
+    onState?.(status.state);
+    if ('reason' in status)
+      report(
+        `The store in ${folder} is ${status.state}: ${status.reason.replace(/\.$/, '')}. ${storeRemedies[status.state]}`,
+      );
+    else if ('reason' in last) report(`The store in ${folder} accepts data again.`);
+    last = status;
+  };
+  const network = address.networkKey === null ? publicUrl : `a private network of ${publicUrl}`;
+  const onEvent = (event: StoreEvent) => {
+    if (event.kind === 'opened') void onLocked();
+    else if (event.kind === 'status') update(event.status);
+    else if (event.kind === 'warning') report(event.message);
+    else
+      console.log(
+        `The store ${event.name} keeps up to ${quotaMiB} MiB for ${network} in ${folder}`,
+      );
+  };
+
+  for (let attempt = 1; !signal.aborted; attempt++) {
     try {
-      return await openSite(address, env, signal);
+      await runStoreProcess({ kind: 'serve', folder, address, site, quotaMiB }, signal, onEvent);
+      if (!signal.aborted) throw mismatch;
     } catch (error) {
-      if (!(error instanceof LullError)) throw error;
-      if (error.message !== lastMessage && !signal.aborted)
-        stderrReporter(context)(`${error.message} Waiting for the site.`);
-      lastMessage = error.message;
+      if (!(error instanceof StoreError)) throw error;
+      const status = isDiskFull(folder) ? diskFull : { state: error.state, reason: error.message };
+      update(status);
+      if (status.state === 'damaged') return;
     }
-    await pause(retryMs, undefined, { signal }).catch(() => undefined);
+    const delayMs = backoffMs(attempt, restartDelayMs.first, restartDelayMs.max);
+    await pause(delayMs, undefined, { signal }).catch(() => undefined);
   }
-  return undefined;
 }

@@ -1,25 +1,25 @@
 // Implements the Storage port with LMDB. Writes are atomic, and are flushed to disk before they
-// resolve.
+// resolve. A damaged database is read as far as possible, and never written.
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, statfsSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
-import { open, type RootDatabase } from 'lmdb';
 import { storeId, type StoreId } from '../../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
 import type { Storage, Table, WriteOp } from '../../../kernel/platform.ts';
 import { lockFolder } from '../folder-lock.ts';
+import {
+  findDamage,
+  isCorruption,
+  openDatabase,
+  storeKey,
+  type Database,
+} from './lmdb-database.ts';
+import { databaseFile, freeBytes, fullBelowBytes, isDiskFull } from './store-folder.ts';
+import { diskFull, StoreError, type StoreStatus } from './store-status.ts';
 
-/**
- * LMDB reports a write that was cut short as an I/O error, so a full disk is recognised by its free
- * space.
- */
-const fullBelowBytes = 4 * 1024 * 1024;
-const storeKey = Buffer.from('store');
 /** No UTF-8 text contains this byte. */
 const afterAll = Buffer.of(0xff);
 
-type Database = RootDatabase<Buffer, Buffer>;
 type PageCounts = Record<
   'pageSize' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages',
   number
@@ -34,43 +34,47 @@ const keyOf = (table: Table, key: string) => Buffer.from(`${table}/${key}`);
 
 /**
  * `onWriteFailure` receives the reason for a failed write.
- * @throws Error if the folder cannot be used, or another process is using it
+ * @throws StoreError, or Error if the folder cannot be used, or another process is using it
  */
 export function openLmdbStorage(
   folder: string,
   onWriteFailure: (message: string) => void = () => undefined,
-): Storage {
+): LmdbStorage {
+  // A half-made database would later count as damaged.
+  if (!existsSync(databaseFile(folder)) && isDiskFull(folder))
+    throw new StoreError('full', diskFull.reason);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
+  accessSync(folder, constants.W_OK);
   const { unlock, holder } = lockFolder(folder);
   if (unlock === undefined) throw new Error(`another store (process ${holder}) is using it`);
   try {
-    return new LmdbStorage(join(folder, 'data.mdb'), unlock, onWriteFailure);
+    return new LmdbStorage(databaseFile(folder), unlock, onWriteFailure);
   } catch (error) {
     unlock();
     throw error;
   }
 }
 
-class LmdbStorage implements Storage {
+export class LmdbStorage implements Storage {
   readonly durable = true;
   readonly store: StoreId;
   readonly #database: Database;
   readonly #pending: Write[] = [];
   #isOpen = true;
+  #damage: string | undefined;
 
   constructor(
     private readonly file: string,
     private readonly unlock: () => void,
     private readonly onWriteFailure: (message: string) => void,
   ) {
-    this.#database = open({
-      path: file,
-      encoding: 'binary',
-      keyEncoding: 'binary',
-      overlappingSync: false,
-    });
-    if (!this.#database.doesExist(storeKey))
+    this.#database = openDatabase(file);
+    this.#damage = findDamage(this.#database);
+    const hasId = this.#attempt(() => this.#database.doesExist(storeKey));
+    if (!hasId.ok || !hasId.value) {
+      if (this.#damage !== undefined) throw new StoreError('damaged', this.#damage);
       this.#commit([{ key: storeKey, value: randomBytes(16) }]);
+    }
     this.store = storeId(this.#database.getBinary(storeKey)!.toString('hex'));
   }
 
@@ -89,6 +93,7 @@ class LmdbStorage implements Storage {
   }
 
   async write(ops: readonly WriteOp[]): Promise<Outcome<void>> {
+    if (this.#damage !== undefined) return failure('storage', 'The store is damaged.');
     const encoded = this.#attempt(() =>
       ops.map((op) => ({
         key: keyOf(op.table, op.key),
@@ -101,12 +106,22 @@ class LmdbStorage implements Storage {
   }
 
   async estimate() {
+    return { ...this.#measure(), refusesWrites: this.status().state !== 'ok' };
+  }
+
+  status(): StoreStatus {
+    if (this.#damage !== undefined) return { state: 'damaged', reason: this.#damage };
+    const { usedBytes, quotaBytes } = this.#measure();
+    return quotaBytes > 0 && quotaBytes - usedBytes < fullBelowBytes ? diskFull : { state: 'ok' };
+  }
+
+  #measure(): { usedBytes: number; quotaBytes: number } {
     const measured = this.#attempt(() => {
       const { pageSize, treeBranchPageCount, treeLeafPageCount, overflowPages } =
         this.#database.getStats() as PageCounts;
       // The file never shrinks, but its free pages are reused.
       const usedBytes = pageSize * (treeBranchPageCount + treeLeafPageCount + overflowPages);
-      return { usedBytes, quotaBytes: statSync(this.file).size + this.#freeBytes() };
+      return { usedBytes, quotaBytes: statSync(this.file).size + freeBytes(this.file) };
     });
     return measured.ok ? measured.value : { usedBytes: 0, quotaBytes: 0 };
   }
@@ -136,14 +151,14 @@ class LmdbStorage implements Storage {
   #commitAlone(ops: Write['ops']): Outcome<void> {
     const committed = this.#attempt(() => this.#commit(ops));
     if (committed.ok) return committed;
-    const free = this.#attempt(() => this.#freeBytes());
-    const message =
-      free.ok && free.value < fullBelowBytes ? 'The disk is full.' : committed.fault.message;
+    const message = isDiskFull(this.file) ? 'The disk is full.' : committed.fault.message;
     this.onWriteFailure(message);
     return failure('storage', message);
   }
 
   #commit(ops: Write['ops']): void {
+    // The snapshot of a backup that was killed would keep pages from being reused.
+    this.#database.readerCheck();
     this.#database.transactionSync(() => {
       for (const { key, value } of ops) {
         if (value === undefined) this.#database.removeSync(key);
@@ -163,16 +178,12 @@ class LmdbStorage implements Storage {
     return Array.from(keys, (key) => key.toString('utf8', table.length + 1));
   }
 
-  #freeBytes(): number {
-    const { bavail, bsize } = statfsSync(this.file);
-    return bavail * bsize;
-  }
-
   #attempt<T>(work: () => T): Outcome<T> {
     if (!this.#isOpen) return failure('storage', 'The storage is closed.');
     try {
       return success(work());
     } catch (error) {
+      if (isCorruption(error)) this.#damage ??= (error as Error).message;
       return failure(
         'storage',
         `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`,

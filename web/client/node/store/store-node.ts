@@ -3,43 +3,61 @@
 import { randomBytes } from 'node:crypto';
 import { webDigest } from '../../../adapters/profile/web-crypto.ts';
 import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
-import { networkIdOf, publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { publicNetwork } from '../../../kernel/lib/identity/network-key-derivation.ts';
+import { networkNameOf } from '../../../kernel/lib/identity/rotatable-key.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
-import type { Storage } from '../../../kernel/platform.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
 import type { SiteAddress } from '../site.ts';
-import { openLmdbStorage } from './lmdb-storage.ts';
+import { openLmdbStorage, type LmdbStorage } from './lmdb-storage.ts';
+import type { StoreEvent } from './store-messages.ts';
+import { StoreError, warningThreshold, type StoreStatus } from './store-status.ts';
 
 const identityEntry = 'store node/identity';
 const networkEntry = 'store node/network';
+const fullAfterRefusalMs = 60_000;
 const warnAgainMs = 600_000;
-/** One identity may fill three quarters of a store, so refusals can begin there. */
-const warningThreshold = 0.7;
+/** Other programs can fill the disk without the store noticing. */
+const statusEveryMs = 2_000;
 
 export class StoreNode {
   readonly #warnedAt = new Map<string, number>();
-  readonly #storage: Storage;
+  readonly #storage: LmdbStorage;
   #peer: Peer | undefined;
+  #statusTimer: NodeJS.Timeout | undefined;
+  #refusedAt: number | undefined;
+  #isNearlyFull = false;
 
-  /** @throws LullError 'bad-input' if the folder cannot be used */
+  /** @throws StoreError, or LullError 'bad-input' if the folder cannot be used */
   constructor(
     folder: string,
-    private readonly warn: (message: string) => void,
+    private readonly emit: (event: StoreEvent) => void,
   ) {
     try {
       this.#storage = openLmdbStorage(folder, (message) => this.#warnThrottled(message));
     } catch (error) {
+      if (error instanceof StoreError) throw error;
       throw badInput(`Cannot open a store in ${folder}: ${(error as Error).message}.`);
     }
   }
 
-  /** Resolves with the peer's name once it has joined. @throws LullError */
+  /** Resolves with the peer's name once it has joined. @throws StoreError, LullError */
   async join(opened: OpenedSite, quotaMiB: number): Promise<string> {
+    const name = await this.#startPeer(opened, quotaMiB).catch((error: unknown) => {
+      const status = this.#storage.status();
+      throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
+    });
+    const report = () => this.emit({ kind: 'status', status: this.#status() });
+    this.#statusTimer = setInterval(report, statusEveryMs);
+    report();
+    return name;
+  }
+
+  async #startPeer(opened: OpenedSite, quotaMiB: number): Promise<string> {
     await this.#bindTo(opened.address);
     const identity = await this.#getOrSave(identityEntry, randomBytes(32).toString('hex'));
     const peer = await startPeer({ ...opened, identity, storage: this.#storage, role: 'store' });
@@ -48,7 +66,12 @@ export class StoreNode {
     const bus = peer.kernel.bus();
     unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
     bus.watch(blocksContract, 'usage', ({ usedBytes, allowedBytes, objects, problem }) => {
-      if (problem !== '') this.#warnThrottled(problem);
+      if (problem !== '') {
+        this.#warnThrottled(problem);
+        this.#refusedAt = performance.now();
+      }
+      this.#isNearlyFull =
+        Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
       if (usedBytes > warningThreshold * allowedBytes)
         this.#warnThrottled(
           `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
@@ -67,8 +90,19 @@ export class StoreNode {
   }
 
   async close(): Promise<void> {
+    clearInterval(this.#statusTimer);
     await this.#peer?.stop();
     this.#storage.close();
+  }
+
+  /** Usage alone does not make a store full, because much of its data may be evictable. */
+  #status(): StoreStatus {
+    const status = this.#storage.status();
+    if (status.state !== 'ok' || this.#refusedAt === undefined) return status;
+    if (this.#isNearlyFull || performance.now() - this.#refusedAt < fullAfterRefusalMs)
+      return { state: 'full', reason: 'it has refused data' };
+    this.#refusedAt = undefined;
+    return status;
   }
 
   /**
@@ -79,7 +113,7 @@ export class StoreNode {
     const network =
       networkKey === null
         ? publicNetwork
-        : await networkIdOf(webDigest.sha256, bytesOfHex(networkKey));
+        : await networkNameOf(webDigest.sha256, bytesOfHex(networkKey));
     if ((await this.#getOrSave(networkEntry, network)) !== network)
       throw badInput(
         'The store folder holds the data of another network. Choose another --directory.',
@@ -101,6 +135,6 @@ export class StoreNode {
   #warnThrottled(message: string): void {
     if (performance.now() - (this.#warnedAt.get(message) ?? -Infinity) < warnAgainMs) return;
     this.#warnedAt.set(message, performance.now());
-    this.warn(message);
+    this.emit({ kind: 'warning', message });
   }
 }

@@ -1,0 +1,31 @@
+// The messages between a command and its store process. The command sends one task, and may then
+// send 'stop'.
+import type { Site } from '../../../adapters/server/site-config.ts';
+import type { LullError } from '../../sdk/errors.ts';
+import type { SiteAddress } from '../site.ts';
+import type { StoreProblem, StoreStatus } from './store-status.ts';
+
+export interface ServeTask {
+  readonly kind: 'serve';
+  readonly folder: string;
+  readonly address: Omit<SiteAddress, 'proxy'> & { readonly proxy: string | undefined };
+  readonly site: Site;
+  readonly quotaMiB: number;
+}
+
+export type StoreTask =
+  | ServeTask
+  | { readonly kind: 'copy'; readonly from: string; readonly to: string }
+  /** Is refused if a store is using the folder. */
+  | { readonly kind: 'probe'; readonly folder: string };
+
+export type StoreEvent =
+  /** The whole database has been read. */
+  | { readonly kind: 'opened' }
+  | { readonly kind: 'joined'; readonly name: string }
+  | { readonly kind: 'status'; readonly status: StoreStatus }
+  | { readonly kind: 'warning'; readonly message: string };
+
+export type StoreFailure =
+  | { readonly kind: 'refused'; readonly code: LullError['code']; readonly message: string }
+  | { readonly kind: 'failed'; readonly state: StoreProblem; readonly reason: string };
