@@ -11,6 +11,7 @@ import { checkHttps, explainUnreachable } from '../../client/node/doctor/check-h
 import { checkStun, checkTurn } from '../../client/node/doctor/check-ice.ts';
 import { checkPeers } from '../../client/node/doctor/check-peers.ts';
 import { checkRelay, checkWithoutRelay } from '../../client/node/doctor/check-relay.ts';
+import { checkSiteStores } from '../../client/node/doctor/check-store-health.ts';
 import { checkVersion } from '../../client/node/doctor/check-version.ts';
 import { checkWebSockets } from '../../client/node/doctor/check-websockets.ts';
 import { skipped, type Finding } from '../../client/node/doctor/finding.ts';
@@ -69,7 +70,7 @@ async function diagnose(
     facts.site.relay ? (cannotJoin ?? (await checkRelay(facts))) : checkWithoutRelay(facts),
   );
   const [store, donors] = cannotJoin ? [cannotJoin, cannotJoin] : await checkNetwork(opened);
-  await report('store', store);
+  await report('store', checkSiteStores(facts) ?? store);
   await report('donors', donors);
   return exitCode;
 }

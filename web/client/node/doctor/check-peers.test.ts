@@ -36,6 +36,17 @@ test.each([4, 1])('fails if they are online but unreachable (groups of %i)', asy
   ]);
 });
 
+test.each([4, 1])('fails if a store node cannot write (groups of %i)', async (size) => {
+  const net = await TestNetwork.open('damaged', { groups: 0, size });
+  const estimate = async () => ({ usedBytes: 0, quotaBytes: 0, refusesWrites: true });
+  await net.join('store', false, {
+    profileRole: 'store',
+    storage: (sound) => Object.assign(sound, { estimate }),
+  });
+  await net.clock.advance(10_000);
+  expect((await examine(net))[0]).toMatch(/^failed: .* full or damaged/);
+});
+
 test('only warns of an empty network', async () => {
   expect(await examine(await TestNetwork.open('empty', { groups: 0 }))).toEqual([
     expect.stringMatching(/^warning: No store node/),

@@ -16,6 +16,7 @@ import { workKey } from '../../../kernel/protocol/contracts/dormancy.ts';
 import { obstacleAdvice } from '../../../kernel/protocol/contracts/obstacle-advice.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { plural } from '../../../data/text/format.ts';
+import { checkStoreOffers } from './check-store-health.ts';
 import { failed, passed, skipped, warning, type Finding } from './finding.ts';
 
 const otherGroupsMax = 3;
@@ -53,14 +54,24 @@ export async function checkPeers(opened: OpenedSite): Promise<[store: Finding, d
 export async function checkStoreNodes(bus: Bus): Promise<Finding> {
   await membershipClient.awaitContacts(bus, {}, untilDialled);
   const peers = (await findStoreNodes(bus)).map(({ peer }) => peer);
-  if (peers.length > 0) return checkLinks(bus, `${plural(peers.length, 'store node')}.`, peers);
+  if (peers.length > 0) {
+    const links = await checkLinks(bus, `${plural(peers.length, 'store node')}.`, peers);
+    if (links.status === 'failed') return links;
+    const offers = await Promise.all(peers.slice(0, dialledMax).map((peer) => offerOf(bus, peer)));
+    return checkStoreOffers(offers.flatMap((offer) => offer?.storage ?? [])) ?? links;
+  }
   return (
     (await checkUnreached(bus)) ??
     warning(
       'No store node is online, so jobs and results are available only while their tabs are open.',
-      'Run "lull store" with this address as --url. A site started with --public or --store has one for its public network only.',
+      'Run "lull store" with this address as --url. A site started with --public or --store has one for its public network, and with --invite for the link that it prints.',
     )
   );
+}
+
+async function offerOf(bus: Bus, peer: PeerId) {
+  const reply = await trackerClient.getGroupStatus(bus, {}, { peer });
+  return reply.ok ? reply.value.body.members.find((member) => member.peer === peer)?.offer : null;
 }
 
 export async function checkDonors(bus: Bus): Promise<Finding> {

@@ -16,6 +16,7 @@ export const responseMsMax = 10_000;
 const healthSchema = v.partial(
   v.object({
     version: v.string(),
+    stores: v.record(v.string(), v.string()),
     relayQuotaBytes: v.number(),
     client: v.object({ address: v.string(), forwardedHops: v.number(), trustedHops: v.number() }),
   }),
