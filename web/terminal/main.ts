@@ -118,6 +118,10 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
       return (await import('./handlers/doctor.ts')).runDoctor(command, context);
     case 'store':
       return (await import('./handlers/store.ts')).runStore(command, context);
+    case 'backup':
+      return (await import('./handlers/store-maintenance.ts')).runBackup(command, context);
+    case 'new-link':
+      return (await import('./handlers/store-maintenance.ts')).runNewLink(command, context);
     case 'donors':
       return (await import('./handlers/donors.ts')).runDonors(command, context);
     case 'gateway':

@@ -13,6 +13,7 @@ import { parallelFlags } from './commands/parallel-flags.ts';
 import { prepare } from './commands/prepare.ts';
 import { operator, start } from './commands/site.ts';
 import { storageCommands } from './commands/storage.ts';
+import { backup, newLink } from './commands/store-maintenance.ts';
 import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
@@ -24,7 +25,7 @@ import { noticeUnknown } from '../client/sdk/option-names.ts';
 const sections = {
   Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],
   Apps: appCommands,
-  Services: [start, doctor, store, donors, gateway, operator, checkPackages],
+  Services: [start, doctor, store, backup, newLink, donors, gateway, operator, checkPackages],
 };
 export const definitions = Object.values(sections).flat();
 

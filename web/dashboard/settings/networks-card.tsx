@@ -57,8 +57,8 @@ export function NetworksCard() {
       </ul>
       {here === null ? null : (
         <p className="sm mute">
-          Anyone with the invite link can join and invite others. Members cannot be removed: create
-          a new network and send new invites instead.{' '}
+          Anyone with the invite link can join and invite others. To remove a member, create a new
+          network, or ask the operator for a new link if the site made this one.{' '}
           <button
             type="button"
             className="link"

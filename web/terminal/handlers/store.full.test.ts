@@ -1,0 +1,151 @@
+// Stores in real processes, with the real LMDB: backups, damage, crashes and invite links.
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { serialize } from 'node:v8';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { openLmdbStorage } from '../../client/node/store/lmdb-storage.ts';
+import { databaseFile } from '../../client/node/store/store-folder.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import type { Storage } from '../../kernel/platform.ts';
+
+const program = fileURLToPath(new URL('../../../dist/terminal/main.js', import.meta.url));
+
+let home: string;
+beforeEach(async () => {
+  home = await mkdtemp(join(tmpdir(), 'lull-lab-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+});
+
+function lull(...args: string[]) {
+  const env = { ...process.env, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home };
+  const child = spawn(process.execPath, [program, ...args], { cwd: home, env });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+  const ended = once(child, 'close').then(([code]) => `exit ${code}: ${output}`);
+  const stop = () => (child.kill(), ended);
+  onTestFinished(async () => void (await stop()));
+  const says = async (pattern: RegExp) => {
+    await expect.poll(() => output, { timeout: 120_000 }).toMatch(pattern);
+    return pattern.exec(output)![0];
+  };
+  return { ended, stop, says };
+}
+
+async function startSite(...args: string[]) {
+  const site = lull('start', '--port', '0', ...args);
+  const url = await site.says(/http:\S+(?=\n)/);
+  return {
+    ...site,
+    url,
+    health: async (): Promise<unknown> => (await fetch(`${url}/health`)).json(),
+  };
+}
+
+const rows = 100;
+/** One transaction gives every row the same value. */
+async function writeRows(storage: Storage, text: string): Promise<void> {
+  const value = text.repeat(10_000);
+  const keys = Array.from({ length: rows }, (_, row) => `row/${row}`);
+  unwrap(await storage.write(keys.map((key) => ({ table: 'meta', key, value }))));
+}
+
+/** Returns its database file. */
+async function makeStore(): Promise<string> {
+  const storage = openLmdbStorage(join(home, 'lab'));
+  await writeRows(storage, 'a');
+  storage.close();
+  return databaseFile(join(home, 'lab'));
+}
+
+test('a backup of a busy store is one snapshot, has its keys, and overwrites nothing', async () => {
+  const storage = openLmdbStorage(join(home, 'lab'));
+  await writeFile(join(home, 'lab', 'operator.key'), 'secret');
+  await writeRows(storage, 'a');
+  const backup = { outcome: '' };
+  void lull('backup', 'copy', '--directory', 'lab').ended.then((text) => (backup.outcome = text));
+  for (let round = 0; backup.outcome === ''; round++) await writeRows(storage, String(round));
+  storage.close();
+  expect(backup.outcome).toMatch(/^exit 0/);
+  expect(await readdir(join(home, 'copy'))).toEqual(['data.mdb', 'operator.key']);
+  expect((await stat(join(home, 'copy'))).mode & 0o077).toBe(0);
+
+  const copy = openLmdbStorage(join(home, 'copy'));
+  const values = unwrap(await copy.entries('meta', 'row/')).map(([, value]) => value);
+  copy.close();
+  expect([copy.store, values.length, new Set(values).size]).toEqual([storage.store, rows, 1]);
+  expect(await lull('backup', 'copy', '--directory', 'lab').ended).toMatch(/^exit 2.*not empty/);
+});
+
+test('a store on which LMDB crashes is named everywhere, and the site goes on', async () => {
+  const file = await makeStore();
+  await truncate(file, (await stat(file)).size / 2);
+  const site = await startSite('--store', '--directory', 'lab');
+  await site.says(/lab is damaged: reading its database crashed .* backup/);
+  expect(await site.health()).toMatchObject({ status: 'degraded', stores: { public: 'damaged' } });
+  expect(await lull('doctor', site.url).ended).toMatch(/^store +FAILED .* is damaged/m);
+  expect(await lull('backup', 'copy', '--directory', 'lab').ended).toMatch(/^exit 1.*is damaged/);
+  expect(await readdir(home)).toEqual(['lab']);
+  expect(await site.stop()).toMatch(/^exit 0/);
+});
+
+test('a store with a damaged value serves the others, and is not written', async () => {
+  const file = await makeStore();
+  const bytes = await readFile(file);
+  const at = bytes.indexOf(serialize('a'.repeat(10_000)));
+  await writeFile(file, bytes.fill(0xff, at, at + 16));
+  const storage = openLmdbStorage(join(home, 'lab'));
+  onTestFinished(() => storage.close());
+  expect(storage.status().state).toBe('damaged');
+  expect((await storage.get('meta', `row/${rows - 1}`)).ok).toBe(true);
+  await expect(writeRows(storage, 'b')).rejects.toThrow('damaged');
+});
+
+test('an emptied file is not taken for a new store', async () => {
+  await truncate(await makeStore());
+  expect(() => openLmdbStorage(join(home, 'lab'))).toThrow('empty');
+});
+
+test('a full store is named by the log and /health', async () => {
+  const site = await startSite('--store', '--quota', '1');
+  await site.says(/ keeps /);
+  await writeFile(join(home, 'f.mjs'), 'export default (n) => n');
+  await writeFile(join(home, 'large'), randomBytes(2 ** 21));
+  lull('map', 'f.mjs', '--range', '0..1', '--shared', 'large', '--url', site.url);
+  await site.says(/The store in .* is full/);
+  expect(await site.health()).toMatchObject({ status: 'degraded', stores: { public: 'full' } });
+});
+
+test('an invite link outlives a crash and a new port, until it is replaced', async () => {
+  const keyAndStoreOf = (site: ReturnType<typeof lull>) =>
+    Promise.all([site.says(/#join=\w{64}/), site.says(/The store .+ keeps/)]);
+  const first = await startSite('--invite');
+  const [key, store] = await keyAndStoreOf(first);
+  const refusal = await lull('new-link').ended;
+  expect(refusal).toMatch(/^exit 2.*Stop its site first/);
+  process.kill(Number(/process (\d+)/.exec(refusal)![1]), 'SIGKILL');
+  await first.says(/is down[^]*accepts data again/);
+  expect(await first.health()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
+  await first.stop();
+
+  const second = await startSite('--invite');
+  expect(await keyAndStoreOf(second)).toEqual([key, store]);
+  await second.stop();
+
+  expect(await lull('new-link').ended).toMatch(/^exit 0/);
+  const third = await startSite('--invite');
+  expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
+});
+
+test('donors wait for their site', async () => {
+  const site = await startSite();
+  await site.stop();
+  const donors = lull('donors', '1', '--url', site.url);
+  await donors.says(/Waiting for the site/);
+  expect(await donors.stop()).toMatch(/^exit 0/);
+});
