@@ -11,7 +11,7 @@ import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
-import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
+import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import {
@@ -71,8 +71,11 @@ async function serve({
       : ownName === null
         ? identityOfSeed(random.bytes(seedBytes))
         : openIdentity({ random, name: ownName });
-  const [site, identity, aheadMs] = await Promise.all([loadSite(), opening, fetchClockSkewMs()]);
-  clock.correct(aheadMs);
+  const [site, identity] = await Promise.all([
+    loadSite(),
+    opening,
+    clock.followSite(fetchSiteTime),
+  ]);
   const lull = createLull(
     Object.assign(kernel, {
       runsCode: false,

@@ -12,7 +12,7 @@ import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
 import { sessionStorageIfAllowed } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
-import { fetchClockSkewMs } from './adapters/browser/clock-skew.ts';
+import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
 import { trustOwnScripts } from './adapters/browser/trusted-types.ts';
 import { openIdentity, signerOfSeed } from './adapters/profile/web-crypto.ts';
@@ -96,18 +96,16 @@ async function run(): Promise<void> {
     chooseRelayOnly: (on) => relay.choose(on),
   });
 
-  const [site, identity, aheadMs] = await Promise.all([
+  const [site, identity] = await Promise.all([
     loadSite().then((loaded) => {
       // An invite's dialog shows it, and holds up everything else.
       if (loaded.ok) snapshots.setState({ siteDescription: loaded.value.description });
       return loaded;
     }),
     opening,
-    fetchClockSkewMs(),
+    clock.followSite(fetchSiteTime, (clockAheadMs) => snapshots.setState({ clockAheadMs })),
     profile.answered(),
   ]);
-  clock.correct(aheadMs);
-  snapshots.setState({ clockAheadMs: aheadMs });
   if (!site.ok) return host.failed(site.fault);
   if (!identity.ok) return host.failed(identity.fault);
   snapshots.setState({

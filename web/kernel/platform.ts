@@ -28,10 +28,13 @@ export type Cancel = () => void;
 export interface Clock {
   /** Monotonic milliseconds, from an arbitrary origin. */
   now(): number;
-  /**
-   * Milliseconds since 1970 on the user's clock, which may be wrong: for display and expiry only.
-   */
+  /** Milliseconds since 1970, which may be wrong: data is deleted only by the `ExpiryClock`. */
   wall(): number;
+  /**
+   * The earlier of this machine's time and the site's; undefined while the site's is unknown.
+   * Absent where there is no site.
+   */
+  earliestWall?(): number | undefined;
   /** Runs `run` once, after at least `ms`. Cancelling twice, or after it has run, does nothing. */
   after(ms: number, run: () => void): Cancel;
 }

@@ -3,7 +3,7 @@
 // the page. Timers that are already due use a MessageChannel, which is not throttled either.
 import { popTimer, pushTimer, type Timer } from '../../kernel/lib/async/timer-heap.ts';
 import type { Cancel, Clock } from '../../kernel/platform.ts';
-import { correctedWallClock } from './clock-skew.ts';
+import { SiteClock } from './site-clock.ts';
 
 /** Wakes the page once, `ms` from now or a little later. Another call replaces the earlier one. */
 interface Waker {
@@ -14,11 +14,8 @@ interface Waker {
 export interface BrowserClock extends Clock {
   /** Terminates the Worker. No callback runs afterwards. */
   stop(): void;
-  /**
-   * Compensates for a system clock that is `aheadMs` ahead, so that `wall` returns the correct
-   * time.
-   */
-  correct(aheadMs: number): void;
+  /** From then on, `wall` compensates for a wrong system clock. */
+  readonly followSite: SiteClock['follow'];
   /**
    * What wakes the page. 'page': no Worker could be created, so timers are throttled in a hidden
    * tab.
@@ -38,7 +35,6 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
   let armedFor = Infinity;
   let isImmediatePending = false;
   let stopped = false;
-  let wall = Date.now;
   let ticksFrom: 'worker' | 'page' = 'worker';
 
   const runDue = () => {
@@ -95,12 +91,11 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
     }
   }
 
-  return {
+  const clock: BrowserClock = {
     now: () => performance.now(),
-    wall: () => wall(),
-    correct: (aheadMs) => {
-      if (aheadMs !== 0) wall = correctedWallClock(aheadMs, Date.now, () => performance.now());
-    },
+    wall: () => site.wall(),
+    earliestWall: () => site.earliestWall(),
+    followSite: (fetchTime, onSkew) => site.follow(fetchTime, onSkew),
     after: (ms, run): Cancel => {
       const timer: Timer = { at: performance.now() + Math.max(0, ms), order: order++, run };
       pushTimer(heap, timer);
@@ -119,6 +114,8 @@ export function browserClock(makeWorker: (() => Worker) | null = tickerWorker): 
       return ticksFrom;
     },
   };
+  const site = new SiteClock(clock, () => Date.now());
+  return clock;
 }
 
 function fire(timer: Timer): void {

@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { thisPagesSite, type SiteAccess } from '../server/site-access.ts';
 
 const clockResponseSchema = v.object({ server: v.number(), others: v.nullable(v.number()) });
+export type SiteTime = v.InferOutput<typeof clockResponseSchema>;
 
 /** A smaller skew is harmless. */
 const skewMsMin = 3_600_000;
@@ -14,25 +15,24 @@ const responseMsMax = 3_000;
  * How far this clock is ahead, in ms; negative if it is behind, 0 if it is correct or the skew is
  * unknown. It counts as wrong only if the server and most other tabs agree.
  */
-export function clockSkewOf(
-  here: number,
-  { server, others }: v.InferOutput<typeof clockResponseSchema>,
-): number {
+export function clockSkewOf(here: number, { server, others }: SiteTime): number {
   const agree = (a: number, b: number) => Math.abs(a - b) < skewMsMin;
   return agree(here, server) || (others !== null && !agree(server, others)) ? 0 : here - server;
 }
 
-/** Measures the skew against the site's server. Never rejects. */
-export async function fetchClockSkewMs({ fetch }: SiteAccess = thisPagesSite()): Promise<number> {
+/** Tells the site this machine's time, and returns its own. Never rejects. */
+export async function fetchSiteTime(
+  here: number,
+  { fetch }: SiteAccess = thisPagesSite(),
+): Promise<SiteTime | undefined> {
   try {
-    const here = Date.now();
     const response = await fetch(`/clock.json?here=${here}`, {
       cache: 'no-store',
       signal: AbortSignal.timeout(responseMsMax),
     });
-    return response.ok ? clockSkewOf(here, v.parse(clockResponseSchema, await response.json())) : 0;
+    return response.ok ? v.parse(clockResponseSchema, await response.json()) : undefined;
   } catch {
-    return 0;
+    return undefined;
   }
 }
 

@@ -9,7 +9,7 @@ import { packPage } from '../../../../worker/codec/pack-item-pages.ts';
 import { countLines } from '../../../../worker/codec/count-lines.ts';
 import { browserClock } from '../../../adapters/browser/browser-clock.ts';
 import { browserRandom } from '../../../adapters/browser/browser-random.ts';
-import { fetchClockSkewMs } from '../../../adapters/browser/clock-skew.ts';
+import { fetchSiteTime } from '../../../adapters/browser/clock-skew.ts';
 import type { Site } from '../../../adapters/server/site-config.ts';
 import { signerOfSeed, webDigest } from '../../../adapters/profile/web-crypto.ts';
 import { workerCoder } from '../../../adapters/workers/worker-erasure-coder.ts';
@@ -84,14 +84,13 @@ export async function startPeer({
     networkKey === undefined
       ? { network: publicNetwork }
       : { network: await networkIdOf(webDigest.sha256, networkKey), networkKey };
-  const [signer, aheadMs] = await Promise.all([
+  const [signer] = await Promise.all([
     signerOfSeed(bytesOfHex(identity)),
-    fetchClockSkewMs(access),
     probeStunServers(site.iceServers),
   ]);
 
   const [random, clock, erasure] = [browserRandom(), browserClock(null), new ErasureCoder()];
-  clock.correct(aheadMs);
+  await clock.followSite((here) => fetchSiteTime(here, access));
   const kernel = new PageKernel(clock, random, codec, () => undefined);
   // The thread's file imports the rewriter's chunk by its hash, so it serves as the rewriter's
   // version.
