@@ -44,6 +44,7 @@ export const operatorUsage = `lull operator <command>, with OPERATOR_DIRECTORY s
   reports                           Show donors' reports, most reported first
   list                              Show the deny list
   deny job|code|identity <id> <why> Add an entry to the deny list; the reason is public
+  deny content <id> <why>           Purge a file, or all that an identity has stored or computed
   allow <id>                        Remove an entry from the deny list
   policy                            Show approved code and minimum app versions
   approve <hash> [note]             Let anyone run this JavaScript without a credential
@@ -183,7 +184,7 @@ async function updateList<List extends Versioned>(
 
 function parseDenyEntry([what, id, ...reason]: readonly string[]): DenyEntry {
   if (!deniedKinds.includes(what as DeniedKind))
-    throw new Error(`Specify what to deny: job, code or identity.\n\n${operatorUsage}`);
+    throw new Error(`Specify what to deny: job, code, identity or content.\n\n${operatorUsage}`);
   const words = reason.join(' ').trim();
   if (words === '') throw new Error('A reason is required. It is shown to everyone affected.');
   if (words.length > 200) throw new Error('The reason must be at most 200 characters.');

@@ -124,7 +124,7 @@ describe('the operator command', () => {
   test.each([
     [[], operatorUsage],
     [['deny', 'job', job], 'A reason is required'],
-    [['deny', 'person', job, 'x'], 'job, code or identity'],
+    [['deny', 'person', job, 'x'], 'job, code, identity or content'],
     [['deny', 'job', 'abc', 'x'], '64 hex digits'],
     [['deny', 'job', job, 'x'.repeat(201)], '200 characters'],
   ])('explains what is wrong with %j', async (args, message) => {

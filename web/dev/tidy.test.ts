@@ -516,7 +516,7 @@ const recorded = {
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
-    blocks: 'b8038b78133990f7',
+    blocks: '66a07146b2e19cd9',
     directory: '8148116348f1db5d',
     executor: '08c6481e18f33418',
     frame: 'f35b2af241253d8d',
@@ -532,7 +532,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: '5c14b39079ad1c02',
+    signed: 'af060bca15cece00',
     usage: '10470af9394ff89e',
   },
 };

@@ -23,6 +23,7 @@ import {
   type ServiceContext,
 } from './service.ts';
 import { UriManager, type Registration } from './uri-manager.ts';
+import { ExpiryClock } from './runtime/expiry-clock.ts';
 
 /** The network manager as the dispatcher sees it. */
 export interface RemoteSender {
@@ -48,6 +49,7 @@ interface PublicationTopic {
 export class Dispatcher {
   readonly uris: UriManager;
   readonly #local: Caller;
+  readonly #expiryClock: ExpiryClock;
   readonly #topics = new Map<string, PublicationTopic>();
   readonly #contracts = new Map<string, Contract>();
   readonly #pending = new Map<string, number>();
@@ -73,6 +75,7 @@ export class Dispatcher {
   ) {
     this.uris = new UriManager(security);
     this.#local = { peer: self.peer, identity: self.identity, local: true };
+    this.#expiryClock = new ExpiryClock(platform);
     this.#tracePrefix = hexOf(platform.random.bytes(4));
   }
 
@@ -101,6 +104,7 @@ export class Dispatcher {
       ...bus,
       scope,
       platform: { ...this.platform, clock: scope },
+      expiryClock: this.#expiryClock,
       watch: (contract, publication, listener, options) => {
         const cancel = bus.watch(contract, publication, listener, options);
         scope.defer(cancel);

@@ -290,7 +290,9 @@ class Boot {
 function enforceDenyList(bus: Bus, security: SecurityManager): Cancel {
   return bus.watch(abuseContract, 'denied', ({ entries }) => {
     security.setDenied(
-      entries.flatMap(({ what, id }) => (what === 'identity' ? [identityId(id)] : [])),
+      entries.flatMap(({ what, id }) =>
+        what === 'identity' || what === 'content' ? [identityId(id)] : [],
+      ),
     );
     void networkClient.listLinks(bus).then((reply) => {
       for (const { peer, identity } of reply.ok ? reply.value.body.links : [])

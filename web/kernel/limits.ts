@@ -378,6 +378,8 @@ export const logBytesPerPartMax = 64 * 1024;
 export const jobLifeMsDefault = 14 * 24 * 3_600_000;
 export const jobLifeMsMax = 90 * 24 * 3_600_000;
 export const expiryGraceMs = 24 * 3_600_000;
+/** Nothing expires for this long after a clock has jumped: time to notice it over a weekend. */
+export const clockJumpWaitMs = 3 * 24 * 3_600_000;
 
 // Releases (rule 12)
 /** Ranges of received items in one release. The shortest ones wait until their gaps have closed. */

@@ -5,6 +5,7 @@ import type { Cancel, Platform } from './platform.ts';
 import type { Contract, PublicationOf, ReplyOf, RequestOf } from './protocol/contract.ts';
 import type { Answer, Verb } from './protocol/transport/message.ts';
 import type { Scope } from './runtime/scope.ts';
+import type { ExpiryClock } from './runtime/expiry-clock.ts';
 
 export interface Call {
   readonly from: PeerId;
@@ -119,6 +120,7 @@ export interface ScopedBus extends Bus {
 export interface ServiceContext<C extends Contract> extends ScopedBus {
   /** Its clock is `scope`, so no timer of the service outlives it. */
   readonly platform: Platform;
+  readonly expiryClock: ExpiryClock;
   publish<P extends keyof C['publishes'] & string>(publication: P, body: PublicationOf<C, P>): void;
 }
 

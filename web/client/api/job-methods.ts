@@ -13,20 +13,26 @@ import type { Runtime } from './runtimes.ts';
 export interface JobMethods<Value = unknown> {
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Ends the job for good, and frees its input and results. */
+  /** Ends the job for good. Its finished results stay, but a full store may remove them. */
   cancel(): Promise<void>;
   /** Removes the job and its data from all stores. An unfinished job is cancelled first. */
   delete(): Promise<void>;
   /**
+   * Keeps the job, its results and its files until then: by default for two weeks from now, and at
+   * most for 90 days. Never shortens its life. A string is an ISO 8601 date.
+   */
+  extend(until?: Date | number | string): Promise<void>;
+  /**
    * Confirms that you have all results of your finished job, so that it may be removed when room
-   * is needed. Only needed after `stream` or `peek`. No effect without `autoRelease`.
+   * is needed. Only needed after `stream` or `peek`. No effect without `autoRelease`, or in another
+   * program than the one that submitted the job.
    */
   acknowledge(): Promise<void>;
   /**
    * For a job's only caller, such as a pool: frees the input and results of these items, which
    * this handle's `asCompleted` then skips. After the first call, which may list nothing, the job
-   * may be removed once this handle has not read it for half an hour. Frees nothing without
-   * `autoRelease`.
+   * may be removed once all of its items are released, and this handle has not read it for half an
+   * hour. Frees nothing without `autoRelease`.
    */
   release(ranges: readonly (readonly [first: number, end: number])[]): Promise<void>;
   setPriority(priority: number): Promise<void>;
@@ -99,8 +105,16 @@ const object = { type: 'object' };
 export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
   pause: { http: { summary: 'Pauses the job' } },
   resume: { http: { summary: 'Resumes the job' } },
-  cancel: { http: { summary: 'Cancels the job and drops its results' } },
+  cancel: { http: { summary: 'Cancels the job, and keeps its finished results' } },
   delete: {},
+  extend: {
+    arity: 1,
+    http: {
+      summary: 'Keeps the job until this date, or for two weeks from now',
+      body: { type: ['string', 'number'] },
+      bodyIsOptional: true,
+    },
+  },
   acknowledge: {},
   release: {
     arity: 1,

@@ -45,7 +45,7 @@ export interface JobSnapshot {
   readonly closable: boolean;
   /**
    * Notes on what was omitted from the input table or read as text. Set once `ready` resolves, on
-   * the page that submitted the job.
+   * the page that submitted the job. In its last days, also a warning of its expiry.
    */
   readonly notes: readonly string[];
   /** Who submitted the job. Only this identity may pause, resume or cancel it. */
@@ -53,6 +53,8 @@ export interface JobSnapshot {
   readonly hasReduce: boolean;
   /** By the submitter's clock, in ms since 1970. */
   readonly createdAt: number;
+  /** In ms since 1970. The job and its results are deleted a day later, unless it is extended. */
+  readonly expiresAt: number;
 }
 
 export interface Job<Value = unknown>

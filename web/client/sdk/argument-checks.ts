@@ -28,10 +28,28 @@ export function checkOptions(value: unknown): void {
 
 /** When the job expires, in ms since 1970. @throws LullError 'bad-input' */
 export function checkedExpiry(spec: Pick<JobSpec, 'expiresAt'>, now: number): number {
-  const expires = spec.expiresAt?.getTime() ?? now + jobLifeMsDefault;
-  if (!(expires > now)) throw badInput('"expiresAt" must be in the future.');
+  return checkedDate('"expiresAt"', spec.expiresAt?.getTime(), now);
+}
+
+/** The argument of `extend`, in ms since 1970. @throws LullError 'bad-input' */
+export function checkedExtension(until: unknown, now: number): number {
+  if (until === undefined || until === null) return now + jobLifeMsDefault;
+  // Engines guess at other notations, and may swap the day and the month.
+  const isIso = typeof until === 'string' && /^\d{4}-\d\d-\d\d/.test(until);
+  const expires = isIso
+    ? Date.parse(until)
+    : typeof until === 'string'
+      ? Number.NaN
+      : Number(until);
+  if (Number.isNaN(expires)) throw badInput('The new expiry must be a date, such as 2030-01-31.');
+  return checkedDate('The new expiry', expires, now);
+}
+
+function checkedDate(name: string, date: number | undefined, now: number): number {
+  const expires = date ?? now + jobLifeMsDefault;
+  if (!(expires > now)) throw badInput(`${name} must be in the future.`);
   if (expires > now + jobLifeMsMax)
-    throw badInput(`"expiresAt" must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
+    throw badInput(`${name} must be at most ${jobLifeMsMax / 86_400_000} days from now.`);
   return expires;
 }
 

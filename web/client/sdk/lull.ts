@@ -20,7 +20,7 @@ import { wakeTabs } from './host/waking-bus.ts';
 import { JobRegistry } from './jobs/job-registry.ts';
 import { jobStarters, submitSpec } from './spec/spec-from-arguments.ts';
 import { appsContract, type AppView } from '../../kernel/protocol/contracts/apps.ts';
-import { discardCancelledJobs } from './release/discard-cancelled.ts';
+import { releaseCancelledJobs } from './release/stop-job.ts';
 import { deleteFile, explainMissingFile } from './storage/delete-file.ts';
 import { storageUseOf } from './storage/inventory.ts';
 import { getObject, objectIdOf } from './storage/put-get-objects.ts';
@@ -64,7 +64,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
 
   host.onKernel((current) => {
     current.watch(appsContract, 'apps', (view) => void (apps = view.apps));
-    discardCancelledJobs(current);
+    releaseCancelledJobs(current);
     jobs.watch(current);
     kernel.watch(current, () => jobs.membersChanged());
   });
@@ -188,7 +188,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       const id = objectIdOf(ref);
       const [running] = await Promise.all([lull.findApps(), lull.findJobs()]);
       const isRunning = (app: AppView) => running.some((other) => other.id === app.id);
-      await deleteFile(bus(), id, apps.filter(isRunning));
+      await deleteFile(bus(), id, apps.filter(isRunning), host.clock.wall());
     },
     async storage() {
       await waitForMembers();

@@ -1,7 +1,6 @@
 import { fireEvent } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { jobId } from '../../kernel/lib/ids.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
 import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 import { scriptedSandbox } from '../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../client/sdk/testing/test-network.ts';
@@ -75,20 +74,33 @@ test('a job is paused, resumed and given a priority', async () => {
   expect(await net.summary(net.tabs[1]!, jobId(job.id))).toMatchObject({ priority: 10 });
 });
 
-test('cancelling says that its data is deleted, also after a reload', async () => {
+test('a cancelled job’s results can be downloaded, also after a reload', async () => {
   const net = await openGroup('cancel');
   const submitter = net.tabs[0]!;
   const job = await net.map(1_000);
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.eventually(() => expect(job.progress.committed).toBeGreaterThan(5));
   await page.click('Cancel');
-  await page.shows('Its input is deleted too.');
-  await net.eventually(async () => unwrap(await submitter.storage.keys('events', '')).length === 1);
+  await page.shows('The job is cancelled');
+  await net.clock.advance(120_000);
 
   await net.kill([submitter]);
   const reloaded = openPage(net, await net.join(submitter.name, false), `/jobs/${job.id}`);
-  await reloaded.shows('and no results are kept.');
-  await reloaded.shows('The results of a cancelled job are deleted.');
+  const rows = (await reloaded.download('Download CSV')).trimEnd().split('\r\n').slice(1);
+  expect(rows).toHaveLength(job.progress.committed);
+});
+
+test('a job warns of its expiry, and one click extends it', async () => {
+  const net = await openGroup('expiry');
+  const job = await net.map(2);
+  await net.settle(job.done);
+  const { expiresAt } = job;
+  net.clock.skip(12 * 86_400_000);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.shows('and will be deleted with its results');
+  await page.part('region', 'Result storage').click('Keep two weeks longer');
+  await page.eventually(() => expect(document.body.textContent).not.toContain('will be deleted'));
+  expect(job.expiresAt).toBe(expiresAt + 14 * 86_400_000);
 });
 
 test('an open job accepts input on its page, and finishes when it is closed there', async () => {

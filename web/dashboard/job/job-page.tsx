@@ -38,6 +38,7 @@ import { JobDonorTable } from './progress/donor-table.tsx';
 import { TimelineCard } from '../timeline/timeline-card.tsx';
 import { AnomaliesCard } from '../usage/anomalies-card.tsx';
 import { StatementCard } from '../usage/statement-card.tsx';
+import { ExpiryNotice } from './status/expiry-notice.tsx';
 
 export function JobPage({ id }: { id: string }) {
   const found = useJob(id);
@@ -187,6 +188,7 @@ function FoundJob({ job }: { job: Job }) {
           }
         />
       ) : null}
+      <ExpiryNotice job={job} mine={mine} />
       <StatusNotice job={job} mine={mine} waitsFor={idle ? (status?.message ?? '') : ''} />
       {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
       <LongItemsCard

@@ -2,8 +2,8 @@
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import {
-  deniedKinds,
-  type DeniedKind,
+  deniedWorkKinds,
+  type DeniedWorkKind,
   type DenyEntry,
 } from '../../kernel/protocol/operator/deny-list.ts';
 import { denyListKind } from '../../kernel/protocol/operator/signed-lists.ts';
@@ -12,7 +12,7 @@ import { Field } from '../components/form-fields.tsx';
 import type { OperatorSession } from '../sources/operator-session.ts';
 
 /** A job or an app, with each id by which it can be denied. */
-export type DenyTarget = Readonly<Record<DeniedKind | 'name', string>>;
+export type DenyTarget = Readonly<Record<DeniedWorkKind | 'name', string>>;
 
 export async function addDenyEntry(session: OperatorSession, entry: DenyEntry): Promise<void> {
   if (entry.reason === '')
@@ -23,7 +23,7 @@ export async function addDenyEntry(session: OperatorSession, entry: DenyEntry): 
 }
 
 export const isDenied = (suspect: DenyTarget, entries: readonly DenyEntry[]): boolean =>
-  entries.some(({ what, id }) => suspect[what] === id);
+  entries.some(({ what, id }) => suspect[what === 'content' ? 'identity' : what] === id);
 
 export function DenyDialog({
   session,
@@ -34,7 +34,7 @@ export function DenyDialog({
   suspect: DenyTarget;
   onClose: () => void;
 }) {
-  const [what, setWhat] = useState<DeniedKind>('job');
+  const [what, setWhat] = useState<DeniedWorkKind>('job');
   const [reason, setReason] = useState('');
   const labels = {
     job: 'Only this one',
@@ -53,7 +53,7 @@ export function DenyDialog({
       <p>Tabs stop running it and delete its data.</p>
       <fieldset className="whose">
         <legend className="h2">What to deny</legend>
-        {deniedKinds.map((kind) => (
+        {deniedWorkKinds.map((kind) => (
           <label key={kind} className="tick">
             <input
               type="radio"

@@ -29,6 +29,7 @@ const kindLabels: Readonly<Record<DeniedKind, string>> = {
   job: 'Job or app',
   code: 'Code',
   identity: 'Person',
+  content: 'Stored content',
 };
 
 interface Props {

@@ -114,8 +114,10 @@ it('results stay available until the job expires, whoever is offline, and are de
     expect(online).toBeGreaterThan(k);
   }
 
-  group.clock.wall = () => wall() + 60 * minute + 2 * expiryGraceMs;
-  await group.clock.advance(2.1 * minute);
+  for (const days of [0.7, 1.4, 2]) {
+    group.clock.wall = () => wall() + 60 * minute + days * expiryGraceMs;
+    await group.clock.advance(1.1 * minute);
+  }
   for (const peer of [elsewhere, ...donors]) {
     expect(await jobsAt(peer)).toEqual([]);
     const { objects } = unwrap(

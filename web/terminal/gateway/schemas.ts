@@ -91,6 +91,7 @@ const status: PropertiesOf<JobStatusReport> = {
   open: flag('The job accepts more input.'),
   hasReduce: flag('The job has a reduce step.'),
   createdAt: time,
+  expiresAt: time,
   submitter: id("The submitter's identity."),
   closable: flag('Other peers store the job, so it continues without the gateway.'),
   progress: object(progress),

@@ -164,6 +164,7 @@ describe('/openapi.json', () => {
     },
     '/jobs/{id}/inputs': [1, { $bytes: '' }],
     '/jobs/{id}/release': [[0, 1]],
+    '/jobs/{id}/extend': '2030-01-31',
     '/jobs/{id}/retry': [0],
     '/jobs/{id}/priority': 5,
     '/jobs/{id}/layers': [{ kind: 'meter' }],

@@ -23,7 +23,7 @@ import { LineReader, NotTextError } from '../../../data/text/split-lines.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
 import { checkFileSizes, filesAsItems } from './files-input.ts';
-import { adoptObject } from '../storage/adopt-object.ts';
+import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
 import {
   getObject,
   fetchObjectManifest,
@@ -93,6 +93,7 @@ interface InputUploadContext extends JobMemory {
   readonly put: PutSource;
   readonly codec: InputCodec;
   readonly expires: number;
+  readonly hold?: NonNullable<Adopter['hold']>;
   readonly signal: AbortSignal | undefined;
   /** An open job may start without any input. */
   readonly mayBeEmpty?: boolean;

@@ -6,9 +6,10 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { catchUpJob } from './catch-up.ts';
-import { LullError, valueOf } from '../errors.ts';
-import { deletedReason, goneReason } from '../release/removal.ts';
+import { LullError, messageOf, valueOf } from '../errors.ts';
+import { goneReason, removalMessages } from '../release/removal.ts';
 import { findRelease, findReleases } from '../release/releases.ts';
+import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
 
 const findTimeoutMs = 60_000;
 const retryMs = 300;
@@ -29,27 +30,33 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
   const lookUp = async () =>
     valueOf(await ledgerClient.listJobs(host.bus(), { job }), 'The ledger did not respond').body
       .jobs[0];
-  const findInRemoteGroups = async () =>
-    (await ledgerClient.findJob(host.bus(), { job }, { timeoutMs: findTimeoutMs })).ok;
+  const findInRemoteGroups = () =>
+    ledgerClient.findJob(host.bus(), { job }, { timeoutMs: findTimeoutMs });
   const until = host.clock.now() + announceMs;
   let source: PeerId | undefined;
   let summary = await lookUp();
   if (summary?.state === 'done' && !summary.away && !host.isNew()) return summary;
   let isFollowed = false;
+  let isExpired = false;
   while (summary === undefined) {
     const remote = findInRemoteGroups().then((found) =>
-      found ? void (isFollowed = true) : Promise.reject(new Error('not found')),
+      found.ok ? void (isFollowed = true) : Promise.reject(new Error(found.fault.message)),
     );
     source = await Promise.any([
       remote,
       ...host.others().map((peer) => fetchFrom(host.bus(), job, peer)),
-    ]).catch(() => undefined);
+    ]).catch(({ errors }: AggregateError) => {
+      isExpired ||= errors.some((error) => messageOf(error).includes(jobExpiredReason));
+      return undefined;
+    });
     summary = await lookUp();
     if (summary !== undefined) break;
     if (!host.isNew() && host.clock.now() >= until)
       throw new LullError(
         'not-found',
-        absenceReason(await findReleases(host.bus(), job), host.clock.wall()),
+        isExpired
+          ? removalMessages.expired
+          : absenceReason(await findReleases(host.bus(), job), host.clock.wall()),
       );
     await new Promise<void>((resolve) => void host.clock.after(retryMs, resolve));
   }
@@ -60,7 +67,7 @@ export async function findJob(host: FindJobDeps, job: JobId): Promise<JobSummary
   for (const peer of new Set([...(source === undefined ? [] : [source]), ...host.others()]))
     if ((await catchUpJob(host.bus(), job, peer)) !== 'no answer') break;
   const release = await finding;
-  if (release?.state === 'deleted') throw new LullError('not-found', deletedReason);
+  if (release?.state === 'deleted') throw new LullError('not-found', removalMessages.deleted);
   return { ...(release && { release }), ...((await lookUp()) ?? summary) };
 }
 

@@ -10,26 +10,36 @@ import type { LayerSpec } from '../../api/layer-spec.ts';
 import { badInput, LullError, valueOf } from '../errors.ts';
 import { throwIfStopped } from '../results/collect.ts';
 import { moveItem } from './move-item.ts';
-import { checkIndices, checkRanges } from '../argument-checks.ts';
+import { checkedExtension, checkIndices, checkRanges } from '../argument-checks.ts';
 import { checkValue } from '../spec/validate-spec.ts';
 import type { Inputs, Job } from '../../api/types.ts';
 import { resolveLayersFor } from '../spec/resolve-layers.ts';
-import { dropJob } from '../release/discard-cancelled.ts';
+import { stopJob } from '../release/stop-job.ts';
 import { hasInputs } from '../results/new-round.ts';
-import { deletedReason, throwIfRemoved } from '../release/removal.ts';
+import { removalMessages, throwIfRemoved } from '../release/removal.ts';
 import { Transfers } from '../storage/transfers.ts';
 import { rangesToRetry } from './ranges-to-retry.ts';
 import { writeSetting, type Setting } from '../lib/write-setting.ts';
 import { inputsOf, listOf } from '../inputs/input-forms.ts';
 import { JobView } from './job-view.ts';
+import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
+import { extendJob } from '../release/job-expiry.ts';
+import { renewHolds } from '../release/file-holds.ts';
+import { findRelease } from '../release/releases.ts';
+import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
 
 /**
  * The ledger waits for members and then for other groups, which can exceed the default timeout
  * while they are cut off.
  */
 const settingTimeoutMs = 30_000;
+const renewalRetryMs = 60_000;
 
 export class JobHandle extends JobView implements Job {
+  /** Only then is this the job's program, whose receipt of the results counts. */
+  #isSubmittedHere = false;
+  #isExtendedHere = false;
+  #renewAt = 0;
   readonly uploads = new Transfers(this.host, (sum, isBehind) =>
     this.lifecycle.report('upload', sum && { ...sum, isBehind }),
   );
@@ -42,7 +52,12 @@ export class JobHandle extends JobView implements Job {
       // caller never releases them.
       const count = this.autoRelease.hasCaller ? listOf(inputs)?.length : undefined;
       const items: Range | undefined = count ? [this.itemCount, this.itemCount + count] : undefined;
-      const uploaded = await this.host.upload(inputs, manifest, this.uploads.track, items);
+      const uploaded = await this.host.upload(
+        inputs,
+        { ...manifest, expires: this.expiresAt },
+        this.uploads.track,
+        items,
+      );
       this.addNotes(uploaded.notes ?? []);
       return uploaded;
     },
@@ -63,11 +78,12 @@ export class JobHandle extends JobView implements Job {
   /** Call once the manifest is signed, which gives the job its id. */
   assignId(id: JobId): void {
     this.id = id;
+    this.#isSubmittedHere = true;
     this.lifecycle.notify();
   }
 
   addNotes(notes: readonly string[]): void {
-    this.notes = [...new Set([...this.notes, ...notes])];
+    this.inputNotes = [...new Set([...this.inputNotes, ...notes])];
   }
 
   update(summary: JobSummary): void {
@@ -77,6 +93,21 @@ export class JobHandle extends JobView implements Job {
     this.lifecycle.update(summary);
     if (before?.tail !== summary.tail || before.open !== summary.open)
       void this.#appends.check(summary.open);
+  }
+
+  /** Called periodically. Keeps the job from lapsing while somebody waits for it. */
+  renew(): void {
+    const { isActive } = this.output.streams;
+    if (isActive) this.autoRelease.renewLease();
+    const { summary } = this.lifecycle;
+    if (!summary || hasEnded(this) || !(isActive || this.isAwaited || this.#isSubmittedHere))
+      return;
+    const until = renewalOf(summary, this.host.wall());
+    if (until === undefined || this.host.now() < this.#renewAt) return;
+    this.#renewAt = this.host.now() + renewalRetryMs;
+    void this.#requireSubmitter()
+      .then(() => extendJob(this.host.bus(), summary, { extendedTo: until }))
+      .catch(() => this.lifecycle.checkExpired());
   }
 
   async pause(): Promise<void> {
@@ -91,18 +122,28 @@ export class JobHandle extends JobView implements Job {
   }
   async cancel(): Promise<void> {
     await this.#writeSetting({ cancelled: true }, ({ state }) => state === 'cancelled');
-    await dropJob(this.host.bus(), this.lifecycle.summary!, 'discarded');
+    await stopJob(this.host.bus(), this.lifecycle.summary!, 'cancelled');
   }
   async delete(): Promise<void> {
     // Other stores may still have a job that this one has evicted.
     const isOwnRemoved = this.isRemoved && this.submitter === this.host.bus().self.identity;
     const summary = isOwnRemoved ? this.lifecycle.summary! : await this.#requireSubmitter();
     if (!hasEnded(summary)) await this.cancel();
-    await dropJob(this.host.bus(), summary, 'deleted');
-    this.lifecycle.markRemoved(deletedReason);
+    await stopJob(this.host.bus(), summary, 'deleted');
+    this.lifecycle.markRemoved(removalMessages.deleted);
+  }
+  async extend(until?: Date | number | string): Promise<void> {
+    const extendedTo = checkedExtension(until, this.host.wall());
+    const summary = await this.#requireSubmitter();
+    // Like an expiry that was chosen at submission, it also keeps what has been received.
+    this.#isExtendedHere = true;
+    await extendJob(this.host.bus(), summary, { extendedTo, evictableAt: null });
+    const release = await findRelease(this.host.bus(), summary);
+    this.update({ ...this.lifecycle.summary!, ...(release && { release }) });
   }
   async acknowledge(): Promise<void> {
-    if (this.lifecycle.summary !== undefined) await this.autoRelease.acknowledge();
+    if (this.#isSubmittedHere && !this.#isExtendedHere && this.lifecycle.summary !== undefined)
+      await this.autoRelease.acknowledge();
   }
   async release(ranges: Parameters<Job['release']>[0]): Promise<void> {
     await this.#requireSubmitter();
@@ -157,6 +198,7 @@ export class JobHandle extends JobView implements Job {
     const lacksInputs = async () => !(await hasInputs(bus, summary, ranges));
     await throwIfRemoved(bus, summary, ranges, this.host.wall(), lacksInputs);
     await this.autoRelease.retain();
+    if (isEvictable(summary.release)) await renewHolds(bus, summary, this.expiresAt);
     for (let at = 0; at < ranges.length; at += failedRangesMax)
       await this.#writeSetting({
         round: { round: 1, ranges: ranges.slice(at, at + failedRangesMax) },

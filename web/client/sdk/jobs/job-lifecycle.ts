@@ -7,7 +7,7 @@
 //     |                                               |
 //     +------- error -------> rejected <--------------+
 //
-//   any phase --- deleted or evicted --> removed
+//   any phase --- deleted, evicted or expired --> removed
 //
 // `preparing` and `streaming` appear as the state 'uploading', and `rejected` as 'failed'. While
 // the job is `submitted`, the ledger decides its state:
@@ -21,7 +21,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { JobState } from '../../api/types.ts';
-import { removalReason } from '../release/removal.ts';
+import { hasExpired, removalMessages, removalReason } from '../release/removal.ts';
 import type { JobActivity, Transfer } from '../../../kernel/lib/jobs/activity.ts';
 import type { JobHost } from './job-host.ts';
 import { JobPromises } from './job-promises.ts';
@@ -152,6 +152,14 @@ export class JobLifecycle {
     if (this.#summary === undefined || this.phase === 'removed') return;
     const reason = await removalReason(this.host.bus(), this.#summary, this.host.wall());
     if (reason !== '') this.markRemoved(reason);
+  }
+
+  /** After a sleep, this tab's ledger keeps a job for longer than its donors have. */
+  async checkExpired(): Promise<void> {
+    if (await hasExpired(this.host.bus(), this.#summary!, this.host.wall()))
+      this.markRemoved(removalMessages.expired);
+    // Its warning depends on the time alone.
+    else this.notify();
   }
 
   /** Ignores an event that comes too late, such as the end of a deleted job's submission. */

@@ -3,7 +3,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { countItems } from '../../../kernel/lib/collections/range-list.ts';
 import { decodeForPython } from '../../../data/values/decode-value.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/release.ts';
+import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { throwIfFailedEmpty } from '../results/collect.ts';
 import { recomputeInvalid } from '../results/invalid-results.ts';
@@ -98,13 +98,11 @@ export class JobOutput {
 
   async #afterRead(unreadable: readonly DecidedSpan[]): Promise<void> {
     const missing = unreadable.map(({ range }) => range);
-    // A lease may have lapsed while this machine slept, but its caller still wants the results.
-    const wallMs = this.autoRelease.isLeased ? 0 : this.host.wall();
-    await throwIfRemoved(this.host.bus(), this.job.summary!, missing, wallMs, () =>
+    await throwIfRemoved(this.host.bus(), this.job.summary!, missing, this.host.wall(), () =>
       this.#lost.areGone(unreadable),
     );
     // The holders of an evictable job may be online, and have dropped it.
-    const mayBeEvicted = isEvictable(this.job.summary!.release, wallMs);
+    const mayBeEvicted = isEvictable(this.job.summary!.release);
     this.job.report('areResultsOffline', unreadable.length > 0 && !mayBeEvicted);
     return this.#lost.recompute(this.job.summary!, unreadable);
   }

@@ -1,5 +1,5 @@
 // Holds one handle for each job that this page uses, and keeps the handles in sync with the ledger.
-import type { JobId } from '../../../kernel/lib/ids.ts';
+import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
@@ -15,6 +15,7 @@ import { StallMonitor } from '../status/stall-monitor.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
 import type { Job } from '../../api/types.ts';
+import { holdFile } from '../release/file-holds.ts';
 
 const pollEveryMs = 500;
 
@@ -59,7 +60,8 @@ export class JobRegistry implements JobFeed {
               early,
               job: jobTagOf({ submitter, nonce }, items),
             });
-          const context = { bus: bus(), put, codec: host.codec, expires, memoryMiB };
+          const hold = (file: ObjectId) => holdFile(bus(), file, nonce, expires);
+          const context = { bus: bus(), put, hold, codec: host.codec, expires, memoryMiB };
           return uploads.abandonOnError(async () => {
             const uploaded = await uploadInputs({ ...context, signal: undefined }, inputs);
             const copies = (await uploads.finish()) ?? (early ? null : uploaded.copies);
@@ -116,7 +118,7 @@ export class JobRegistry implements JobFeed {
       void handle.poller.refreshClaimed();
       void handle.poller.checkClosable();
       void handle.poller.confirmUnloadable();
-      handle.renewLease();
+      handle.renew();
     }
     // After a move to another group or a kernel restart, the ledger must follow these jobs again.
     for (const { id, partial } of watched)

@@ -22,6 +22,7 @@ export const snapshotFields = namesOf<JobSnapshot>({
   notes: true,
   hasReduce: true,
   createdAt: true,
+  expiresAt: true,
   submitter: true,
 }) as (keyof JobSnapshot)[];
 

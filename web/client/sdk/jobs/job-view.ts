@@ -46,9 +46,14 @@ import { JobOutput } from './job-output.ts';
 import { JobPoller } from './job-poller.ts';
 import { noProgress } from './job-snapshot.ts';
 import { decodeArgs } from '../lib/decode-args.ts';
+import { jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import { expiryWarning } from '../release/job-expiry.ts';
+import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 
 export abstract class JobView extends JobResults {
-  notes: readonly string[] = [];
+  protected inputNotes: readonly string[] = [];
+  /** Whether a caller has asked for `done`. */
+  protected isAwaited = false;
   readonly lifecycle: JobLifecycle;
   readonly poller: JobPoller;
   protected readonly output: JobOutput;
@@ -96,6 +101,7 @@ export abstract class JobView extends JobResults {
     return this.lifecycle.promises.ready.promise;
   }
   get done(): Promise<JobState> {
+    this.isAwaited = true;
     return this.lifecycle.promises.done.promise;
   }
   get isRemoved(): boolean {
@@ -116,6 +122,15 @@ export abstract class JobView extends JobResults {
   }
   get createdAt(): number {
     return this.lifecycle.summary?.manifest.createdAt ?? this.handleCreatedAt;
+  }
+  get expiresAt(): number {
+    const { summary } = this.lifecycle;
+    return summary === undefined ? this.createdAt + jobLifeMsDefault : jobExpiry(summary);
+  }
+  get notes(): readonly string[] {
+    const { summary } = this.lifecycle;
+    const warning = summary && !this.isRemoved && expiryWarning(summary, this.host.wall());
+    return warning ? [...this.inputNotes, warning] : this.inputNotes;
   }
 
   get progress(): Progress {
@@ -139,11 +154,6 @@ export abstract class JobView extends JobResults {
   /** Call when these items have been decided. */
   decided(ranges: readonly Range[]): void {
     this.output.decided(ranges);
-  }
-
-  /** Called periodically. */
-  renewLease(): void {
-    if (this.output.streams.isActive) this.autoRelease.renewLease();
   }
 
   subscribe(listener: () => void): () => void {

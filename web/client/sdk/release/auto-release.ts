@@ -6,7 +6,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { releaseJob, retainJob, type ReleaseChange } from './releases.ts';
 
-/** A caller may die with its kernel, so its job becomes evictable unless this lease is renewed. */
+/** A caller may die with its kernel, so its idle job is evictable unless this lease is renewed. */
 const leaseMs = 30 * 60_000;
 const renewEveryMs = 5 * 60_000;
 
@@ -29,7 +29,7 @@ export class AutoRelease {
   }
 
   /** Whether that caller still awaits results. */
-  get isLeased(): boolean {
+  get #isLeased(): boolean {
     if (!this.hasCaller) return false;
     const { open, items } = this.job();
     return (open && !this.#isClosed) || !this.#received.covers(0, items);
@@ -53,7 +53,7 @@ export class AutoRelease {
 
   async markClosed(): Promise<void> {
     this.#isClosed = true;
-    if (this.hasCaller && !this.isLeased) await this.#publish();
+    if (this.hasCaller && !this.#isLeased) await this.#publish();
   }
 
   /** Call periodically while the job's results are being read. */
@@ -72,7 +72,7 @@ export class AutoRelease {
     const isFinal = typeof this.job().manifest.redundancy === 'number';
     return this.#update({
       ...(isFinal && { received: union(this.received) }),
-      evictableAt: this.isLeased ? now + leaseMs : now,
+      evictableAt: this.#isLeased ? now + leaseMs : now,
     });
   }
 

@@ -8,9 +8,10 @@ import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
+import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 
 type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
-export type ReleaseChange = Pick<Update, 'state' | 'received' | 'evictableAt'>;
+export type ReleaseChange = Pick<Update, 'state' | 'received' | 'evictableAt' | 'extendedTo'>;
 
 /** @throws LullError */
 export async function updateRelease(bus: Bus, update: Update): Promise<void> {
@@ -31,6 +32,15 @@ export const releaseJob = (
 /** Precedes a new round, whose results nobody has received. @throws LullError */
 export async function retainJob(bus: Bus, job: JobSummary): Promise<void> {
   if (job.manifest.autoRelease) await releaseJob(bus, job, { evictableAt: null });
+}
+
+/** Undefined if no peer has it now. */
+export async function findObjectManifest(
+  bus: Bus,
+  id: ObjectId,
+): Promise<ObjectManifest | undefined> {
+  const reply = await blocksClient.getManifest(bus, { id });
+  return reply.ok ? reply.value.body.manifest : undefined;
 }
 
 /** Also asks other stores, because this tab may have joined after the release. */

@@ -3,27 +3,45 @@ import { intersect } from '../../../kernel/lib/collections/range-list.ts';
 import type { Span } from '../../../kernel/lib/collections/range-map.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable, type Release } from '../../../kernel/protocol/objects/release.ts';
+import type { Release } from '../../../kernel/protocol/objects/release.ts';
+import {
+  jobExpiredReason,
+  retentionOf,
+  type RemovalReason,
+} from '../../../kernel/protocol/objects/retention.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError } from '../errors.ts';
 import { findRelease } from './releases.ts';
 
 const howToKeep = 'To keep the results of a job, submit it with an expiry date.';
-export const deletedReason = 'The job was deleted.';
-const evictedReason = `The job was removed to make room, after its program had received the results or exited. ${howToKeep}`;
+
+export const removalMessages: Readonly<Record<RemovalReason, string>> = {
+  denied: 'The operator of this site has denied the job.',
+  deleted: 'The job was deleted.',
+  discarded: 'The job is cancelled.',
+  expired: `${jobExpiredReason} To keep a job for longer, extend it before its expiry date.`,
+  cancelled: 'The job was cancelled, and later removed to make room.',
+  received: `The job was removed to make room, after its program had received the results. ${howToKeep}`,
+};
 
 /** Why the job is no longer in the ledger; '' if it still is, or may return. */
 export async function removalReason(bus: Bus, job: JobSummary, wallMs: number): Promise<string> {
   const reply = await ledgerClient.getFold(bus, { job: job.id });
   if (reply.ok || reply.fault.code !== 'not-found') return '';
+  if (reply.fault.message === jobExpiredReason) return removalMessages.expired;
   return goneReason(await findRelease(bus, job), wallMs);
+}
+
+export async function hasExpired(bus: Bus, job: JobSummary, wallMs: number): Promise<boolean> {
+  const release = await findRelease(bus, job);
+  return retentionOf({ expires: job.manifest.expires, release }, wallMs).reason === 'expired';
 }
 
 /** How a release explains that its job is gone; '' if it does not. */
 export function goneReason(release: Release | undefined, wallMs: number): string {
-  if (release?.state === 'deleted') return deletedReason;
-  if (release?.state === 'discarded') return 'The job is cancelled.';
-  return isEvictable(release, wallMs) ? evictedReason : '';
+  // No ledger drops the job of a caller who has yet to receive items.
+  const { reason } = retentionOf({ release, expires: release?.expires, itemCount: 0 }, wallMs);
+  return reason === undefined ? '' : removalMessages[reason];
 }
 
 /** @throws LullError 'not-found' if the caller of any of these items has released it */
@@ -45,13 +63,22 @@ export async function throwIfRemoved(
   /** Whether the data of an evictable job is missing for good. */
   isGone: () => boolean | Promise<boolean> = () => true,
 ): Promise<void> {
-  if (missing.length === 0 || !job.manifest.autoRelease) return;
+  if (missing.length === 0) return;
+  const { expires, autoRelease } = job.manifest;
+  if (!autoRelease && job.state !== 'cancelled' && wallMs < expires) return;
   const release = await findRelease(bus, job);
-  if (release?.state !== 'kept') return;
-  throwIfReleased(release, missing);
-  if (isEvictable(release, wallMs) && (await isGone()))
-    throw new LullError(
-      'not-found',
-      `The data of item ${missing[0]![0]} is no longer online. Results that a program has received are removed when room is needed. ${howToKeep}`,
-    );
+  const { reason } = retentionOf({ release, expires }, wallMs);
+  if (reason === 'deleted' || reason === 'discarded') return;
+  // A reader of a cancelled job gets whatever is left of it.
+  if (reason !== 'cancelled') throwIfReleased(release, missing);
+  if (reason === undefined || !(await isGone())) return;
+  const causes = {
+    ...removalMessages,
+    received: `Results that a program has received are removed when room is needed. ${howToKeep}`,
+    cancelled: 'The results of a cancelled job are removed when room is needed.',
+  };
+  throw new LullError(
+    'not-found',
+    `The data of item ${missing[0]![0]} is no longer online. ${causes[reason]}`,
+  );
 }

@@ -2,6 +2,7 @@
 // fallback, and a page through its own copy of sdk.js.
 import type { JobActivity } from '../../api/types.ts';
 import type { SentJob } from './port-protocol.ts';
+import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 
 /**
  * A frame that does not list its methods may lack these, and ends the connection if one is called.
@@ -21,6 +22,7 @@ export const laterMethods: readonly string[] = [
   'deleteFile',
   'isSoleCopy',
   'storage',
+  'extend',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */
@@ -30,5 +32,11 @@ const activityOf = (message: string): JobActivity =>
     : { kind: 'unknown', message };
 
 export const withLaterFields = (
-  sent: Omit<SentJob, 'activity' | 'notes'> & Partial<SentJob>,
-): SentJob => ({ notes: [], activity: sent.activity ?? activityOf(sent.reason), ...sent });
+  sent: Omit<SentJob, 'activity' | 'notes' | 'expiresAt'> & Partial<SentJob>,
+): SentJob => ({
+  notes: [],
+  // Such a site does not say if the submitter chose another.
+  expiresAt: sent.createdAt + jobLifeMsDefault,
+  activity: sent.activity ?? activityOf(sent.reason),
+  ...sent,
+});

@@ -26,6 +26,7 @@ import type { IdentityId } from '../../../kernel/lib/ids.ts';
 import { listOf } from '../inputs/input-forms.ts';
 import { withLaterFields } from './older-sites.ts';
 import { SoleCopies } from './sole-copies.ts';
+import { jobLifeMsDefault } from '../../../kernel/limits.ts';
 
 /** How many lists the site's frame may buffer while it waits for the calls that use them. */
 const concurrentListsMax = 32;
@@ -161,6 +162,7 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       notes: [],
       hasReduce: spec.reduce !== undefined,
       createdAt: Date.now(),
+      expiresAt: Number(spec.expiresAt ?? Date.now() + jobLifeMsDefault),
       submitter: mirror.self?.identity ?? ('' as IdentityId),
       args: spec.args,
     });

@@ -4,7 +4,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { memoryStorage } from '../../../kernel/memory-storage.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/release.ts';
+import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
@@ -22,7 +22,7 @@ async function open(seed: string, script = tripleIn(10)) {
     const reply = await net.tabs[1]!.kernel.bus.ask(blocksContract, 'releases', 'query', {});
     return unwrap(reply).body.releases.find(({ job }) => job === id);
   };
-  const mayGo = async (job: Job) => isEvictable(await releaseOf(job), net.clock.wall());
+  const mayGo = async (job: Job) => isEvictable(await releaseOf(job));
   const bytesOf = async ({ id }: Job) => (await net.settle(lull.storage())).jobs[id];
   return { net, lull, releaseOf, mayGo, bytesOf };
 }
@@ -48,7 +48,7 @@ test('a cancelled job is released, even if the tab that cancelled it did not do 
   const body = { kind: 'setting', version: 1, cancelled: true } as const;
   const { bus } = net.tabs[0]!.kernel;
   await net.settle(bus.ask(ledgerContract, 'events', 'create', { job: jobId(job.id), body }));
-  await net.eventually(async () => (await releaseOf(job))?.state === 'discarded', 10_000);
+  await net.eventually(async () => (await releaseOf(job))?.state === 'cancelled', 10_000);
 });
 
 test('a file can be deleted by its owner, once no job uses it', async () => {
@@ -230,19 +230,6 @@ test("a peer's claim to have evicted a job removes nothing from a tab that has r
     );
   const { lull } = await net.join('reader', false);
   expect(await net.settle(lull.find(job.id).then((found) => found.values()))).toEqual(tripled(2));
-});
-
-test('a program reads what had finished when it cancelled, and then only the code stays', async () => {
-  const { net, lull } = await open('partial', large);
-  const job = lull.map('export default (n) => n', { range: [0, 8] }, { open: true });
-  await net.eventually(() => job.progress.committed === 8);
-  await net.settle(job.cancel());
-  expect(await net.settle(job.results())).toHaveLength(8);
-  await net.clock.advance(91_000);
-  expect((await net.tabs[1]!.storage.estimate()).usedBytes).toBeLessThan(50_000);
-  const { lull: reader } = await net.join('reader', false);
-  const source = await net.settle(reader.find(job.id).then((found) => found.source()));
-  expect(source.code).toBe('export default (n) => n');
 });
 
 test('a script that cancels and exits while its donors reload still ends its job', async () => {

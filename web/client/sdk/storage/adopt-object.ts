@@ -13,6 +13,8 @@ export interface Adopter {
   readonly expires: number;
   readonly signal: AbortSignal | undefined;
   readonly put?: PutSource;
+  /** Keeps a file for as long as the job. */
+  readonly hold?: (file: ObjectId) => Promise<void>;
 }
 
 /**
@@ -21,12 +23,15 @@ export interface Adopter {
  * @throws LullError
  */
 export async function adoptObject(
-  { bus, expires, signal, put }: Adopter,
+  { bus, expires, signal, put, hold }: Adopter,
   ref: unknown,
 ): Promise<{ object: ObjectId; size: number }> {
   const object = objectIdOf(ref);
   const { job, name, type, size, segments } = await fetchObjectManifest(bus, object);
-  if (job === undefined) return { object, size };
+  if (job === undefined) {
+    await hold?.(object);
+    return { object, size };
+  }
   async function* source(): AsyncGenerator<Uint8Array> {
     for (const index of segments.keys()) yield await fetchSegment(bus, object, index);
   }

@@ -4,16 +4,21 @@ import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import type { AppView } from '../../../kernel/protocol/contracts/apps.ts';
 import { loadHistory } from '../../../kernel/load-history.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { sharedFilesOf, type JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { isFile } from '../../../kernel/protocol/objects/object-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { LullError, valueOf } from '../errors.ts';
 import { findReleases, updateRelease } from '../release/releases.ts';
 import { fetchObjectManifest, objectIdOf } from './put-get-objects.ts';
+import { possibleFilesOf } from '../release/file-holds.ts';
+import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
 
 /** @throws LullError 'refused' unless it is an own file; 'conflict' if it is in use */
-export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[]): Promise<void> {
+export async function deleteFile(
+  bus: Bus,
+  id: ObjectId,
+  apps: readonly AppView[],
+  wallMs: number,
+): Promise<void> {
   const file = await fetchObjectManifest(bus, id);
   if (!isFile(file))
     throw new LullError('refused', 'This object is part of a job or app, and is deleted with it.');
@@ -27,7 +32,7 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
   await loadHistory(bus, {});
   const listed = await ledgerClient.listJobs(bus);
   for (const job of valueOf(listed, 'The jobs could not be listed').body.jobs) {
-    if (job.state === 'cancelled' || !(await usesObject(bus, job, id))) continue;
+    if (job.state === 'cancelled' || !(await possibleFilesOf(bus, job)).has(id)) continue;
     // An embedding page must not learn of other identities' jobs.
     throw inUseBy(
       job.manifest.submitter === bus.self.identity
@@ -35,6 +40,10 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
         : `a job of ${nameOf(job.manifest.submitter)}`,
     );
   }
+  // This tab's ledger lacks the jobs of other groups.
+  const holds = (await findReleases(bus, id)).filter(({ usedBy }) => usedBy !== undefined);
+  const hold = holds.find(({ expires }) => retentionOf({ expires }, wallMs).verdict === 'keep');
+  if (hold !== undefined) throw inUseBy(`a job of ${nameOf(hold.owner)}`);
   await updateRelease(bus, { subject: id, expires: file.expires, state: 'deleted' });
 }
 
@@ -42,25 +51,10 @@ export async function deleteFile(bus: Bus, id: ObjectId, apps: readonly AppView[
 export async function explainMissingFile(bus: Bus, ref: unknown, error: unknown): Promise<never> {
   if (!(error instanceof LullError) || error.code !== 'not-found') throw error;
   const id = objectIdOf(ref);
-  const release = (await findReleases(bus, id)).find(({ subject }) => subject === id);
-  if (release?.state !== 'deleted') throw error;
+  const release = (await findReleases(bus, id)).find(
+    ({ subject, state }) => subject === id && state === 'deleted',
+  );
+  if (release === undefined) throw error;
   // Without the file's manifest, its owner cannot be checked.
   throw new LullError('not-found', `The file was deleted by ${nameOf(release.owner)}.`);
-}
-
-async function usesObject(bus: Bus, job: JobSummary, id: ObjectId): Promise<boolean> {
-  const { manifest, items } = job;
-  const isInput = (input: JobInput) => 'object' in input && input.object === id;
-  const shared = sharedFilesOf(manifest).map(({ object }) => object);
-  if ([manifest.code, manifest.reduce, ...shared].includes(id) || isInput(manifest.input))
-    return true;
-  for (let from = manifest.input.items; from < items;) {
-    const request = { job: job.id, from, end: items };
-    const reply = await ledgerClient.listBatches(bus, request);
-    const { batches } = valueOf(reply, 'The ledger did not respond').body;
-    if (batches.some(({ input }) => isInput(input))) return true;
-    const last = batches.at(-1);
-    from = last === undefined ? items : last.first + last.input.items;
-  }
-  return false;
 }

@@ -5,7 +5,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { jobsPublishEveryMs } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
-import { isEvictable } from '../../../kernel/protocol/objects/release.ts';
+import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
 import { throwIfAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
@@ -50,7 +50,10 @@ export class JobSubmitter {
     this.#quota = new JobQuota(() =>
       jobs
         .ownLoaded()
-        .filter(({ release }) => !isEvictable(release, host.clock.wall()))
+        .filter(
+          ({ release, items }) =>
+            retentionOf({ release, itemCount: items }, host.clock.wall()).verdict === 'keep',
+        )
         .map(({ state }) => state),
     );
     this.#uploadDeps = {

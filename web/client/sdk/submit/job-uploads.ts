@@ -1,7 +1,7 @@
 // The uploads of a job that is being submitted. They are tagged with its nonce, so they can be
 // released even if it never gets an id.
 import { hexOf } from '../../../kernel/lib/bytes/bytes.ts';
-import type { JobId } from '../../../kernel/lib/ids.ts';
+import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import { blocksClient } from '../../../kernel/clients/blocks.ts';
 import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { jobTagOf } from '../../../kernel/protocol/objects/release.ts';
@@ -9,6 +9,7 @@ import type { KernelHost } from '../host/kernel-host.ts';
 import type { PutSource } from '../storage/put-get-objects.ts';
 import type { StagedUploads } from '../storage/staged-uploads.ts';
 import type { JobSpec } from '../../api/types.ts';
+import { holdFile } from '../release/file-holds.ts';
 
 export class JobUploads {
   readonly nonce: string;
@@ -34,14 +35,19 @@ export class JobUploads {
     return this.staged.put(source, { ...settings, job, ...(isCalls && { transient: true }) });
   };
 
-  /** Frees what a failed submission has stored. A `job` that it has announced stays listed. */
+  readonly hold = (file: ObjectId, expires: number): Promise<void> => {
+    this.#expires = expires;
+    return holdFile(this.host.bus(), file, this.nonce, expires);
+  };
+
+  /** Frees what a failed submission has stored. A `job` that it has announced keeps its results. */
   async release(job: JobId | ''): Promise<void> {
     await this.staged.abandon();
     if (this.#expires === undefined) return;
     await blocksClient.updateRelease(this.host.bus(), {
       subject: this.nonce,
       expires: this.#expires,
-      ...(job === '' ? { state: 'deleted' } : { job, state: 'discarded' }),
+      ...(job === '' ? { state: 'deleted' } : { job, state: 'cancelled' }),
     });
   }
 }

@@ -20,6 +20,7 @@ import type { JobUploads } from './job-uploads.ts';
 import { toManifest } from './to-manifest.ts';
 import { runtimeOfFile } from '../../api/runtimes.ts';
 import type { ObjectRef } from '../../api/types.ts';
+import type { ObjectId } from '../../../kernel/lib/ids.ts';
 
 export interface JobUploadDeps {
   readonly host: KernelHost;
@@ -36,7 +37,7 @@ export async function uploadJob(
   { host, readObject }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
-  { put, nonce }: JobUploads,
+  { put, hold, nonce }: JobUploads,
 ): Promise<UploadedJob> {
   const bus = () => host.bus();
   const spec = ((await preparationOf(resolved).complete?.(resolved, {
@@ -58,7 +59,13 @@ export async function uploadJob(
     preparedFiles ?? listSharedFiles(spec),
     modulePathsOf(spec.layers),
   );
-  const storage = { bus: bus(), expires, signal, put };
+  const storage = {
+    bus: bus(),
+    expires,
+    signal,
+    put,
+    hold: (file: ObjectId) => hold(file, expires),
+  };
   const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
     uploadCode(host, spec.code, `${stem}.mjs`, storage),
     spec.reduce === undefined || spec.reduce.trim() === ''

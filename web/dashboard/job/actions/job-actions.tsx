@@ -55,7 +55,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
             type="button"
             className="btn ghost"
             disabled={busy || !isSubmitted}
-            title="Ends the job permanently and deletes its input and results. Download them first, or pause the job instead."
+            title="Ends the job permanently, and keeps its finished results."
             onClick={() => run(() => job.cancel())}
           >
             Cancel

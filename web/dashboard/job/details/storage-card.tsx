@@ -14,13 +14,15 @@ import { identityLossWarning } from '../../data/storage-messages.ts';
 import { useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { formatResultHealth } from '../../sources/result-health.ts';
+import { expiryOf, retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { ExtendButton } from '../actions/extend-button.tsx';
 
 const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
 /** The expiry date and replication health of a job's results. */
 export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
   const { manifest, release } = useJobSummary(job.id) ?? {};
-  const expires = manifest?.expires ?? null;
+  const expires = manifest === undefined ? null : expiryOf(manifest, release);
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, error } = usePolled(fetchHealth, 6_000);
@@ -45,9 +47,10 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
         <p className="sm mute">
           {expires <= now
             ? 'The results have expired and will be deleted everywhere within a day.'
-            : `The results expire ${formatExpiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}
+            : `The results expire ${formatExpiresIn(expires - now)}.${mine ? ' Download what you want to keep.' : ''}`}{' '}
+          {mine ? <ExtendButton job={job} /> : null}
         </p>
-        {release?.evictableAt === undefined ? null : (
+        {retentionOf({ release }).reason !== 'received' ? null : (
           <p className="sm mute">
             A program has received them, so they may be removed sooner to make room.
           </p>

@@ -105,11 +105,9 @@ export function ResultsTable({
     return (
       <EmptyState title={hasEnded(job) ? 'There are no results.' : 'No results yet.'}>
         <p className="mute sm">
-          {job.state === 'cancelled'
-            ? 'The results of a cancelled job are deleted.'
-            : hasEnded(job)
-              ? 'The job ended before any part was done.'
-              : 'Results appear here as soon as the first part is done.'}
+          {hasEnded(job)
+            ? 'The job ended before any part was done.'
+            : 'Results appear here as soon as the first part is done.'}
         </p>
       </EmptyState>
     );

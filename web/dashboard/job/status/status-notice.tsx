@@ -64,12 +64,12 @@ export function StatusNotice({
     );
   if (job.state === 'uploading')
     return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
-  if (job.state === 'cancelled')
+  if (job.state === 'cancelled' && job.activity.kind !== 'removed')
     return (
       <Notice tone="dusk">
-        The job is cancelled: nothing more is computed, and no results are kept. Its input is
-        deleted too. <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without
-        changes.
+        The job is cancelled: nothing more is computed. Download the results that you want to keep,
+        because a full store may remove them.{' '}
+        <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;

@@ -16,6 +16,7 @@ import type { DraftFile } from './draft-files.ts';
 import { emptyInput, type InputDraft } from './input-draft.ts';
 import { tableDraft } from './table-from-rows.ts';
 import { checkingOfJob } from './checking-draft.ts';
+import type { Release } from '../../../kernel/protocol/objects/release.ts';
 
 async function fetchSampleFile(path: string): Promise<Blob> {
   const response = await fetch(path).catch(() => null);
@@ -89,6 +90,7 @@ export const clonedItemsMax = 2_000;
 
 /** The parts of a job's summary that cloning needs. */
 export interface CloneSource {
+  readonly release?: Release | undefined;
   readonly manifest: Pick<
     JobManifest,
     'runtime' | 'input' | 'totalMs' | 'itemMs' | 'memoryMiB' | 'createdAt' | 'expires'
@@ -115,9 +117,9 @@ export async function draftOfJob(
   const { args } = job;
   const manifest = summary?.manifest;
   const runtime = manifest?.runtime ?? defaultRuntime;
-  const isCancelled = job.state === 'cancelled';
+  const isDiscarded = summary?.release?.state === 'discarded';
   const shared = manifest?.shared ?? [];
-  const files = isCancelled
+  const files = isDiscarded
     ? []
     : shared.filter(({ role }) => role !== 'pack' && role !== 'listing');
   const draft: Draft = {
@@ -142,7 +144,7 @@ export async function draftOfJob(
     seed: manifest?.seed ?? '',
     keepDays: manifest === undefined ? '' : daysOf(manifest.expires - manifest.createdAt),
   };
-  if (isCancelled && (shared.length > 0 || manifest?.input.kind !== 'range'))
+  if (isDiscarded && (shared.length > 0 || manifest?.input.kind !== 'range'))
     return {
       draft,
       message:

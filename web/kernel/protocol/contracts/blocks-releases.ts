@@ -29,8 +29,8 @@ export const inventoryFilesMax = 5_000;
 
 const signedReleases = listOf(signedReleaseSchema, releasesPerMessageMax);
 export const releasesSchema = v.strictObject({ releases: v.array(releaseSchema) });
-/** The id of a job or of a file. */
-const byId = v.strictObject({ id: hashSchema });
+/** The id or nonce of a job, or the id of a file. */
+const byId = v.strictObject({ id: v.union([hashSchema, subjectSchema]) });
 
 /** `bytes` are what the stores hold together, with all copies. */
 const inventorySchema = v.strictObject({
@@ -66,6 +66,8 @@ export const releaseResources = {
         state: v.optional(releaseSchema.entries.state),
         received: v.optional(v.array(rangeSchema)),
         evictableAt: v.optional(v.nullable(amount)),
+        extendedTo: releaseSchema.entries.extendedTo,
+        usedBy: releaseSchema.entries.usedBy,
       }),
       v.strictObject({ acknowledged: natural }),
     ),

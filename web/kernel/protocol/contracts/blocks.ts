@@ -160,13 +160,14 @@ export const blocksContract = contract({
       ),
       /**
        * Deletes these objects, and refuses them for as long as this page is open. `type`: only
-       * those of this media type.
+       * those of this media type. `owner`: only those that no other identity owns or uses.
        */
       drop: operation(
         'local',
         v.strictObject({
           ids: listOf(objectIdSchema, objectsDroppedMax),
           type: v.optional(text(100)),
+          owner: v.optional(identityIdSchema),
         }),
         empty,
       ),

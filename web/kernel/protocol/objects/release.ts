@@ -1,6 +1,6 @@
-// A release is an owner's signed statement that stores may drop data before it expires (rule 12).
-// It names no objects: each object's manifest is tagged with its job, so a store needs no ledger to
-// apply it, and nobody can name another owner's data.
+// A release is an owner's signed statement of how long stores keep its data (rule 12). It names no
+// objects: each object's manifest is tagged with its job, so a store needs no ledger to apply it,
+// and nobody can remove another owner's data. retention.ts says what follows from it.
 import * as v from 'valibot';
 import type { IdentityId } from '../../lib/ids.ts';
 import { receivedRangesMax } from '../../limits.ts';
@@ -34,11 +34,12 @@ export const jobTagOf = (
 /**
  * In ascending order. A subject never returns to an earlier one.
  *
- *   kept       only `received` and `evictableAt` apply
- *   discarded  the job's input and results are dropped, and the rest is evictable
+ *   kept       only the optional fields apply
+ *   cancelled  the job has stopped, and is evictable
+ *   discarded  a cancel before format 12, which dropped the job's input and results
  *   deleted    the job or file is dropped altogether
  */
-export const releaseStates = ['kept', 'discarded', 'deleted'] as const;
+export const releaseStates = ['kept', 'cancelled', 'discarded', 'deleted'] as const;
 
 /** The nonce of a job, or the id of a file. */
 export const subjectSchema = v.union([nonceSchema, objectIdSchema]);
@@ -55,8 +56,12 @@ export const releaseSchema = v.strictObject({
   state: v.picklist(releaseStates),
   /** Items whose input and results are dropped, because their caller has the results. */
   received: v.optional(listOf(rangeSchema, receivedRangesMax)),
-  /** From this time on, a store may drop the job to make room for other work. */
+  /** The job's program has all results. If later than `at`, the end of its caller's lease instead. */
   evictableAt: v.optional(amount),
+  /** The job's new expiry. It only grows. */
+  extendedTo: v.optional(amount),
+  /** Makes this a hold: the owner's job with this nonce needs the file, which may be anybody's. */
+  usedBy: v.optional(nonceSchema),
 });
 export type Release = v.InferOutput<typeof releaseSchema>;
 
@@ -67,15 +72,9 @@ export type SignedRelease = v.InferOutput<typeof signedReleaseSchema>;
 export const releaseKey = (owner: IdentityId, subject: string): string => `${owner} ${subject}`;
 export const jobKey = ({ owner, nonce }: JobTag): string => releaseKey(owner, nonce);
 
-/** Whether the data that only `items` need, or by default all of the data, is to be dropped. */
-export function isReleased(release: Release | undefined, items?: Range): boolean {
-  if (release === undefined) return false;
-  if (release.state !== 'kept') return true;
-  return (
-    items !== undefined &&
-    (release.received ?? []).some(([first, end]) => first <= items[0] && items[1] <= end)
-  );
-}
-
-export const isEvictable = (release: Release | undefined, wallMs: number): boolean =>
-  isReleased(release) || (release?.evictableAt ?? Infinity) <= wallMs;
+/** Of two releases of one subject, the higher counts. One that missed an extension cannot undo it. */
+export const releaseVersion = ({ state, extendedTo = 0, at }: Release): number[] => [
+  releaseStates.indexOf(state),
+  extendedTo,
+  at,
+];

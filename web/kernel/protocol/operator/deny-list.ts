@@ -15,12 +15,18 @@ import {
   text,
 } from '../schemas.ts';
 
-export const deniedKinds = ['job', 'code', 'identity'] as const;
+/** The ways to deny a job or an app. */
+export const deniedWorkKinds = ['job', 'code', 'identity'] as const;
+export type DeniedWorkKind = (typeof deniedWorkKinds)[number];
+export const deniedKinds = [...deniedWorkKinds, 'content'] as const;
 export type DeniedKind = (typeof deniedKinds)[number];
 
 export const denyEntrySchema = v.strictObject({
   what: v.picklist(deniedKinds),
-  /** The id of a job, the hash of its code as in the receipts, or an identity. */
+  /**
+   * The id of a job, the hash of its code as in the receipts, or an identity. For 'content': an
+   * object, or an identity that is shut out with all that it has stored, also for others.
+   */
   id: hashSchema,
   /** Written by the operator, and shown to those affected. */
   reason: v.pipe(text(200), v.minLength(1)),
@@ -160,7 +166,15 @@ export class Denied {
   }
 
   identityDenial(identity: string): string | undefined {
-    return this.#message('identity', identity, 'all work from this submitter');
+    const subject = 'all work from this submitter';
+    return (
+      this.#message('identity', identity, subject) ?? this.#message('content', identity, subject)
+    );
+  }
+
+  /** `id` is an object or its author. */
+  contentDenial(id: string): string | undefined {
+    return this.#message('content', id, 'this content');
   }
 
   #listed({ id, codeHash, submitter }: Work, noun: string): string | undefined {

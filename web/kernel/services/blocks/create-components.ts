@@ -4,6 +4,7 @@ import type { blocksContract } from '../../protocol/contracts/blocks.ts';
 import type { Handlers, ServiceContext } from '../../service.ts';
 import { RemoteGroupReader } from './read/remote-group-reader.ts';
 import { createAdmission } from './store/admission.ts';
+import { Blocklist } from './store/blocklist.ts';
 import { TrackerAnnouncer } from './tracker/tracker-announcer.ts';
 import { BundleCache } from './read/bundle-cache.ts';
 import { ObjectCopier } from './repair/object-copier.ts';
@@ -47,7 +48,7 @@ export function createBlocksComponents(
   onUsageChanged: () => void,
   onOverShare: () => void,
 ) {
-  const { platform, self } = context;
+  const { platform, self, expiryClock } = context;
   const { clock, storage } = platform;
   // Other peers can address a store only if it is durable and this tab is its leader.
   const ownStore = storage.durable && platform.profileRole !== 'second' ? storage.store : null;
@@ -61,17 +62,24 @@ export function createBlocksComponents(
   };
   const placer = new SlicePlacer(platform, context, store, members, own);
   const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
-  const admission = createAdmission(platform, self, store, own, onOverShare);
-  const releases: ReleaseStore = new ReleaseStore(platform, async (added, displaced) => {
-    releaseSync.onChanged();
-    context.publish('releases', { releases: added });
-    await reclaimer.apply(added);
-    // Without its release, a job would no longer make room.
-    for (const release of displaced) await reclaimer.evict(release);
-    onUsageChanged();
-  });
+  const blocklist = new Blocklist(clock, self, store);
+  const admission = createAdmission(platform, self, store, blocklist, own, onOverShare);
+  const releases: ReleaseStore = new ReleaseStore(
+    platform,
+    expiryClock,
+    async (added, displaced) => {
+      releaseSync.onChanged();
+      context.publish('releases', { releases: added });
+      await reclaimer.apply(added);
+      // Without its release, a job would no longer make room.
+      for (const release of displaced) await reclaimer.evict(release);
+      onUsageChanged();
+    },
+  );
   const releaseSync = new ReleaseSync(context, platform.random, releases, members);
-  const reclaimer = new Reclaimer(clock, releases.table, store);
+  const reclaimer = new Reclaimer(expiryClock, releases.table, store, blocklist, (subject) =>
+    releaseSync.fetch(subject),
+  );
   store.releases = reclaimer;
   const inventory = new InventoryTaker(context, store, members);
   const locations = new ObjectLocator(clock, context);

@@ -88,6 +88,8 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
   };
 
   const sweep = () => {
+    // An empty store reads the clock too, or its first data would seem to come after a jump.
+    context.expiryClock.time();
     void store.sweep();
     releases.sweep();
     if (isLoaded) void reclaimer.sweep();
@@ -111,7 +113,9 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     },
 
     async start() {
-      state.loaded = Promise.all([releases.load(), store.load()]).then(() => reclaimer.sweep());
+      // Loading the store drops what has expired, which takes the extensions and the time.
+      const retention = Promise.all([releases.load(), context.expiryClock.load()]);
+      state.loaded = retention.then(() => store.load()).then(() => reclaimer.sweep());
       context.watch(resourcesContract, 'state', ({ donating, limits }) => {
         state.donating = donating;
         // The limit is on what a user lends. A temporary store holds only its owner's data.

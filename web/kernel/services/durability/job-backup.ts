@@ -13,7 +13,7 @@ import { blocksClient } from '../../clients/blocks.ts';
 import type { durabilityContract } from '../../protocol/contracts/durability.ts';
 import { ledgerClient } from '../../clients/ledger.ts';
 import type { JobSummary } from '../../protocol/contracts/ledger.ts';
-import { isEvictable, isReleased } from '../../protocol/objects/release.ts';
+import { isEvictable, isReleased } from '../../protocol/objects/retention.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { retry } from '../../runtime/retry.ts';
 import { Semaphore } from '../../runtime/semaphore.ts';
@@ -163,7 +163,7 @@ export class JobBackup {
     const reply = await ledgerClient.listJobs(context, request);
     const release = reply.ok ? reply.value.body.jobs[0]?.release : undefined;
     if (release === undefined) return false;
-    if (attempts >= evictableAttemptsMax && isEvictable(release, context.scope.wall())) return true;
+    if (attempts >= evictableAttemptsMax && isEvictable(release)) return true;
     if (items !== undefined) return isReleased(release, items);
     const needed = await ledgerClient.listObjects(context, request);
     return needed.ok && !needed.value.body.inputs.includes(id);
@@ -175,8 +175,7 @@ export class JobBackup {
     const { self, scope } = context;
     let attempts = 0;
     const attempt = async () => {
-      if (this.#isDropped || this.job.state === 'cancelled' || isReleased(this.job.release, items))
-        return true;
+      if (this.#isDropped || isReleased(this.job.release, items)) return true;
       // A standby's copy belongs to its group, whereas the others are this store's own.
       const copied = await (role === 'standby'
         ? this.targets.copyToPeer(self.peer, [id], groups)

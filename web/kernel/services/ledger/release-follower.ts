@@ -6,11 +6,11 @@ import { jobsMax, slowTransferMsMax } from '../../limits.ts';
 import { Reconciler } from '../../runtime/reconciler.ts';
 import { blocksClient } from '../../clients/blocks.ts';
 import { blocksContract } from '../../protocol/contracts/blocks.ts';
-import { isReleased, jobTagOf, type Release } from '../../protocol/objects/release.ts';
+import { jobTagOf, type Release } from '../../protocol/objects/release.ts';
+import { isReleased } from '../../protocol/objects/retention.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { JobLog } from './storage/job-log.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
-import { makesRoom } from './storage/ledger-quotas.ts';
 
 const lookupPolicy = { retryMs: 5_000, retryMsMax: 600_000, repeatMs: 60_000, keysMax: jobsMax };
 const concurrentLookupsMax = 8;
@@ -18,6 +18,7 @@ const searchMsMax = 3_000;
 
 export class ReleaseFollower {
   readonly #lookups: Reconciler<JobId>;
+  #isLoaded = false;
 
   constructor(
     private readonly bus: ScopedBus,
@@ -30,6 +31,12 @@ export class ReleaseFollower {
     this.bus.watch(blocksContract, 'releases', ({ releases }) => void this.#apply(releases));
     const known = await blocksClient.listReleases(this.bus, {}, { timeoutMs: slowTransferMsMax });
     if (known.ok) await this.#apply(known.value.body.releases);
+    this.#isLoaded = known.ok || known.fault.code === 'unknown-uri';
+  }
+
+  /** Until then, any job may have an extension that the ledger does not know. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
   }
 
   /** A member has dropped these jobs. This tab follows if their expiry or release allows it. */
@@ -49,14 +56,18 @@ export class ReleaseFollower {
     let isFound = false;
     const search = forEachConcurrently(rivals, concurrentLookupsMax, async (job) => {
       if (!isFound && job.release === undefined) await this.lookUp(job.id);
-      isFound ||= makesRoom(job, scope.wall());
+      isFound ||= this.store.makesRoom(job);
     });
     await waitAtMost(scope, searchMsMax, search);
   }
 
   /** Asks other stores, because a tab that stores no data knows only the recent releases. */
   async lookUp(job: JobId): Promise<void> {
-    if (this.store.index.held(job) === undefined) return;
+    if (this.store.index.held(job) !== undefined) await this.fetch(job);
+  }
+
+  /** Like `lookUp`, for any job. */
+  async fetch(job: JobId): Promise<void> {
     await this.#lookups.attempt(job, async () => {
       const found = await blocksClient.findReleases(this.bus, { id: job });
       const releases = found.ok ? found.value.body.releases : [];

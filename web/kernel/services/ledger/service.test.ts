@@ -623,7 +623,7 @@ describe('a ledger', () => {
     await group.stop();
   });
 
-  it('shrinks a cancelled job to a tombstone that rejects later events, also after a reload or partition', async () => {
+  it('keeps the results of a cancelled job, also late ones and after a reload', async () => {
     const group = cluster('cancel');
     const [ada, bob, cyd] = await group.of('ada', 'bob', 'cyd');
     const job = await group.createJob(ada!, 10);
@@ -631,52 +631,19 @@ describe('a ledger', () => {
     group.cut = (from, to) => from === cyd || to === cyd;
     await written(group, ada!, job, cancel);
     await written(group, cyd!, job, computed([4, 8]));
-    expect(await group.clock.finish(group.write(bob!, job, computed([8, 10])))).toMatchObject({
-      ok: false,
-      fault: { message: 'The job was cancelled.' },
-    });
+    await written(group, bob!, job, computed([8, 10]));
     group.cut = () => false;
     const keys = async (tab: LedgerTab) => unwrap(await tab.storage.keys('events', '')).length;
     await group.clock.until(
-      async () => (await Promise.all(group.tabs.map(keys))).every((count) => count === 1),
+      async () => (await Promise.all(group.tabs.map(keys))).every((count) => count === 4),
       30_000,
-      'the tombstone everywhere',
+      'all events everywhere',
     );
     for (const tab of group.tabs)
-      expect(await group.summary(tab, job)).toMatchObject({ state: 'cancelled', events: 1 });
+      expect(await group.summary(tab, job)).toMatchObject({ state: 'cancelled', committed: 10 });
     await group.leave(bob!);
     const again = await group.add('bob', bob!.storage);
-    expect((await group.summary(again, job))?.state).toBe('cancelled');
-    await group.stop();
-  });
-
-  it('does not acknowledge an event that a cancel removes during its write', async () => {
-    const group = cluster('cancel during a write');
-    const [ada, bob] = await group.of('ada', 'bob');
-    const [own, received] = [await group.createJob(ada!, 10), await group.createJob(ada!, 10)];
-    const { write } = bob!.storage;
-    const cancelDuringNextWrite = (job: JobId) => {
-      bob!.storage.write = async (ops) => {
-        bob!.storage.write = write;
-        unwrap(await group.write(ada!, job, cancel));
-        return write(ops);
-      };
-    };
-
-    cancelDuringNextWrite(own);
-    expect(await group.clock.finish(group.write(bob!, own, computed([0, 4])))).toMatchObject({
-      fault: { code: 'refused', message: 'The job was cancelled.' },
-    });
-
-    const events = [(await forged(ada!, received, 5, computed([0, 4]))).signed];
-    cancelDuringNextWrite(received);
-    const reply = await group.clock.finish(
-      bob!.bus.ask(ledgerContract, 'events', 'insert', { job: received, events }),
-    );
-    expect(unwrap(reply).body).toEqual({
-      held: 0,
-      refused: [{ at: 0, why: 'The job was cancelled.' }],
-    });
+    expect(await group.summary(again, job)).toMatchObject({ state: 'cancelled', committed: 10 });
     await group.stop();
   });
 
@@ -685,10 +652,11 @@ describe('a ledger', () => {
     const [ada] = await group.of('ada', 'bob');
     const job = await group.createJob(ada!, 10, { expires: group.clock.wall() + 60_000 });
     await written(group, ada!, job, computed([0, 1]));
-    // Jump the wall clock instead of simulating a day of exchanges.
-    const wall = group.clock.wall.bind(group.clock);
-    group.clock.wall = () => wall() + 120_000 + expiryGraceMs;
-    await group.clock.advance(3 * clockExchangeEveryMs);
+    for (const ms of [expiryGraceMs - 60_000, 180_000]) {
+      expect(await group.summary(ada!, job)).toBeDefined();
+      group.clock.skip(ms);
+      await group.clock.advance(3 * clockExchangeEveryMs);
+    }
     for (const tab of group.tabs) {
       expect(await group.summary(tab, job)).toBeUndefined();
       expect(unwrap(await tab.storage.keys('jobs', ''))).toEqual([]);

@@ -46,6 +46,7 @@ import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './storage/event-writer.ts';
 import { ReleaseFollower } from './release-follower.ts';
 import { JobHistory } from './job-history.ts';
+import { jobExpiredReason } from '../../protocol/objects/retention.ts';
 
 export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) => {
   const { platform, self, scope } = context;
@@ -66,6 +67,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       finder.historyChanged();
       shards.sweep();
     },
+    expiryTime: () => (releases.isLoaded ? context.expiryClock.time() : 0),
+    fetchRelease: (job) => releases.fetch(job),
     dropped: (job, cause) => {
       writer.dropJob(job.id);
       publisher.unlist(job.id);
@@ -80,7 +83,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
     publisher.changed(root, [], false),
   );
-  const releases = new ReleaseFollower(context, store);
+  const releases: ReleaseFollower = new ReleaseFollower(context, store);
   const router = new JobRouter(self.identity, roles, shards);
   const bundles = new BundleReader(platform, context);
   const publisher = new JobPublisher(platform, context, store, describe);
@@ -176,11 +179,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
   /** Drops the jobs that the operator has denied, with their code, inputs and results. */
   async function deny(denied: Denied): Promise<void> {
     await whenLoaded();
-    const objects = (await store.deny(denied, self.identity)).flatMap((log) => log.objects());
-    for (let at = 0; at < objects.length; at += objectsDroppedMax)
-      await blocksClient.banObjects(context, {
-        ids: objects.slice(at, at + objectsDroppedMax),
-      });
+    for (const log of await store.deny(denied, self.identity)) {
+      const objects = log.objects();
+      for (let at = 0; at < objects.length; at += objectsDroppedMax)
+        await blocksClient.banObjects(context, {
+          ids: objects.slice(at, at + objectsDroppedMax),
+          owner: log.manifest.submitter,
+        });
+    }
   }
 
   const isOutsider = ({ local, from }: Call) => !local && from !== self.peer && !members.has(from);
@@ -195,7 +201,10 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     await whenLoaded(call);
     const log = await store.open(job);
     if (log === undefined)
-      throw new FaultError('not-found', "The job was not found in this tab's ledger.");
+      throw new FaultError(
+        'not-found',
+        store.expired.has(job) ? jobExpiredReason : "The job was not found in this tab's ledger.",
+      );
     return log;
   };
 
@@ -276,7 +285,7 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
           // what it cannot write.
           if (!loaded.ok)
             platform.report('warning', 'The stored ledger could not be read.', loaded.fault);
-          await shards.load();
+          await Promise.all([shards.load(), context.expiryClock.load()]);
           void releases.start();
         });
       const begun = loading.then(begin);

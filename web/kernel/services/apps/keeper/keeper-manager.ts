@@ -154,7 +154,7 @@ export class KeeperManager {
       const app = registry.get(header.app);
       const isOver =
         app !== undefined && (hasAppEnded(app) || this.rules.denialReason(app) !== undefined);
-      if (isOver || header.expires < this.deps.platform.clock.wall())
+      if (isOver || header.expires < this.deps.context.expiryClock.time())
         void this.#store.discard(header);
       else if (app !== undefined && mayResume(header, app)) void this.#resume(header);
     }

@@ -313,7 +313,7 @@ export class AppRegistry {
   /** Returns whether any app had expired. */
   evictExpired(): boolean {
     const expired = this.all.filter(
-      ({ manifest }) => manifest.expires < this.context.platform.clock.wall(),
+      ({ manifest }) => manifest.expires < this.context.expiryClock.time(),
     );
     for (const app of expired) this.#evict(app);
     return expired.length > 0;

@@ -24,7 +24,7 @@ export function createBundleHandlers(
     bundles: {
       create: async ({ objects, header, expires, owner, job }, call) => {
         await state.loaded;
-        admission.checkExpiry(expires);
+        admission.checkRetention({ expires, job });
         const missing: ObjectId[] = [];
         const segments = packBundle(
           bundles,

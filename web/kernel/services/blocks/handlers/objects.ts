@@ -44,7 +44,7 @@ export function createObjectHandlers(
     objects: {
       insert: async ({ segments, coded = false, early = false, ...settings }, call) => {
         await state.loaded;
-        admission.checkExpiry(settings.expires);
+        admission.checkRetention(settings);
         const buffers = segments.map((index) => bufferOf(call, index, segmentBytesMax));
         if (buffers.length === 1 && buffers[0]!.length <= smallBytesMax) {
           const segment = buffers[0]!.slice();
@@ -91,12 +91,12 @@ export function createObjectHandlers(
           repairing: repair.repairing(id),
         };
       },
-      drop: async ({ ids: requested, type }) => {
+      drop: async ({ ids: requested, type, owner }) => {
         await state.loaded;
         const ids = requested.filter(
           (id) => type === undefined || store.facts(id)?.type.split(';')[0] === type,
         );
-        await admission.ban(ids);
+        await (owner === undefined ? admission.dropObsolete(ids) : admission.ban(ids, owner));
         return {};
       },
       query: async ({ of, after, max, named }) => {
@@ -134,7 +134,7 @@ export function createObjectHandlers(
     puts: {
       create: async (settings) => {
         await state.loaded;
-        admission.checkExpiry(settings.expires);
+        admission.checkRetention(settings);
         return { put: uploads.open(settings) };
       },
       insert: async ({ put, data }, call) => {

@@ -1,7 +1,10 @@
 // Handlers that issue, exchange and apply releases, and tell what an identity's data occupies.
 import { releasesPerMessageMax } from '../../../protocol/contracts/blocks-releases.ts';
-import { isReleased, jobKey, releaseKey } from '../../../protocol/objects/release.ts';
+import { jobKey, releaseKey } from '../../../protocol/objects/release.ts';
+import { isReleased } from '../../../protocol/objects/retention.ts';
 import type { BlocksComponents, BlocksHandlers } from '../create-components.ts';
+
+const holdsCheckedMax = 16;
 
 export function createReleaseHandlers(
   components: BlocksComponents,
@@ -13,11 +16,13 @@ export function createReleaseHandlers(
       update: async (change) => {
         await state.loaded;
         // It must supersede what another of the owner's machines has signed, whatever that one's clock.
-        if (change.evictableAt === null && change.job !== undefined)
-          await releaseSync.fetch(change.job);
+        const isExtension = change.extendedTo !== undefined;
+        if (change.evictableAt === null || change.state === 'cancelled' || isExtension)
+          await releaseSync.fetch(change.subject);
         const { signed, applied } = await releases.issue(change);
         // A tab without a store may exit next, and its last release would be lost with it.
-        const mayBeLost = (change.state ?? 'kept') !== 'kept' && own.store() === null;
+        const mayBeLost =
+          (isExtension || (change.state ?? 'kept') !== 'kept') && own.store() === null;
         const sending = mayBeLost ? releaseSync.deliver(signed) : releaseSync.push(signed);
         const [acknowledged] = await Promise.all([sending, applied]);
         return { acknowledged };
@@ -28,7 +33,12 @@ export function createReleaseHandlers(
       },
       lookup: async ({ id }) => {
         await state.loaded;
-        await releaseSync.fetch(id);
+        // A tab that does not replicate releases may have missed the end of a hold.
+        const holders = table
+          .holdsOn(id)
+          .slice(0, holdsCheckedMax)
+          .map(({ usedBy }) => usedBy!);
+        await Promise.all([id, ...holders].map((subject) => releaseSync.fetch(subject)));
         return { releases: table.about(id).map(({ release }) => release) };
       },
     },

@@ -66,7 +66,8 @@ export function createDistributionHandlers(
       throw new FaultError('not-found', 'This tab does not know the segment.');
     if (manifest.by !== identity || memberOf(from) === undefined)
       throw new FaultError('refused', "This tab distributes only its group's own uploads.");
-    admission.checkDenied(identity, object);
+    admission.checkSender(identity);
+    admission.checkRetention(manifest, object);
     const { expires, job } = manifest;
     return {
       hash: segment.hash,

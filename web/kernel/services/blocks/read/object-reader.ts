@@ -14,7 +14,7 @@ import {
 import { isResultType } from '../../../formats/result-metadata.ts';
 import { rankByRendezvous } from '../../../lib/distributed/rendezvous-hashing.ts';
 import { singleFlight } from '../../../lib/async/single-flight.ts';
-import { expiryGraceMs, slowTransferMsMax } from '../../../limits.ts';
+import { slowTransferMsMax } from '../../../limits.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { Member } from '../../../protocol/contracts/membership.ts';
@@ -509,9 +509,10 @@ export class ObjectReader {
    */
   async acceptManifest(id: ObjectId, found: EncodedManifest): Promise<EncodedManifest> {
     const { manifest, bytes } = found;
-    if (manifest.expires + expiryGraceMs <= this.platform.clock.wall())
+    const { reason } = await this.store.releases.lookUpRetention(manifest, id);
+    if (reason === 'expired')
       throw new FaultError('not-found', 'The object has expired: its slices are no longer stored.');
-    if (this.store.releases.isDeleted(id, manifest))
+    if (reason === 'deleted')
       throw new FaultError('not-found', 'The object has been deleted by its owner.');
     // Other groups' results are many and soon bundled: a reader's store must not grow with them.
     // Nothing would delete another donor's local state here.

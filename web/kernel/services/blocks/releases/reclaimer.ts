@@ -1,14 +1,11 @@
-// Applies releases to this tab's store: drops what is released, and evicts the jobs that may make
-// room when the store is full.
+// Gathers the facts that decide the retention of this store's objects, drops what may go, and evicts
+// jobs when the store is full.
 import { isResultType } from '../../../formats/result-metadata.ts';
 import { isHex64, objectId, type IdentityId, type ObjectId } from '../../../lib/ids.ts';
 import { expiryGraceMs } from '../../../limits.ts';
-import type { Clock } from '../../../platform.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
 import { codeType, isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
 import {
-  isEvictable,
-  isReleased,
   jobKey,
   releaseKey,
   type JobTag,
@@ -20,9 +17,15 @@ import type { ObjectOrigin, ReleasePolicy } from '../store/release-policy.ts';
 import { inWriteBatches } from '../store/slice-persistence.ts';
 import type { SliceStore } from '../store/slice-store.ts';
 import { keyOf, type ReleaseTable } from './release-table.ts';
-
-/** A program may read the finished results right after it has cancelled its job. */
-const discardedResultsMs = 30_000;
+import {
+  isEvictable,
+  isReleased,
+  retentionOf,
+  type Retention,
+} from '../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
+import type { Blocklist } from '../store/blocklist.ts';
+import type { Payer } from '../store/occupancy.ts';
 
 /**
  * The expiry of the job for which an object from before format 11 was stored. Undefined if it cannot
@@ -42,23 +45,45 @@ export class Reclaimer implements ReleasePolicy {
   readonly #evictions = new Semaphore(1);
 
   constructor(
-    private readonly clock: Clock,
+    private readonly expiryClock: Pick<ExpiryClock, 'time'>,
     private readonly table: ReleaseTable,
     private readonly store: SliceStore,
+    private readonly blocklist: Blocklist,
+    private readonly fetchReleases: (subject: string) => Promise<void>,
   ) {}
 
-  isReleased(job: JobTag): boolean {
-    return isReleased(this.table.get(jobKey(job)), job.items);
+  retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention {
+    const { job, by, type = '', expires } = origin;
+    const file = isFile({ job, type }) ? id : undefined;
+    const key = job ? jobKey(job) : file && by && releaseKey(by, file);
+    const holds = (file ? this.table.holdsOn(file) : []).filter(({ owner }) =>
+      this.blocklist.honours(owner, file!),
+    );
+    const facts = {
+      expires,
+      items: job?.items,
+      release: key === undefined ? undefined : this.table.get(key),
+      heldUntil: holds.length > 0 ? Math.max(...holds.map((hold) => hold.expires)) : undefined,
+      denial: this.blocklist.denialOf(origin, id)?.of,
+    };
+    return retentionOf(facts, this.expiryClock.time());
   }
 
-  isDeleted(id: ObjectId, origin: ObjectOrigin): boolean {
-    if (origin.job === undefined && !isFile(origin)) return false;
-    const key = origin.job === undefined ? releaseKey(origin.by, id) : jobKey(origin.job);
-    return this.table.get(key)?.state === 'deleted';
+  async lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention> {
+    const { reason } = this.retentionOf(origin, id);
+    if (reason === 'expired' || reason === 'denied')
+      await this.fetchReleases(origin.job?.nonce ?? id);
+    return this.retentionOf(origin, id);
   }
 
-  isEvictable(key: string): boolean {
-    return isEvictable(this.table.get(key), this.clock.wall());
+  isStopped(job: JobTag): boolean {
+    const { verdict, reason } = this.retentionOf({ job });
+    return verdict === 'drop' || reason === 'cancelled';
+  }
+
+  evictableSince(key: string): number | undefined {
+    const release = this.table.get(key);
+    return isEvictable(release) ? release!.at : undefined;
   }
 
   /** A result's manifest stays until its job is deleted, because usage statements are made from it. */
@@ -67,14 +92,16 @@ export class Reclaimer implements ReleasePolicy {
     const dropped: ObjectId[] = [];
     const emptied: ObjectId[] = [];
     for (const release of releases) {
-      const { subject, state, received } = release;
-      if (state === 'kept' && received === undefined) continue;
+      const { subject, received } = release;
+      if (!isReleased(release) && received === undefined) continue;
       for (const id of isHex64(subject) ? [objectId(subject)] : store.objectsOf(keyOf(release))) {
         const facts = store.facts(id);
         if (facts === undefined) continue;
-        if (state === 'deleted' && this.isDeleted(id, facts)) dropped.push(id);
-        else if (!store.emptied.has(id) && this.#isDue(release, facts))
-          (isResultType(facts.type) ? emptied : dropped).push(id);
+        const { verdict, reason } = this.retentionOf(facts, id);
+        // A cancelled job is often corrected and submitted again.
+        if (verdict !== 'drop' || (reason === 'discarded' && facts.type === codeType)) continue;
+        if (reason === 'deleted' || !isResultType(facts.type)) dropped.push(id);
+        else if (!store.emptied.has(id)) emptied.push(id);
       }
     }
     await Promise.all([
@@ -84,22 +111,13 @@ export class Reclaimer implements ReleasePolicy {
     ]);
   }
 
-  #isDue(release: Release, { job, type }: ManifestSummary): boolean {
-    if (job === undefined || !this.isReleased(job)) return false;
-    if (release.state !== 'discarded') return true;
-    // A cancelled job is often corrected and submitted again.
-    if (type === codeType) return false;
-    const isResult = isResultType(type) || type === bundleType;
-    return !isResult || this.clock.wall() - release.at >= discardedResultsMs;
-  }
-
-  /** Catches what was not due or still being written when its release arrived, or a crash has left. */
+  /** Catches what was still being written when its release arrived, or a crash has left. */
   sweep(): Promise<void> {
     return this.apply(this.table.entries().map(({ release }) => release));
   }
 
   async evict(release: Release | undefined): Promise<void> {
-    if (release !== undefined && isEvictable(release, this.clock.wall()))
+    if (release !== undefined && isEvictable(release))
       await this.store.dropObjects(this.store.objectsOf(keyOf(release)));
   }
 
@@ -116,18 +134,13 @@ export class Reclaimer implements ReleasePolicy {
     await this.store.dropObjects(own.map(({ id }) => id));
   }
 
-  makeRoom(owner: IdentityId, job: JobTag | undefined, isEnough: () => boolean): Promise<boolean> {
+  makeRoom(payer: Payer, isEnough: () => boolean): Promise<boolean> {
     const { store } = this;
     return this.#evictions.run(async () => {
-      const spared = job && jobKey(job);
-      const rank = (release: Release) => (release.owner === owner ? 0 : 1);
-      const candidates = [...store.jobs()]
-        .flatMap((key) => (key !== spared && this.isEvictable(key) ? [this.table.get(key)!] : []))
-        .toSorted((a, b) => rank(a) - rank(b) || a.at - b.at);
-      for (const release of candidates) {
+      for (const key of store.victimsFor(payer)) {
         if (isEnough()) return true;
         // Its owner may have retried it meanwhile.
-        await this.evict(this.table.get(keyOf(release)));
+        await this.evict(this.table.get(key));
       }
       for (const batch of inWriteBatches([...store.emptied]))
         if (!isEnough()) await store.dropObjects(batch);

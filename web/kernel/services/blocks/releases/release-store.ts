@@ -8,7 +8,6 @@ import type { Platform, WriteOp } from '../../../platform.ts';
 import type { RequestOf } from '../../../protocol/contract.ts';
 import type { blocksContract } from '../../../protocol/contracts/blocks.ts';
 import {
-  releaseKey,
   releaseSchema,
   releaseStates,
   signedReleaseSchema,
@@ -18,6 +17,8 @@ import {
 import { Semaphore } from '../../../runtime/semaphore.ts';
 import { ownBytes } from '../store/slice-persistence.ts';
 import { keyOf, ReleaseTable, type ReleaseEntry } from './release-table.ts';
+import { expiryOf, isReleased } from '../../../protocol/objects/retention.ts';
+import type { ExpiryClock } from '../../../runtime/expiry-clock.ts';
 
 export type ReleaseChange = RequestOf<typeof blocksContract, 'releases', 'update'>;
 /** `displaced` releases are forgotten before their time. */
@@ -50,6 +51,7 @@ export class ReleaseStore {
 
   constructor(
     private readonly platform: Platform,
+    private readonly expiryClock: ExpiryClock,
     private readonly listener: Listener,
   ) {}
 
@@ -78,8 +80,8 @@ export class ReleaseStore {
     const latest = clock.wall() + jobLifeMsMax + 2 * keptAfterExpiryMs;
     const news = all
       .flatMap((signed) => decode(signed) ?? [])
-      .filter(({ release }) => !this.#isOver(release) && release.expires <= latest)
-      .filter((entry) => this.table.isNews(entry));
+      .filter(({ release }) => !this.#hasExpired(release) && expiryOf(release, release) <= latest)
+      .filter((entry) => this.table.isNews(entry) && !this.table.isSpent(entry.release));
     const isSigned = await Promise.all(
       news.map(({ release, signed }) =>
         signer.verify(release.owner, messageOf(signed.bytes), signed.signature),
@@ -92,34 +94,47 @@ export class ReleaseStore {
   sweep(): void {
     const over = this.table
       .entries()
-      .flatMap(({ release }) => (this.#isOver(release) ? [release] : []));
+      .flatMap(({ release }) =>
+        this.#hasExpired(release) || this.table.isSpent(release) ? [release] : [],
+      );
     for (const release of over) this.table.delete(keyOf(release));
     if (over.length > 0) void this.platform.storage.write(over.map(deletion));
   }
 
-  #isOver({ expires }: Release): boolean {
-    return expires + keptAfterExpiryMs <= this.platform.clock.wall();
+  #hasExpired(release: Release): boolean {
+    return expiryOf(release, release) + keptAfterExpiryMs <= this.expiryClock.time();
   }
 
   #changed(change: ReleaseChange): Release {
     const { clock, signer } = this.platform;
-    const before = this.table.get(releaseKey(signer.identity, change.subject));
+    const before = this.table.get(keyOf({ ...change, owner: signer.identity }));
     const {
       subject,
       expires,
+      usedBy,
       job = before?.job,
       evictableAt = before?.evictableAt ?? null,
     } = change;
     const state =
       releaseStates.findLast((each) => each === change.state || each === before?.state) ?? 'kept';
     const at = Math.max(clock.wall(), (before?.at ?? 0) + 1);
-    const release = { owner: signer.identity, subject, ...(job && { job }), expires, at, state };
-    if (state !== 'kept') return release;
+    const extendedTo = Math.max(before?.extendedTo ?? 0, change.extendedTo ?? 0);
+    const release = {
+      owner: signer.identity,
+      subject,
+      ...(job && { job }),
+      ...(usedBy && { usedBy }),
+      expires,
+      ...(extendedTo > expires && { extendedTo }),
+      at,
+      state,
+    };
+    if (isReleased(release)) return release;
     const received = longestOf(union([...(before?.received ?? []), ...(change.received ?? [])]));
     return {
       ...release,
       ...(received.length > 0 && { received }),
-      ...(evictableAt !== null && { evictableAt }),
+      ...(evictableAt !== null && state === 'kept' && { evictableAt }),
     };
   }
 
@@ -139,7 +154,9 @@ export class ReleaseStore {
     }
     if (added.length === 0) return;
     // A store that loses one of these in a crash only keeps data for longer.
-    const transient = added.every(({ evictableAt }) => evictableAt !== undefined);
+    const transient = added.every(
+      ({ evictableAt, extendedTo }) => evictableAt !== undefined && extendedTo === undefined,
+    );
     // If the disk is full, the release still applies, and other stores remember it.
     await Promise.all([
       this.platform.storage.write(writes, { transient }),

@@ -5,10 +5,11 @@ import { deletionsPerIdentityMax, jobsPerIdentityMax, releasesMax } from '../../
 import { releaseBuckets, releaseDigestBytes } from '../../../protocol/contracts/blocks-releases.ts';
 import {
   releaseKey,
-  releaseStates,
+  releaseVersion,
   type Release,
   type SignedRelease,
 } from '../../../protocol/objects/release.ts';
+import { isEvictable } from '../../../protocol/objects/retention.ts';
 
 export interface ReleaseEntry {
   readonly release: Release;
@@ -29,11 +30,22 @@ const defaultLimits: TableLimits = {
   allMax: releasesMax,
 };
 
-export const keyOf = ({ owner, subject }: Release): string => releaseKey(owner, subject);
-const shareOf = ({ owner, state }: Release): string => `${owner} ${state === 'kept'}`;
+export const keyOf = ({
+  owner,
+  subject,
+  usedBy = '',
+}: Pick<Release, 'owner' | 'subject' | 'usedBy'>): string => releaseKey(owner, subject + usedBy);
+
+/** Each kind has its own limit, so that a flow of small jobs displaces nothing that keeps data. */
+function kindOf({ state, extendedTo, usedBy }: Release): 'kept' | 'final' | 'extension' | 'hold' {
+  if (usedBy !== undefined) return 'hold';
+  if (extendedTo !== undefined) return 'extension';
+  return state === 'kept' ? 'kept' : 'final';
+}
+
+const shareOf = (release: Release): string => `${release.owner} ${kindOf(release)}`;
 const versionOf = ({ release, signed }: ReleaseEntry): number[] => [
-  releaseStates.indexOf(release.state),
-  release.at,
+  ...releaseVersion(release),
   ...signed.signature,
 ];
 /** A signature is as good as a hash of what it signs. */
@@ -46,6 +58,8 @@ export class ReleaseTable {
   readonly digest = new Uint8Array(releaseDigestBytes);
   readonly #entries = new Map<string, ReleaseEntry>();
   readonly #shares = new Map<string, Set<ReleaseEntry>>();
+  /** By their file. */
+  readonly #holds = new Map<string, Set<Release>>();
 
   constructor(private readonly limits = defaultLimits) {}
 
@@ -63,7 +77,18 @@ export class ReleaseTable {
 
   /** Those that name this job or file, by any owner. */
   about(id: string): ReleaseEntry[] {
-    return this.entries().filter(({ release }) => release.job === id || release.subject === id);
+    return this.entries().filter(
+      ({ release }) => (release.job === id || release.subject === id) && !this.isSpent(release),
+    );
+  }
+
+  holdsOn(file: string): Release[] {
+    return [...(this.#holds.get(file) ?? [])].filter((hold) => !this.isSpent(hold));
+  }
+
+  /** Whether this is a hold whose job has been received, cancelled or deleted. */
+  isSpent({ owner, usedBy }: Release): boolean {
+    return usedBy !== undefined && isEvictable(this.get(releaseKey(owner, usedBy)));
   }
 
   isNews(entry: ReleaseEntry): boolean {
@@ -79,8 +104,13 @@ export class ReleaseTable {
     this.#entries.set(keyOf(release), entry);
     const share = this.#shares.get(shareOf(release)) ?? new Set();
     this.#shares.set(shareOf(release), share.add(entry));
+    if (release.usedBy !== undefined)
+      this.#holds.set(
+        release.subject,
+        (this.#holds.get(release.subject) ?? new Set<Release>()).add(release),
+      );
     this.#toggle(entry);
-    if (share.size > (release.state === 'kept' ? keptMax : finalMax))
+    if (share.size > (kindOf(release) === 'kept' ? keptMax : finalMax))
       return this.#deleteOldest(share);
     if (this.size <= allMax) return undefined;
     return this.#deleteOldest(
@@ -95,6 +125,8 @@ export class ReleaseTable {
     const share = this.#shares.get(shareOf(entry.release))!;
     share.delete(entry);
     if (share.size === 0) this.#shares.delete(shareOf(entry.release));
+    const holds = this.#holds.get(entry.release.subject);
+    if (holds?.delete(entry.release) && holds.size === 0) this.#holds.delete(entry.release.subject);
     this.#toggle(entry);
   }
 

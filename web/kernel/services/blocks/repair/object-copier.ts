@@ -45,7 +45,7 @@ export class ObjectCopier {
 
   /** The objects count against the caller's share, because a manifest can claim any author. */
   async backUp(request: { ids: ObjectId[]; groups: GroupId[] }, call: Call): Promise<void> {
-    this.admission.checkDenied(call.identity, undefined);
+    this.admission.checkSender(call.identity);
     const storeUnlessHeld = async (id: ObjectId) => {
       const others = this.holdings.of(id).filter(({ peer }) => peer !== call.from);
       const { online, k } = objectHealthOf(others, 1);

@@ -71,7 +71,6 @@ export interface RepairStatus {
 
 interface TrackedObject extends RepairSubject {
   readonly size: number;
-  readonly expires: number;
   readonly holders: readonly StoreId[];
 }
 
@@ -533,12 +532,12 @@ export class RepairScheduler {
   }
 
   #factsOf(id: ObjectId): TrackedObject | undefined {
+    if (this.store.retentionOf(id).reason === 'expired') return undefined;
     const current = this.#facts.get(id);
-    if (current !== undefined)
-      return current.expires > this.platform.clock.wall() ? current : undefined;
+    if (current !== undefined) return current;
     const manifest = this.store.manifest(id);
-    if (manifest === undefined || manifest.expires <= this.platform.clock.wall()) return undefined;
-    const { k, by, size, expires, holders, type } = manifest;
+    if (manifest === undefined) return undefined;
+    const { k, by, size, holders, type } = manifest;
     const facts: TrackedObject = {
       id,
       small: k === 1 && isSmall(manifest),
@@ -547,7 +546,6 @@ export class RepairScheduler {
       k,
       by,
       size,
-      expires,
       holders,
     };
     if (this.#facts.size >= factsMax) this.#facts.clear();

@@ -19,7 +19,8 @@ import { IncomingUploads } from './incoming-uploads.ts';
 import { IdentityShares } from './identity-shares.ts';
 import type { NamedManifest, SliceStore } from './slice-store.ts';
 import type { Recoding, SignedRecoding } from '../holdings/slot-types.ts';
-import { Blocklist } from './blocklist.ts';
+import type { ObjectOrigin } from './release-policy.ts';
+import type { Blocklist } from './blocklist.ts';
 
 const segmentsCopiedAtOnce = 2;
 /** Results are stored for a day after their job expires, and clocks differ. */
@@ -62,10 +63,10 @@ export function createAdmission(
   { clock, digest }: Platform,
   self: Self,
   store: SliceStore,
+  blocklist: Blocklist,
   own: LocalStore,
   onOverShare: () => void,
 ) {
-  const blocklist = new Blocklist(clock, self, store);
   const incoming = new IncomingUploads(clock, store);
   const sliceShares = new IdentityShares<string>(
     (hash) => store.has(hash) && !store.isEvictable(hash),
@@ -77,11 +78,14 @@ export function createAdmission(
     manifestsBytesMax / manifestsMax,
   );
 
-  const checkExpiry = (expires: number) => {
-    const wall = clock.wall();
-    if (expires + expiryGraceMs <= wall)
-      throw new FaultError('refused', 'The data has already expired.');
-    if (expires > wall + jobLifeMsMax + expiryLeewayMs)
+  /** @throws FaultError if the data is denied or has expired, or would stay too long */
+  const checkRetention = (origin: ObjectOrigin, id?: ObjectId) => {
+    if (id !== undefined) blocklist.checkNotObsolete(id);
+    const { reason } = store.releases.retentionOf(origin, id);
+    if (reason === 'denied')
+      throw new FaultError('refused', blocklist.denialOf(origin, id)!.message);
+    if (reason === 'expired') throw new FaultError('refused', 'The data has already expired.');
+    if ((origin.expires ?? 0) > clock.wall() + jobLifeMsMax + expiryLeewayMs)
       throw new FaultError('refused', 'The expiry date of the data is too far in the future.');
   };
 
@@ -124,9 +128,8 @@ export function createAdmission(
       : withinManifestShare(identity, [id, bytes], write);
 
   const admitManifest = async (call: Call, bytes: Uint8Array, manifest: ObjectManifest) => {
-    checkExpiry(manifest.expires);
     const id = await idOfManifest(digest, bytes);
-    blocklist.checkDenied(manifest.by, id);
+    checkRetention(manifest, id);
     await withManifest(call, [id, bytes], async () =>
       unwrap(await store.storeManifest(id, bytes, manifest)),
     );
@@ -142,12 +145,15 @@ export function createAdmission(
     const consented = call.identity === self.identity || own.storesData();
     if (own.store() === null)
       throw new FaultError('refused', 'This tab has no persistent storage.');
+    const origin = parsed ?? (object && store.facts(object)) ?? { job };
     // Evictable data counts against no share, so it must not be a stranger's job in this user's name.
-    const tag = (parsed ?? (object && store.facts(object)) ?? { job }).job;
+    const tag = origin.job;
     const owners = tag === undefined ? [owner, parsed?.by] : [tag.owner];
     if (!consented && !owners.includes(self.identity))
       throw new FaultError('refused', 'This tab does not store data for others.');
-    checkExpiry(expires);
+    const named: NamedManifest | undefined =
+      manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
+    checkRetention({ ...origin, expires }, named?.[0] ?? object);
     const bytes = bufferOf(call, data, segmentBytesMax);
     if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
       throw new FaultError('malformed', 'The slice does not match its size or hash.');
@@ -156,13 +162,7 @@ export function createAdmission(
       !parsed?.segments.some((segment) => segment.hash === hash || listsSlice(segment.slices, hash))
     )
       throw new FaultError('malformed', 'The manifest does not list the slice.');
-    if (parsed !== undefined) checkExpiry(parsed.expires);
-    const named: NamedManifest | undefined =
-      manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
-    blocklist.checkDenied(
-      parsed?.by ?? (object === undefined ? undefined : store.facts(object)?.by),
-      named?.[0] ?? object,
-    );
+    if (named !== undefined) checkRetention(origin, named[0]);
     if (isRepair && named !== undefined) blocklist.checkNotBundled(named[0]);
     const hasManifest = object !== undefined && store.facts(object) !== undefined;
     const options = {
@@ -221,9 +221,8 @@ export function createAdmission(
     payer: IdentityId,
     read: (segment: number) => Promise<Uint8Array>,
   ) => {
-    const { by, job, expires, segments } = manifest;
-    blocklist.checkDenied(by, id);
-    checkExpiry(expires);
+    const { job, expires, segments } = manifest;
+    checkRetention(manifest, id);
     const share = store.usage().allowedBytes * shareOfOne;
     if (manifest.size > share)
       throw overShare(
@@ -234,7 +233,8 @@ export function createAdmission(
       (sum, { hash, size }) => sum + (store.isRetained(hash) ? 0 : size),
       0,
     );
-    const isEvictable = job !== undefined && store.releases.isEvictable(jobKey(job));
+    const isEvictable =
+      job !== undefined && store.releases.evictableSince(jobKey(job)) !== undefined;
     const headroom = store.checkHeadroom(
       missingBytes,
       manifest,
@@ -272,9 +272,10 @@ export function createAdmission(
   return {
     deny: blocklist.deny.bind(blocklist),
     ban: blocklist.ban.bind(blocklist),
+    dropObsolete: blocklist.dropObsolete.bind(blocklist),
     dropBundled: blocklist.dropBundled.bind(blocklist),
-    checkExpiry,
-    checkDenied: blocklist.checkDenied.bind(blocklist),
+    checkRetention,
+    checkSender: blocklist.checkSender.bind(blocklist),
     admitManifest,
     admitSlice,
     admitRecoding,

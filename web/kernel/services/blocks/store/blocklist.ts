@@ -9,6 +9,8 @@ import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list
 import type { Self } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
 import type { SliceStore } from './slice-store.ts';
+import { isFile, itemsType } from '../../../protocol/objects/object-manifest.ts';
+import type { ObjectOrigin } from './release-policy.ts';
 
 /**
  * Members drop bundled results at slightly different times. For at least this long, repair by a
@@ -18,10 +20,23 @@ const tombstoneMs = 30_000;
 /** How many banned object ids are remembered, so that they are not stored again. */
 const bannedMax = 10_000;
 
+const bannedMessage = 'The object is no longer stored: its job was denied.';
+
+interface Denial {
+  readonly of: 'owner' | 'content';
+  readonly message: string;
+}
+
+/** Undefined for what a donor has stored for an app, or for a job from before format 11. */
+const knownOwnerOf = ({ job, by, type = '' }: ObjectOrigin): IdentityId | undefined =>
+  job?.owner ?? (isFile({ type }) || type === itemsType ? by : undefined);
+
 export class Blocklist {
   #denied = nothingDenied;
-  /** Objects that must not be stored, oldest first. */
-  readonly #banned = new Set<ObjectId>();
+  /** States that later ones have replaced, oldest first. */
+  readonly #obsolete = new Set<ObjectId>();
+  /** The objects that denied jobs name, with the jobs' submitters. */
+  readonly #banned = new Map<ObjectId, IdentityId>();
   /** When each result was dropped in favour of its bundle. */
   readonly #bundled = new Map<ObjectId, number>();
 
@@ -31,24 +46,47 @@ export class Blocklist {
     private readonly store: SliceStore,
   ) {}
 
-  /** Drops what denied identities have stored. The user's own data stays. */
   async deny(list: Denied, loaded: Promise<void>): Promise<void> {
     this.#denied = list;
     await loaded;
-    const of = (id: ObjectId) => this.store.facts(id)?.by;
-    const gone = [...this.store.objects()].filter(
-      (id) =>
-        of(id) !== this.self.identity && this.#denied.identityDenial(of(id) ?? '') !== undefined,
-    );
-    await this.store.dropObjects(gone);
+    await this.#dropDenied([...this.store.objects()]);
   }
 
-  async ban(ids: readonly ObjectId[]): Promise<void> {
-    for (const id of ids) {
-      this.#banned.add(id);
-      evictOldest(this.#banned, bannedMax);
-    }
+  async dropObsolete(ids: readonly ObjectId[]): Promise<void> {
+    for (const id of ids) evictOldest(this.#obsolete.add(id), bannedMax);
     await this.store.dropObjects(ids);
+  }
+
+  /** Spares what belongs to others than `owner`, because any job can name any object. */
+  async ban(ids: readonly ObjectId[], owner: IdentityId): Promise<void> {
+    for (const id of ids) this.#banned.set(id, owner);
+    evictOldest(this.#banned, bannedMax);
+    await this.#dropDenied(ids);
+  }
+
+  #dropDenied(ids: readonly ObjectId[]): Promise<void> {
+    const { store } = this;
+    return store.dropObjects(ids.filter((id) => store.retentionOf(id).reason === 'denied'));
+  }
+
+  /** What an identity has computed for others is theirs. The user's own data is never denied. */
+  denialOf(origin: ObjectOrigin, id?: ObjectId): Denial | undefined {
+    const owner = knownOwnerOf(origin);
+    const isOwn = owner === this.self.identity && origin.by === owner;
+    const denied = isOwn ? nothingDenied : this.#denied;
+    const purge = denied.contentDenial(id ?? '') ?? denied.contentDenial(origin.by ?? '');
+    if (purge !== undefined) return { of: 'content', message: purge };
+    const exclusion = owner === this.self.identity ? undefined : denied.identityDenial(owner ?? '');
+    if (exclusion !== undefined) return { of: 'owner', message: exclusion };
+    const bannedOwner = id && this.#banned.get(id);
+    return bannedOwner !== undefined && bannedOwner === (owner ?? bannedOwner)
+      ? { of: 'owner', message: bannedMessage }
+      : undefined;
+  }
+
+  /** Whether this identity's holds keep the file. */
+  honours(holder: IdentityId, file: ObjectId): boolean {
+    return this.#denied.identityDenial(holder) === undefined && this.#banned.get(file) !== holder;
   }
 
   async dropBundled(results: readonly { id: ObjectId; by: IdentityId }[]): Promise<void> {
@@ -64,18 +102,15 @@ export class Blocklist {
     await this.store.dropObjects(ids);
   }
 
-  /**
-   * @throws FaultError where the site's operator has denied the author, or the job that the object
-   * belonged to
-   */
-  checkDenied(by: IdentityId | undefined, id: ObjectId | undefined): void {
-    const reason = by === undefined ? undefined : this.#denied.identityDenial(by);
+  /** @throws FaultError if the site's operator has shut out this identity */
+  checkSender(identity: IdentityId): void {
+    const reason = this.#denied.identityDenial(identity);
     if (reason !== undefined) throw new FaultError('refused', reason);
-    if (id !== undefined && this.#banned.has(id))
-      throw new FaultError(
-        'refused',
-        'The object is no longer stored: its job was denied, or its item has progressed.',
-      );
+  }
+
+  checkNotObsolete(id: ObjectId): void {
+    if (this.#obsolete.has(id))
+      throw new FaultError('refused', 'The object is no longer stored: its item has progressed.');
   }
 
   checkNotBundled(id: ObjectId): void {

@@ -28,22 +28,19 @@ export interface StoreContents {
 }
 
 /**
- * Evictable slices in order: expired ones, cached copies, surplus slots, abandoned uploads, then
- * local states. A slice may come twice. Slices that are needed are never included, nor cached ones
- * of `isSpared` objects.
+ * Evictable slices in order: cached copies, surplus slots, abandoned uploads, then local states. A
+ * slice may come twice. Slices that are needed are never included, nor cached ones of
+ * `isSpared` objects.
  */
 export function* evictableSlices(
   { slices, referrers, catalog, identity }: StoreContents,
   policy: EvictionPolicy,
-  wall: number,
   isAbandoned: (hash: string) => boolean,
   isSpared: (id: ObjectId) => boolean = () => false,
 ): Iterable<string> {
-  for (const [hash, meta] of slices) if (meta.expires <= wall) yield hash;
   function* cached(isEvictable: (id: ObjectId) => boolean): Iterable<string> {
     for (const [hash, meta] of slices) {
       if (
-        meta.expires > wall &&
         meta.pinned &&
         meta.orphanUntil === null &&
         [...(referrers.get(hash) ?? [])].every((id) => !isSpared(id) && isEvictable(id))
@@ -61,8 +58,8 @@ export function* evictableSlices(
         : undefined;
       for (let segment = 0; layout !== undefined && segment < segments; segment++) {
         const hash = layout.hash(segment, slot.index);
-        const { expires = 0, pinned = true } = slices.get(hash) ?? {};
-        if (!pinned && expires > wall && referrers.get(hash)?.size === 1) yield hash;
+        const { pinned = true } = slices.get(hash) ?? {};
+        if (!pinned && referrers.get(hash)?.size === 1) yield hash;
       }
     }
   }
@@ -73,22 +70,17 @@ export function* evictableSlices(
 export const manifestsFit = (catalog: ObjectCatalog, bytes: number, count = 1) =>
   catalog.size + count <= manifestsMax && catalog.bytes + bytes <= manifestsBytesMax;
 
-/**
- * The manifests to evict so that `bytes` more fit: expired ones, then the oldest ones without a
- * local slice.
- */
+/** The manifests to evict so that `bytes` more fit: the oldest ones without a local slice. */
 export function evictableManifests(
   { referrers, catalog }: StoreContents,
   bytes: number,
-  wall: number,
 ): ObjectId[] {
   const used = new Set<ObjectId>();
   for (const each of referrers.values()) for (const id of each) used.add(id);
-  const rank = (id: ObjectId) => (catalog.facts(id)!.expires <= wall ? 0 : 1);
-  const candidates = catalog.ids().filter((id) => rank(id) === 0 || !used.has(id));
+  const candidates = catalog.ids().filter((id) => !used.has(id));
   const dropped: ObjectId[] = [];
   let size = 0;
-  for (const id of candidates.toSorted((a, b) => rank(a) - rank(b))) {
+  for (const id of candidates) {
     const enough =
       catalog.size - dropped.length < manifestsMax &&
       catalog.bytes - size + bytes <= manifestsBytesMax;

@@ -27,6 +27,12 @@ export const urgencyOf = ({
 }: Pick<ObjectManifest, 'transient' | 'type'>): Urgency =>
   transient === true && type === itemsType ? 'transient' : 'new';
 
+/** What owners share: all but the reserve. */
+export const capacityOf = (allowedBytes: number): Amount => ({
+  bytes: Math.max(1, allowedBytes - Math.min(reserveBytesMax, reserveShare * allowedBytes)),
+  objects: (1 - reserveShare) * manifestsMax,
+});
+
 /** `all` and `own` are what the store could not evict, in total and of the owner, with the new data. */
 export function hasHeadroom(
   urgency: Urgency,
@@ -35,10 +41,9 @@ export function hasHeadroom(
   own = all,
 ): boolean {
   const share = shares[urgency];
-  const fits = (unit: keyof Amount, max: number, reserve: number) =>
-    all[unit] <= Math.min(share.store * max, max - reserve) || own[unit] < share.reserve * reserve;
-  return (
-    fits('bytes', allowedBytes, Math.min(reserveBytesMax, reserveShare * allowedBytes)) &&
-    fits('objects', manifestsMax, reserveShare * manifestsMax)
-  );
+  const capacity = capacityOf(allowedBytes);
+  const fits = (unit: keyof Amount, max: number) =>
+    all[unit] <= Math.min(share.store * max, capacity[unit]) ||
+    own[unit] < share.reserve * (max - capacity[unit]);
+  return fits('bytes', allowedBytes) && fits('objects', manifestsMax);
 }

@@ -16,7 +16,9 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import { encodeManifest, idOfManifest } from '../coding/manifest-codec.ts';
 import { createAdmission } from './admission.ts';
 import { abandonAfterMs, orphanMs } from './orphan-slices.ts';
-import { nothingReleased } from './release-policy.ts';
+import { Blocklist } from './blocklist.ts';
+import { Reclaimer } from '../releases/reclaimer.ts';
+import { ReleaseTable } from '../releases/release-table.ts';
 import { SliceStore } from './slice-store.ts';
 
 const size = 10_000;
@@ -64,7 +66,10 @@ function setUp({ donating = true } = {}) {
   };
   const self = { peer: someActor(me), identity: me, network: 'public', group: () => someGroup(0) };
   const own = { store: () => platform.storage.store, storesData: () => donating };
-  const admission = createAdmission(platform, self, store, own, () => undefined);
+  const blocklist = new Blocklist(clock, self, store);
+  const expiryClock = { time: () => clock.wall() };
+  store.releases = new Reclaimer(expiryClock, new ReleaseTable(), store, blocklist, async () => {});
+  const admission = createAdmission(platform, self, store, blocklist, own, () => undefined);
   const send = async (sender: number, content: string, by = someIdentity(sender)) => {
     const { hash, expires, data, bytes } = await objectOf(content, { by });
     const identity = someIdentity(sender);
@@ -124,7 +129,7 @@ describe('a stored slice', () => {
         orphan: true,
         job: { owner: manifest.by, nonce: '0'.repeat(32), items: [at, at + 1] },
       });
-    store.releases = { ...nothingReleased, isReleased: ({ items }) => items?.[0] === 0 };
+    store.releases.isStopped = ({ items }) => items?.[0] === 0;
     await store.dropReleasedOrphans();
     expect(slices.map(({ hash }) => store.has(hash))).toEqual([false, true]);
   });
@@ -203,17 +208,16 @@ describe('a full store', () => {
     expect([await fits('b'), store.has(hash)]).toEqual([true, false]);
   });
 
-  it('evicts expired, cached, then surplus slices, and only as many as make a write fit', async () => {
-    const { clock, store, put, fits } = setUp();
+  it('evicts cached, then surplus slices, and only as many as make a write fit', async () => {
+    const { store, put, fits } = setUp();
     const [shared, surplus] = [await put('shared'), await put('surplus')];
     await put('shared', { name: 'twin' });
     const cached = await put('cached', {}, true);
-    const expired = await put('expired', { expires: clock.wall() });
     store.evictionPolicy = { readable: () => false, isSurplus: () => true };
     store.limit(store.usage().usedBytes);
-    const left = [expired, cached, surplus, shared];
-    expect(await fits('too large', 3 * size + 1)).toBe(false);
-    for (const content of ['a', 'b', 'c']) {
+    const left = [cached, surplus, shared];
+    expect(await fits('too large', 2 * size + 1)).toBe(false);
+    for (const content of ['a', 'b']) {
       expect(left.filter(({ hash }) => !store.has(hash))).toEqual([]);
       expect([await fits(content), store.has(left.shift()!.hash)]).toEqual([true, false]);
     }
@@ -277,7 +281,7 @@ describe('admission', () => {
     const { store, admission, objectOf, send } = setUp();
     store.limit(2.5 * size);
     expect([await send(1, 'a'), await send(1, 'b')]).toEqual(['ok', 'overloaded']);
-    await admission.ban([(await objectOf('a')).id]);
+    await admission.ban([(await objectOf('a')).id], someIdentity(1));
     expect([await send(1, 'a'), await send(1, 'b')]).toEqual(['refused', 'ok']);
   });
 

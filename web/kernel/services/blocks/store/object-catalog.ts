@@ -63,10 +63,6 @@ export class ObjectCatalog {
       yield sorted[at]!;
   }
 
-  jobs(): Iterable<string> {
-    return this.#ofJob.keys();
-  }
-
   objectsOf(job: string): ObjectId[] {
     return [...(this.#ofJob.get(job) ?? [])];
   }

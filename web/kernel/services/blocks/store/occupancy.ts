@@ -1,8 +1,9 @@
 // Attributes a store's retained slices and manifests to jobs and owners. Pure. A slice that several
-// jobs share is charged to one of them, so the totals guide admission and never decide a deletion.
+// jobs share is charged to one of them, so the totals are estimates.
 import type { IdentityId } from '../../../lib/ids.ts';
 import { jobKey, type JobTag } from '../../../protocol/objects/release.ts';
 import type { Amount } from './headroom.ts';
+import { evictionOrder } from '../../../protocol/objects/retention.ts';
 
 /** A job, or else the author of a file. */
 export interface Payer {
@@ -10,7 +11,7 @@ export interface Payer {
   readonly by: IdentityId;
 }
 
-interface Account extends Amount {
+export interface Account extends Amount {
   readonly key: string;
   readonly owner: IdentityId;
   charges: number;
@@ -23,12 +24,12 @@ export class Occupancy {
   /** By a slice's hash or an object's id. */
   readonly #charges = new Map<string, Amount & { readonly account: Account }>();
 
-  constructor(private readonly isEvictable: (key: string) => boolean) {}
+  constructor(private readonly evictableSince: (key: string) => number | undefined) {}
 
   /** Moves an earlier charge, unless the new payer is evictable. */
   charge(entry: string, payer: Payer, bytes: number, objects = 0): void {
     const key = payer.job === undefined ? payer.by : jobKey(payer.job);
-    if (this.#charges.has(entry) && this.isEvictable(key)) return;
+    if (this.#charges.has(entry) && this.#isEvictable(key)) return;
     this.refund(entry);
     const account = this.#accounts.get(key) ?? {
       key,
@@ -56,18 +57,45 @@ export class Occupancy {
 
   belongsToEvictableJob(entry: string): boolean {
     const key = this.#charges.get(entry)?.account.key;
-    return key !== undefined && this.isEvictable(key);
+    return key !== undefined && this.#isEvictable(key);
   }
 
-  /** What cannot be evicted: in total, or of one owner. */
+  /** The accounts that would make room for `payer`, in order. */
+  victimsFor(payer: Payer, capacity: Amount): Account[] {
+    const spared = payer.job && jobKey(payer.job);
+    const occupants = Array.from(this.#accounts.values(), (account) => {
+      const { key, owner, bytes, objects } = account;
+      const since = key === spared ? undefined : this.evictableSince(key);
+      const share = Math.max(bytes / capacity.bytes, objects / capacity.objects);
+      return { account, owner, share, since: since ?? 0, isEvictable: since !== undefined };
+    });
+    occupants.sort((a, b) => a.since - b.since);
+    return evictionOrder(occupants, ownerOf(payer)).map(({ account }) => account);
+  }
+
+  /** What cannot be evicted for anybody: in total, or of one owner. */
   committed(owner?: IdentityId): Amount {
+    return this.#sum(
+      (account) => account.owner === (owner ?? account.owner) && !this.#isEvictable(account.key),
+    );
+  }
+
+  without(victims: readonly Account[]): Amount {
+    const gone = new Set(victims);
+    return this.#sum((account) => !gone.has(account));
+  }
+
+  #sum(isCounted: (account: Account) => boolean): Amount {
     const total = { bytes: 0, objects: 0 };
     for (const account of this.#accounts.values()) {
-      if ((owner !== undefined && account.owner !== owner) || this.isEvictable(account.key))
-        continue;
+      if (!isCounted(account)) continue;
       total.bytes += account.bytes;
       total.objects += account.objects;
     }
     return total;
+  }
+
+  #isEvictable(key: string): boolean {
+    return this.evictableSince(key) !== undefined;
   }
 }

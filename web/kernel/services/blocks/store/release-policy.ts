@@ -1,27 +1,30 @@
-// What a store needs to know about releases (rule 12).
-import type { IdentityId, ObjectId } from '../../../lib/ids.ts';
+// What a store needs to know about retention (rule 12).
+import type { ObjectId } from '../../../lib/ids.ts';
+import type { Clock } from '../../../platform.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
 import type { JobTag } from '../../../protocol/objects/release.ts';
+import { retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
+import type { Payer } from './occupancy.ts';
 
-export type ObjectOrigin = Pick<ObjectManifest, 'by' | 'type' | 'job'>;
+/** A slice that arrives before its manifest has only some of these. */
+export type ObjectOrigin = Partial<Pick<ObjectManifest, 'by' | 'type' | 'job' | 'expires'>>;
 
 export interface ReleasePolicy {
-  /** Whether data with this tag is no longer stored. */
-  isReleased(job: JobTag): boolean;
-  /** Whether the owner has deleted this file, or this object's job. */
-  isDeleted(id: ObjectId, origin: ObjectOrigin): boolean;
-  /** Whether the job with this key may be dropped to make room. */
-  isEvictable(key: string): boolean;
-  /**
-   * Evicts jobs other than `job`: those of `owner` first, and the oldest first. Returns whether it
-   * reached `isEnough`.
-   */
-  makeRoom(owner: IdentityId, job: JobTag | undefined, isEnough: () => boolean): Promise<boolean>;
+  retentionOf(origin: ObjectOrigin, id?: ObjectId): Retention;
+  /** The same, after asking other stores whether data that seems expired has been extended. */
+  lookUpRetention(origin: ObjectOrigin, id: ObjectId): Promise<Retention>;
+  /** Whether the job's uploads will not be completed. */
+  isStopped(job: JobTag): boolean;
+  /** Since when the job with this key may be dropped to make room; undefined if it may not. */
+  evictableSince(key: string): number | undefined;
+  /** Evicts the jobs that make room for `payer`. Returns whether it reached `isEnough`. */
+  makeRoom(payer: Payer, isEnough: () => boolean): Promise<boolean>;
 }
 
-export const nothingReleased: ReleasePolicy = {
-  isReleased: () => false,
-  isDeleted: () => false,
-  isEvictable: () => false,
+export const nothingReleased = (clock: Clock): ReleasePolicy => ({
+  retentionOf: (origin) => retentionOf(origin, clock.wall()),
+  lookUpRetention: (origin) => Promise.resolve(retentionOf(origin, clock.wall())),
+  isStopped: () => false,
+  evictableSince: () => undefined,
   makeRoom: () => Promise.resolve(false),
-};
+});

@@ -3,7 +3,6 @@
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
 import { joinBuffers, type BufferList } from '../../../lib/bytes/buffer-list.ts';
-import { expiryGraceMs } from '../../../limits.ts';
 import type { Platform, WriteOp } from '../../../platform.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import type { ObjectManifest } from '../../../protocol/objects/object-manifest.ts';
@@ -14,7 +13,7 @@ import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
 import { Occupancy, type Payer } from './occupancy.ts';
-import { nothingReleased, type ObjectOrigin } from './release-policy.ts';
+import { nothingReleased, type ObjectOrigin, type ReleasePolicy } from './release-policy.ts';
 import { orphanMs, OrphanSlices } from './orphan-slices.ts';
 import { SliceDatabase } from './slice-database.ts';
 import { SliceIndex, type SlotsListener } from './slice-index.ts';
@@ -31,6 +30,7 @@ import {
 } from './slice-persistence.ts';
 import type { StoreSliceOptions, Recoding, SignedRecoding, Slot } from '../holdings/slot-types.ts';
 import { recodingKey } from './store-loading.ts';
+import type { Retention } from '../../../protocol/objects/retention.ts';
 
 export const slicesMax = 200_000;
 /**
@@ -55,10 +55,10 @@ export class SliceStore {
   readonly #damaged = new Map<string, SliceMeta>();
   readonly #cache: ByteCache;
   readonly #quota: StorageQuota;
-  readonly #occupancy = new Occupancy((key) => this.releases.isEvictable(key));
+  readonly #occupancy = new Occupancy((key) => this.releases.evictableSince(key));
   /** Objects whose slices have been dropped for good. */
   readonly emptied: ReadonlySet<ObjectId>;
-  releases = nothingReleased;
+  releases: ReleasePolicy;
   /** Whether a running put needs the slice, although no manifest lists it yet. */
   isInUse: (hash: string) => boolean = () => false;
   evictionPolicy: EvictionPolicy = { readable: () => false, isSurplus: () => false };
@@ -67,6 +67,7 @@ export class SliceStore {
     private readonly platform: Platform,
     private readonly changed: () => void,
   ) {
+    this.releases = nothingReleased(platform.clock);
     this.#quota = new StorageQuota(platform.storage, changed);
     this.#cache = new ByteCache(cacheBytesMax, () => platform.random.fraction());
     this.#index = new SliceIndex(platform.signer.identity, this.#quota, this.#occupancy);
@@ -74,13 +75,7 @@ export class SliceStore {
     this.emptied = this.#index.emptied;
     this.#database = new SliceDatabase(platform, this.#index, this.#cache, changed);
     this.#orphans = new OrphanSlices(platform.clock, this.#index, (hash) => this.isInUse(hash));
-    this.#space = new SpaceAllocator(
-      platform.clock,
-      this.#index,
-      this.#database,
-      this.#orphans,
-      this,
-    );
+    this.#space = new SpaceAllocator(this.#index, this.#database, this.#orphans, this);
   }
 
   async load(): Promise<void> {
@@ -102,13 +97,14 @@ export class SliceStore {
   isEvictable = (entry: string): boolean =>
     this.#occupancy.belongsToEvictableJob(entry) || this.#orphans.isAbandoned(entry);
 
-  jobs = (): Iterable<string> => this.#catalog.jobs();
+  retentionOf = (id: ObjectId): Retention => this.releases.retentionOf(this.facts(id) ?? {}, id);
+  /** The keys of the jobs that would make room for this payer, in order. */
+  victimsFor = (payer: Payer): string[] => this.#space.victimsFor(payer).map(({ key }) => key);
   objectsOf = (job: string): ObjectId[] => this.#catalog.objectsOf(job);
 
   /** Such an object may still be read for a while, but no other store would accept it. */
   isReleased(id: ObjectId): boolean {
-    const job = this.#catalog.facts(id)?.job;
-    return this.emptied.has(id) || (job !== undefined && this.releases.isReleased(job));
+    return this.emptied.has(id) || this.retentionOf(id).verdict === 'drop';
   }
 
   hasSlot({ object, k, index }: Slot): boolean {
@@ -239,7 +235,7 @@ export class SliceStore {
     const id = named?.[0] ?? options.object;
     const origin = parsed ?? (id && this.#catalog.facts(id));
     const payer = origin ?? { job: options.job, by: options.by ?? this.platform.signer.identity };
-    if (this.#refuses(payer, id, origin)) return released;
+    if (this.#refuses(origin ?? { job: options.job }, id)) return released;
     if (options.urgency !== undefined && (held?.pinned !== false || parsed !== undefined)) {
       const headroom = this.checkHeadroom(
         held?.pinned === false ? 0 : bytes.length,
@@ -298,7 +294,7 @@ export class SliceStore {
     bytes: Uint8Array,
     manifest: ObjectManifest,
   ): Promise<Outcome<void>> {
-    if (this.#refuses(manifest, id, manifest)) return released;
+    if (this.#refuses(manifest, id)) return released;
     if (!this.#catalog.has(id)) {
       if (!(await this.#space.evictManifestsFor(bytes.length, manifest)))
         return failure('overloaded', 'This tab has reached its limit of stored objects.');
@@ -405,7 +401,7 @@ export class SliceStore {
   }
 
   dropReleasedOrphans(): Promise<void> {
-    return this.dropUnreferenced(this.#orphans.ofJobs((job) => this.releases.isReleased(job)));
+    return this.dropUnreferenced(this.#orphans.ofJobs((job) => this.releases.isStopped(job)));
   }
 
   /** Drops the slices that only these objects reference, and keeps their manifests. */
@@ -429,25 +425,27 @@ export class SliceStore {
     if (!this.#database.isCleared) this.#index.assertCharged();
     if (await this.#database.detectDataLoss()) return;
     await this.#quota.refresh();
-    const wall = this.platform.clock.wall();
-    const over = (expires: number) => expires + expiryGraceMs <= wall;
-    const expired = [...this.#index.slices].flatMap(([hash, { expires }]) =>
-      over(expires) ? [hash] : [],
+    // A slice that an object or an upload needs goes with that, whose expiry may have been extended.
+    const expired = [...this.#index.slices].flatMap(([hash, { expires, orphanUntil }]) =>
+      orphanUntil === null &&
+      !this.#index.referrers.has(hash) &&
+      this.releases.retentionOf({ expires }).verdict === 'drop'
+        ? [hash]
+        : [],
     );
     await this.#database.dropSlices([...expired, ...this.#orphans.sweep()]);
     await this.dropObjects(
-      this.#catalog.ids().filter((id) => over(this.#catalog.facts(id)!.expires)),
+      this.#catalog.ids().filter((id) => {
+        const { reason } = this.retentionOf(id);
+        return reason === 'expired' || reason === 'denied';
+      }),
     );
     this.changed();
   }
 
-  #refuses({ job }: Payer, id: ObjectId | undefined, origin: ObjectOrigin | undefined): boolean {
-    if (job !== undefined && this.releases.isReleased(job)) return true;
-    return (
-      id !== undefined &&
-      origin !== undefined &&
-      (this.emptied.has(id) || this.releases.isDeleted(id, origin))
-    );
+  #refuses(origin: ObjectOrigin, id: ObjectId | undefined): boolean {
+    if (id !== undefined && this.emptied.has(id)) return true;
+    return this.releases.retentionOf(origin, id).verdict === 'drop';
   }
 
   async #adoptDurably(id: ObjectId): Promise<Outcome<void>> {

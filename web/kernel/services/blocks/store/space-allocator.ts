@@ -1,7 +1,7 @@
 // Finds room in a store for new data: it keeps the headroom free, and evicts what is worth less.
 import type { ObjectId } from '../../../lib/ids.ts';
 import { failure, success, type Outcome } from '../../../lib/outcome.ts';
-import type { Clock, WriteOp, WriteOptions } from '../../../platform.ts';
+import type { WriteOp, WriteOptions } from '../../../platform.ts';
 import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { jobKey } from '../../../protocol/objects/release.ts';
@@ -12,8 +12,8 @@ import {
   manifestsPerBatch,
   type EvictionPolicy,
 } from './eviction-order.ts';
-import { hasHeadroom, type Amount } from './headroom.ts';
-import { ownerOf, type Payer } from './occupancy.ts';
+import { capacityOf, hasHeadroom, type Amount } from './headroom.ts';
+import { ownerOf, type Account, type Payer } from './occupancy.ts';
 import type { ReleasePolicy } from './release-policy.ts';
 import type { OrphanSlices } from './orphan-slices.ts';
 import type { SliceDatabase } from './slice-database.ts';
@@ -29,7 +29,6 @@ interface StorePolicies {
 
 export class SpaceAllocator {
   constructor(
-    private readonly clock: Clock,
     private readonly index: SliceIndex,
     private readonly database: SliceDatabase,
     private readonly orphans: OrphanSlices,
@@ -64,7 +63,7 @@ export class SpaceAllocator {
     const mayEvict =
       urgency !== 'spare' ||
       payer.job === undefined ||
-      !this.policies.releases.isEvictable(jobKey(payer.job));
+      this.policies.releases.evictableSince(jobKey(payer.job)) === undefined;
     const fits =
       hasHeadroom(urgency, allowedBytes, plus({ bytes: usedBytes, objects })) ||
       (mayEvict &&
@@ -72,7 +71,10 @@ export class SpaceAllocator {
           hasHeadroom(
             urgency,
             allowedBytes,
-            plus(this.index.occupancy.committed(), this.index.quota.reservedBytes),
+            plus(
+              this.index.occupancy.without(this.victimsFor(payer)),
+              this.index.quota.reservedBytes,
+            ),
             plus(this.index.occupancy.committed(owner)),
           )));
     if (fits) return success(undefined);
@@ -121,13 +123,18 @@ export class SpaceAllocator {
 
   async evictManifestsFor(bytes: number, payer: Payer): Promise<boolean> {
     if (manifestsFit(this.index.catalog, bytes)) return true;
-    await this.database.dropManifests(evictableManifests(this.index, bytes, this.clock.wall()));
+    await this.database.dropManifests(evictableManifests(this.index, bytes));
     await this.evictJobs(payer, () => manifestsFit(this.index.catalog, bytes, manifestsPerBatch));
     return manifestsFit(this.index.catalog, bytes);
   }
 
+  victimsFor(payer: Payer): Account[] {
+    const { occupancy, quota } = this.index;
+    return occupancy.victimsFor(payer, capacityOf(quota.usage().allowedBytes));
+  }
+
   evictJobs(payer: Payer, isEnough: () => boolean): Promise<boolean> {
-    return this.policies.releases.makeRoom(ownerOf(payer), payer.job, isEnough);
+    return this.policies.releases.makeRoom(payer, isEnough);
   }
 
   #evictJobsFor(bytes: number, payer: Payer): Promise<boolean> {
@@ -157,7 +164,6 @@ export class SpaceAllocator {
     for (const hash of evictableSlices(
       this.index,
       this.policies.evictionPolicy,
-      this.clock.wall(),
       (each) => this.orphans.isAbandoned(each),
       isSpared,
     )) {

@@ -4,7 +4,7 @@
 // An event is validated only against itself and the manifest, never against other events, so every
 // replica rejects the same ones.
 import { peerBelongsTo, type JobId } from '../../../lib/ids.ts';
-import { expiryGraceMs, jobItemsMax, jobLifeMsMax } from '../../../limits.ts';
+import { jobItemsMax, jobLifeMsMax } from '../../../limits.ts';
 import type { EventBody, LedgerEvent } from '../../../protocol/jobs/ledger-event.ts';
 import {
   isAudited,
@@ -29,7 +29,6 @@ const otherChecks = 'This job does not use this kind of check.';
 
 const notShardable = 'A job of this manifest version has no shards.';
 
-export const jobExpiredReason = 'The job has expired.';
 export const jobDeletedReason = 'The job was deleted by its submitter.';
 
 /**
@@ -49,7 +48,6 @@ export function validateJob(
     return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
   if (createdAt > wallMs + clockSkewMsMax)
     return "The job's creation time is in the future. Check the system clock.";
-  if (isPastRetention(manifest, wallMs)) return jobExpiredReason;
   return validateInput(manifest.input) ?? refusalOfLayers(manifest, manifest.layers);
 }
 
@@ -66,11 +64,6 @@ function validateInput(input: JobInput): string | undefined {
     if (listed !== input.items) return "The job's item count does not match its input.";
   }
   return undefined;
-}
-
-/** True once all of the job's data may be deleted (rule 12). */
-export function isPastRetention(manifest: Pick<JobManifest, 'expires'>, wallMs: number): boolean {
-  return wallMs > manifest.expires + expiryGraceMs;
 }
 
 /** Why the event is rejected; undefined if it is valid. */

@@ -7,7 +7,7 @@ import { jobsMax } from '../../../limits.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
 import { isQuotaMessage } from '../../../protocol/jobs/quota-messages.ts';
-import { isReleased } from '../../../protocol/objects/release.ts';
+import { isReleased } from '../../../protocol/objects/retention.ts';
 import { validateJob } from '../events/validation.ts';
 import { verifyJob, signJob } from '../events/signatures.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';

@@ -22,6 +22,7 @@ import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
 import { ArchivedJob, type HeldJob } from '../storage/archived-job.ts';
 import type { LedgerMembers } from '../sync/member-broadcaster.ts';
 import { archiveAfterMs } from '../../../limits.ts';
+import { jobExpiredReason } from '../../../protocol/objects/retention.ts';
 
 const timeoutMs = 10_000;
 /** After this long a job opens with the events that have arrived so far. */
@@ -136,9 +137,15 @@ export class JobFinder {
       existing ??
       (await Promise.any(
         this.#withNeighbours(announcers).map((group) => this.#fetch(job, group)),
-      ).catch(() => undefined));
-    if (log === undefined)
-      throw new FaultError('not-found', 'The job was not found in any online group.');
+      ).catch(({ errors }: AggregateError) => {
+        const isExpired =
+          this.store.expired.has(job) ||
+          errors.some((error: Error) => error.message === jobExpiredReason);
+        throw new FaultError(
+          'not-found',
+          isExpired ? jobExpiredReason : 'The job was not found in any online group.',
+        );
+      }));
     this.locator.setAnnouncers(log, announcers);
     await waitAtMost(this.context.platform.clock, firstSyncMsMax, this.#firstSync(log, announcers));
     this.roles.follow(log);

@@ -131,6 +131,8 @@ describe('a committed part', () => {
     const book = new LedgerStore(platform, 'public', {
       changed: () => undefined,
       dropped: () => undefined,
+      expiryTime: () => 0,
+      fetchRelease: async () => undefined,
     });
     const log = unwrap(await book.storeVerifiedJob(job));
     const events = await written();

@@ -37,13 +37,14 @@ export interface ChangeListener {
 const unsignedReason = 'The event is not signed by its author.';
 
 /** Why an event that was accepted is not here after all. */
-export const jobDroppedReason = 'The job was removed while the event was being stored.';
+const jobDroppedReason = 'The job was removed while the event was being stored.';
 
 export class EventStore {
   constructor(
     private readonly platform: Platform,
     private readonly index: JobIndex,
     private readonly listener: ChangeListener,
+    private readonly expiryTime: () => number,
     /** Must remove the job from the index before it returns. */
     private readonly evict: (job: HeldJob) => void,
   ) {}
@@ -55,7 +56,6 @@ export class EventStore {
       for (const event of events) this.#add(log, event, loose);
     }
     if (log.ended) log.endedAt = log.latestAt;
-    this.#purgeIfCancelled(log);
   }
 
   /**
@@ -115,12 +115,6 @@ export class EventStore {
     );
     if (fresh.size === 0) return success({ held, fresh: 0, freshIds: [], refused });
     const stored = await this.storeVerifiedEvents(log, [...fresh.values()]);
-    for (const [id, { at, event }] of fresh) {
-      if (!stored.ok || log.has(id)) continue;
-      // The job was cancelled meanwhile. The sender must not count the event as stored.
-      refused.push({ at, why: log.rejectionOf(event) ?? jobDroppedReason });
-      fresh.delete(id);
-    }
     return stored.ok
       ? success({
           held: held + stored.value,
@@ -160,16 +154,6 @@ export class EventStore {
         ops.map(({ table, key }) => ({ table, key, delete: true })),
       );
     if (!this.index.isCurrent(log)) return failure('not-found', jobDroppedReason);
-    if (log.fold.settings.cancelled) {
-      // The job was cancelled while these were being written.
-      const late = events.filter(({ event }) => event.body.kind !== 'setting');
-      if (late.length > 0)
-        void deleteObsolete(
-          this.platform,
-          late.map(({ id }) => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
-        );
-      events = events.filter(({ event }) => event.body.kind === 'setting');
-    }
     const decided: Range[] = [];
     const wasEnded = log.ended;
     for (const event of events) {
@@ -184,7 +168,6 @@ export class EventStore {
     }
     const ended = log.ended;
     if (ended !== wasEnded) log.endedAt = ended ? log.latestAt : null;
-    this.#purgeIfCancelled(log);
     this.listener.changed(log, decided, ended && !wasEnded);
     return success(events.length);
   }
@@ -214,28 +197,12 @@ export class EventStore {
     }
   }
 
-  #victimFor({ id, scope, manifest }: JobLog, { isEasedBy }: Shortage): HeldJob | undefined {
-    const others = this.index
-      .select()
-      .filter((job) => job.id !== (scope?.job ?? id) && isEasedBy(job));
-    return nextVictim(others, this.platform.clock.wall(), manifest.submitter);
+  #victimFor({ id, scope, manifest }: JobLog, shortage: Shortage): HeldJob | undefined {
+    const jobs = this.index.select();
+    return nextVictim(jobs, shortage, this.expiryTime(), manifest.submitter, scope?.job ?? id);
   }
 
   async #unsigned(event: VerifiedEvent['event'], signed: SignedEvent): Promise<string | undefined> {
     return (await verifyEventSignature(this.platform, event, signed)) ? undefined : unsignedReason;
-  }
-
-  #purgeIfCancelled(log: JobLog): void {
-    if (!log.fold.settings.cancelled) return;
-    const isCounted = this.index.isCurrent(log);
-    if (isCounted) this.index.quotas.count(log, -1);
-    const gone = this.index.track(log, () => log.purgeCancelled());
-    if (isCounted) this.index.quotas.count(log, 1);
-    const keys = [...gone.map((id) => eventKey(log.id, id)), ...log.snapshots.splice(0)];
-    if (keys.length > 0)
-      void deleteObsolete(
-        this.platform,
-        keys.map((key) => ({ table: 'events', key, delete: true })),
-      );
   }
 }

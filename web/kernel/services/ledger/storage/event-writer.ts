@@ -7,7 +7,6 @@ import { batchesInFlightMax, eventsPerBatchMax, exchangeBytesMax } from '../../.
 import type { Platform } from '../../../platform.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import type { Self } from '../../../service.ts';
-import { jobDroppedReason } from './event-store.ts';
 import type { LedgerStore } from './ledger-store.ts';
 import { validateEvent } from '../events/validation.ts';
 import type { EventChunk } from '../events/event-table.ts';
@@ -165,21 +164,14 @@ export class EventWriter {
       return;
     }
     queue.lastN = n;
-    // A cancel during the write has removed these events again, so no peer holds them either.
-    const held = signed.filter(({ event, settle }) => {
-      const isHeld = log.has(event.id);
-      if (!isHeld) settle(failure('refused', log.rejectionOf(event.event) ?? jobDroppedReason));
-      return isHeld;
-    });
-    if (held.length === 0) return;
     // An acceptance is final once it is durable here, so a reader waiting for a result need not
     // wait for other members too.
-    for (const { event, awaitsMembers, settle } of held)
+    for (const { event, awaitsMembers, settle } of signed)
       if (!awaitsMembers) settle(success({ event: event.id, acknowledged: 0 }));
     queue.inFlight++;
-    void this.send(log, log.chunk(log.rowsOf(held.map(({ event }) => event.id)))).then(
+    void this.send(log, log.chunk(log.rowsOf(signed.map(({ event }) => event.id)))).then(
       (acknowledged) => {
-        for (const { event, settle } of held) settle(success({ event: event.id, acknowledged }));
+        for (const { event, settle } of signed) settle(success({ event: event.id, acknowledged }));
         queue.inFlight--;
         queue.resume?.();
         queue.resume = undefined;

@@ -35,7 +35,8 @@ import {
   type ComputedPart,
   type JobSummary,
 } from '../../../protocol/contracts/ledger.ts';
-import { isReleased, type Release } from '../../../protocol/objects/release.ts';
+import type { Release } from '../../../protocol/objects/release.ts';
+import { isReleased } from '../../../protocol/objects/retention.ts';
 import { batchEnd } from '../fold/append-chain.ts';
 
 export interface ExchangeEntry {
@@ -60,7 +61,7 @@ export class JobLog {
   readonly signed: SignedJob;
   readonly fold: JobFold;
   readonly rate = new ItemRateMeter();
-  clock = new IntervalClock();
+  readonly clock = new IntervalClock();
   /** By the wall clock here; null while the job has not ended. */
   endedAt: number | null = null;
   /** When the latest event that may end the job was written, by its author's clock. */
@@ -88,19 +89,19 @@ export class JobLog {
   readonly #table = new EventTable();
   /** Keys of the snapshots on disk. */
   readonly snapshots: string[] = [];
-  /**
-   * Rows that are in no snapshot on disk. Settings are never packed, because they outlive a cancel.
-   */
+  /** Rows that are in no snapshot on disk, except settings, which are never packed. */
   #loose: number[] = [];
   readonly #digest = new Uint8Array(32);
   /** Usage by identity, for the quotas. */
-  #usage = new Map<IdentityId, { events: number; bytes: number; readonly actors: Set<PeerId> }>();
+  readonly #usage = new Map<
+    IdentityId,
+    { events: number; bytes: number; readonly actors: Set<PeerId> }
+  >();
   /** The rows of settings. */
   readonly #settings: number[] = [];
   #shardedRow: number | undefined;
   #size = 0;
   #bytes = 0;
-  #purged = false;
 
   /** `knownSince`: the local wall time at which this tab learned of the job. */
   constructor(
@@ -117,8 +118,7 @@ export class JobLog {
   }
 
   has(id: EventId): boolean {
-    const row = this.#table.rowOf(id);
-    return row !== undefined && this.#isHeld(row);
+    return this.#table.rowOf(id) !== undefined;
   }
 
   get ended(): boolean {
@@ -126,8 +126,13 @@ export class JobLog {
       this.denial !== undefined ||
       this.limitReached !== undefined ||
       this.fold.ended ||
-      isReleased(this.release)
+      this.#isStoppedByRelease
     );
+  }
+
+  /** A release reaches all groups, also those that miss the cancel. */
+  get #isStoppedByRelease(): boolean {
+    return (this.release?.state ?? 'kept') !== 'kept';
   }
 
   /** Why the job has failed here, whatever its events say. */
@@ -138,8 +143,7 @@ export class JobLog {
   get state(): JobSummary['state'] {
     if (this.failure !== undefined) return 'failed';
     if (this.fold.ended) return this.fold.state;
-    // A release reaches all groups, also those that miss the cancel.
-    if (isReleased(this.release)) return 'cancelled';
+    if (this.#isStoppedByRelease) return 'cancelled';
     return this.suspension === undefined ? this.fold.state : 'paused';
   }
 
@@ -247,7 +251,6 @@ export class JobLog {
         ? undefined
         : `A job accepts at most ${settingsPerJobMax} setting changes.`;
     }
-    if (this.fold.settings.cancelled) return 'The job was cancelled.';
     if (this.#size >= eventsPerJobMax) return `A job accepts at most ${eventsPerJobMax} events.`;
     const overQuota = this.quotaError(event);
     if (overQuota !== undefined) return overQuota;
@@ -398,32 +401,6 @@ export class JobLog {
     this.#bytes += bytes;
   }
 
-  #isHeld(row: number): boolean {
-    return !this.#purged || this.#table.isSetting(row);
-  }
-
-  /**
-   * Reduces a cancelled job to its manifest and settings (rule 12). Other events are neither held
-   * nor forwarded, so that tabs that saw the cancel at different times still agree. The fold stays,
-   * to show what was done. Returns the dropped events.
-   */
-  purgeCancelled(): readonly EventId[] {
-    if (!this.fold.settings.cancelled || this.#purged) return [];
-    this.#purged = true;
-    this.version++;
-    this.clock = new IntervalClock();
-    this.#loose = [];
-    this.#digest.fill(0);
-    this.#size = this.#bytes = 0;
-    this.#usage = new Map();
-    const gone: EventId[] = [];
-    for (let row = 0; row < this.#table.size; row++) {
-      if (this.#isHeld(row)) this.#account(row);
-      else gone.push(this.#table.idAt(row));
-    }
-    return gone;
-  }
-
   exchangeEntry(): ExchangeEntry {
     return { job: this.id, clock: this.clock.toRecord() as VectorClock, digest: this.digest };
   }
@@ -434,12 +411,12 @@ export class JobLog {
    */
   *missingFrom(theirs: IntervalClock): Generator<number> {
     for (const { actor, span } of this.clock.missingFrom(theirs))
-      for (let n = span[0]; n < span[1]; n++) yield* this.#rowsAt(actor as PeerId, n);
+      for (let n = span[0]; n < span[1]; n++) yield* this.#table.rowsAt(actor as PeerId, n);
   }
 
   /** The rows of those that are held. */
   rowsOf(ids: Iterable<EventId>): number[] {
-    return [...ids].flatMap((id) => this.#table.rowOf(id) ?? []).filter((row) => this.#isHeld(row));
+    return [...ids].flatMap((id) => this.#table.rowOf(id) ?? []);
   }
 
   /** An upper bound on the event's size in a message. */
@@ -455,14 +432,13 @@ export class JobLog {
   /** Events of `actor` with numbers in [first, end). */
   *eventsOf(actor: PeerId, first: number, end: number): Generator<SignedEvent> {
     for (let n = first; n < end; n++)
-      for (const row of this.#rowsAt(actor, n)) yield this.#table.signedAt(row);
+      for (const row of this.#table.rowsAt(actor, n)) yield this.#table.signedAt(row);
   }
 
   /** For each author, the XOR of its events' ids. */
   actorDigests(): Map<PeerId, string> {
     const digests = new Map<PeerId, Uint8Array>();
     for (let row = 0; row < this.#table.size; row++) {
-      if (!this.#isHeld(row)) continue;
       const { actor } = this.#table.authorAt(row);
       let digest = digests.get(actor);
       if (digest === undefined) digests.set(actor, (digest = new Uint8Array(32)));
@@ -478,13 +454,9 @@ export class JobLog {
   digestsOf(actor: PeerId, first: number, count: number): Uint8Array {
     const digests = new Uint8Array(32 * count);
     for (let i = 0; i < count; i++)
-      for (const row of this.#rowsAt(actor, first + i))
+      for (const row of this.#table.rowsAt(actor, first + i))
         xorInto(digests.subarray(32 * i, 32 * i + 32), this.#table.idBytesAt(row));
     return digests;
-  }
-
-  #rowsAt(actor: PeerId, n: number): number[] {
-    return this.#table.rowsAt(actor, n).filter((row) => this.#isHeld(row));
   }
 }
 

@@ -1,6 +1,6 @@
 // Counts the jobs and event bytes in this tab's ledger, so that no single identity can fill it, and
 // chooses the jobs that make room.
-import type { IdentityId } from '../../../lib/ids.ts';
+import type { IdentityId, JobId } from '../../../lib/ids.ts';
 import {
   jobsMax,
   jobsPerIdentityMax,
@@ -8,7 +8,8 @@ import {
   ledgerBytesPerIdentityMax,
 } from '../../../limits.ts';
 import { ledgerFullMessage, tooManyJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
-import { isEvictable, isReleased } from '../../../protocol/objects/release.ts';
+import { evictionOrder, retentionOf, type Retention } from '../../../protocol/objects/retention.ts';
+import type { JobLog } from './job-log.ts';
 import type { HeldJob } from './archived-job.ts';
 
 const mebibyte = 1024 * 1024;
@@ -22,7 +23,8 @@ const nearlyFullShare = 0.75;
 
 export interface Shortage {
   readonly message: string;
-  readonly isEasedBy: (job: HeldJob) => boolean;
+  /** The fraction of the exhausted quota that this job takes. */
+  readonly shareOf: (job: Candidate) => number;
 }
 
 export class LedgerQuotas {
@@ -66,9 +68,11 @@ export class LedgerQuotas {
     if ((this.#jobsOf.get(submitter) ?? 0) >= jobsPerIdentityMax)
       return {
         message: tooManyJobsMessage,
-        isEasedBy: (job) => job.manifest.submitter === submitter,
+        shareOf: (job) => (job.manifest.submitter === submitter ? 1 / jobsPerIdentityMax : 0),
       };
-    return this.#jobs < jobsMax ? undefined : { message: ledgerFullMessage, isEasedBy: () => true };
+    return this.#jobs < jobsMax
+      ? undefined
+      : { message: ledgerFullMessage, shareOf: () => 1 / jobsMax };
   }
 
   /** Undefined if `bytes` more of the author's events fit. */
@@ -79,12 +83,12 @@ export class LedgerQuotas {
     if ((this.#bytesOf.get(author) ?? 0) + bytes > ledgerBytesPerIdentityMax)
       return {
         message: `This tab has reached its limit of ${ledgerBytesPerIdentityMax / mebibyte} MiB of events per identity.`,
-        isEasedBy: (job) => [...job.bytesByIdentity()].some(([identity]) => identity === author),
+        shareOf: (job) => bytesOf(job, author) / ledgerBytesPerIdentityMax,
       };
     if (total <= ledgerBytesMax) return undefined;
     return {
       message: `This tab has reached its limit of ${ledgerBytesMax / mebibyte} MiB of events.`,
-      isEasedBy: () => true,
+      shareOf: (job) => bytesOf(job) / ledgerBytesMax,
     };
   }
 }
@@ -95,26 +99,50 @@ function addTo(sums: Map<string, number>, key: string, amount: number): void {
   else sums.delete(key);
 }
 
-/** A job that is only being offered has no state yet. */
-type Candidate = Pick<HeldJob, 'id' | 'manifest' | 'release'> & Partial<Pick<HeldJob, 'state'>>;
+/** A job that is only being offered has no events yet, and an archived one no fold. */
+export type Candidate = Pick<HeldJob, 'id' | 'manifest' | 'release'> &
+  Partial<Pick<JobLog, 'fold'> & Pick<HeldJob, 'state' | 'bytesByIdentity'>>;
 
-const hasNoResults = (job: Candidate) => isReleased(job.release) || job.state === 'cancelled';
+function bytesOf(job: Candidate, author?: IdentityId): number {
+  let sum = 0;
+  for (const [identity, bytes] of job.bytesByIdentity?.() ?? [])
+    if (identity === (author ?? identity)) sum += bytes;
+  return sum;
+}
 
-export const makesRoom = (job: Candidate, wallMs: number): boolean =>
-  hasNoResults(job) || isEvictable(job.release, wallMs);
+export const retentionOfJob = (
+  { manifest, release, fold, state }: Candidate,
+  time: number,
+): Retention =>
+  retentionOf(
+    {
+      expires: manifest.expires,
+      release,
+      itemCount: fold?.items,
+      isCancelled: state === 'cancelled',
+    },
+    time,
+  );
 
-/** The job to evict next: those of `submitter` first, then cancelled ones, then the oldest. */
+export const makesRoom = (job: Candidate, time: number): boolean =>
+  retentionOfJob(job, time).verdict !== 'keep';
+
+/** The job to evict next for the claimant, other than `spared`. Older jobs go first. */
 export function nextVictim<Job extends Candidate>(
   jobs: readonly Job[],
-  wallMs: number,
-  submitter?: IdentityId,
+  { shareOf }: Shortage,
+  time: number,
+  claimant?: IdentityId,
+  spared?: JobId,
 ): Job | undefined {
-  const rank = (job: Job) =>
-    (job.manifest.submitter === submitter ? 0 : 2) + (hasNoResults(job) ? 0 : 1);
-  const compare = (a: Job, b: Job) =>
-    rank(a) - rank(b) || a.manifest.createdAt - b.manifest.createdAt || (a.id < b.id ? -1 : 1);
-  let victim: Job | undefined;
-  for (const job of jobs)
-    if (makesRoom(job, wallMs) && (victim === undefined || compare(job, victim) < 0)) victim = job;
-  return victim;
+  const occupants = jobs
+    .toSorted((a, b) => a.manifest.createdAt - b.manifest.createdAt || (a.id < b.id ? -1 : 1))
+    .map((job) => ({
+      job,
+      owner: job.manifest.submitter,
+      share: shareOf(job),
+      isEvictable: job.id !== spared && makesRoom(job, time),
+    }))
+    .filter(({ share }) => share > 0);
+  return evictionOrder(occupants, claimant)[0]?.job;
 }

@@ -15,17 +15,14 @@ import type { SignedJob } from '../../../protocol/jobs/job-manifest.ts';
 import { tooManyActiveJobsMessage } from '../../../protocol/jobs/quota-messages.ts';
 import { nothingDenied, type Denied } from '../../../protocol/operator/deny-list.ts';
 import { noRestrictions, type Restrictions } from '../../../protocol/operator/restrictions.ts';
-import {
-  jobDeletedReason,
-  jobExpiredReason,
-  isPastRetention,
-  validateJob,
-} from '../events/validation.ts';
+import { jobDeletedReason, validateJob } from '../events/validation.ts';
 import { JobLog } from './job-log.ts';
-import { makesRoom, nextVictim } from './ledger-quotas.ts';
+import { makesRoom, nextVictim, retentionOfJob, type Candidate } from './ledger-quotas.ts';
 import { eventKey, loadJob, loadLedger, type StoredJob } from './load-ledger.ts';
 import { verifyJob, type VerifiedJob } from '../events/signatures.ts';
-import { isEvictable, type Release } from '../../../protocol/objects/release.ts';
+import type { Release } from '../../../protocol/objects/release.ts';
+import { isEvictable, jobExpiredReason } from '../../../protocol/objects/retention.ts';
+import { ExpiredJobs } from './expired-jobs.ts';
 import { deleteObsolete } from './delete-obsolete.ts';
 import { JobIndex } from './job-index.ts';
 import { EventStore, type ChangeListener } from './event-store.ts';
@@ -38,6 +35,10 @@ type DropCause = 'archived' | 'evicted' | 'removed';
 export interface LedgerStoreListener extends ChangeListener {
   /** The job has left memory and, unless it was archived, this tab. */
   dropped(job: HeldJob, cause: DropCause): void;
+  /** The time by which jobs expire. */
+  expiryTime(): number;
+  /** Asks other stores for the job's release, and applies it. */
+  fetchRelease(job: JobId): Promise<void>;
 }
 
 /**
@@ -51,6 +52,7 @@ const jobEvictedReason = 'The job was removed to make room for other work.';
 export class LedgerStore {
   readonly index = new JobIndex();
   readonly events: EventStore;
+  readonly expired: ExpiredJobs;
   readonly #snapshots: SnapshotWriter;
   readonly #opening = new Map<JobId, Promise<void>>();
   /**
@@ -73,8 +75,10 @@ export class LedgerStore {
       platform,
       this.index,
       listener,
+      () => listener.expiryTime(),
       (job) => void this.#dropAll([job], 'evicted'),
     );
+    this.expired = new ExpiredJobs(platform.storage);
     this.#snapshots = new SnapshotWriter(platform, this.index, snapshotSizes);
   }
 
@@ -132,20 +136,26 @@ export class LedgerStore {
    */
   async dropEarly(jobs: readonly JobId[]): Promise<void> {
     const held = jobs.flatMap((id) => this.index.held(id) ?? []);
-    const wallMs = this.platform.clock.wall();
     await Promise.all([
       this.#dropAll(held.filter((job) => this.#expiresSoon(job))),
       this.#dropAll(
         // A peer's word alone must not remove a job from a tab that has room.
-        held.filter((job) => makesRoom(job, wallMs) && this.index.quotas.isTightFor(job)),
+        held.filter((job) => this.makesRoom(job) && this.index.quotas.isTightFor(job)),
         'evicted',
       ),
     ]);
   }
 
+  makesRoom(job: Candidate): boolean {
+    return makesRoom(job, this.listener.expiryTime());
+  }
+
   /** Loads the stored jobs, and folds those that are not archived or are wanted. Faults: 'storage'. */
   async load(isWanted: (job: ArchivedJob) => boolean = () => false): Promise<Outcome<void>> {
-    const archive = await ArchivedJob.loadAll(this.platform.storage, this.network);
+    const [archive] = await Promise.all([
+      ArchivedJob.loadAll(this.platform.storage, this.network),
+      this.expired.load(),
+    ]);
     const archived = new Set(archive.map(({ id }) => id));
     for (const job of archive) if (!isWanted(job)) this.#put(job);
     return loadLedger(
@@ -223,23 +233,25 @@ export class LedgerStore {
    * that other members forward.
    */
   submitLimitError(submitter: IdentityId): string | undefined {
-    const wallMs = this.platform.clock.wall();
     const inFlight = this.index
       .select({ submitter, unfinished: true })
-      .filter((job) => !makesRoom(job, wallMs));
+      .filter((job) => !this.makesRoom(job));
     return inFlight.length < jobsInFlightPerIdentityMax ? undefined : tooManyActiveJobsMessage;
   }
 
   /** The jobs of which one must go before the submitter can have another; none if it fits. */
   rivalsOf(submitter: IdentityId): HeldJob[] {
     const shortage = this.index.quotas.forJob(submitter);
-    return shortage === undefined ? [] : this.index.select().filter(shortage.isEasedBy);
+    return shortage === undefined
+      ? []
+      : this.index.select().filter((job) => shortage.shareOf(job) > 0);
   }
 
   /** Decides whether a new job may be stored, and makes room for it. */
   #admit(job: VerifiedJob): Outcome<void> {
     const { id, manifest } = job;
     const wallMs = this.platform.clock.wall();
+    const time = this.listener.expiryTime();
     const offered = { id, manifest, release: this.#releases.of(manifest) };
     const refuseForGood = (reason: string) => {
       this.#addTombstone(id);
@@ -247,17 +259,23 @@ export class LedgerStore {
     };
     const refusal =
       validateJob(manifest, this.network, wallMs) ?? this.#denied.jobDenial(factsOf(job));
-    if (refusal === jobExpiredReason) return refuseForGood(refusal);
     if (refusal !== undefined) return failure('refused', refusal);
-    if (offered.release?.state === 'deleted') return refuseForGood(jobDeletedReason);
+    const { reason } = retentionOfJob(offered, time);
+    if (reason === 'deleted') return refuseForGood(jobDeletedReason);
+    if (reason === 'expired') return refuseForGood(jobExpiredReason);
     if (this.#tombstones.has(id))
       return refuseForGood(this.#expiresSoon(job) ? jobExpiredReason : jobEvictedReason);
     // An evictable job competes with the others in one order, so that all members keep the same.
-    const preferred = makesRoom(offered, wallMs) ? undefined : manifest.submitter;
+    const preferred = this.makesRoom(offered) ? undefined : manifest.submitter;
     for (;;) {
       const shortage = this.index.quotas.forJob(manifest.submitter);
       if (shortage === undefined) return success(undefined);
-      const victim = nextVictim([offered, ...this.rivalsOf(manifest.submitter)], wallMs, preferred);
+      const victim = nextVictim(
+        [offered, ...this.rivalsOf(manifest.submitter)],
+        shortage,
+        time,
+        preferred,
+      );
       if (victim === undefined) return failure('overloaded', shortage.message);
       if (victim === offered) return refuseForGood(jobEvictedReason);
       void this.#dropAll([this.index.held(victim.id)!], 'evicted');
@@ -271,6 +289,8 @@ export class LedgerStore {
         ? failure('storage', 'The stored job could not be read.')
         : success(existing);
     }
+    // A tab that stores no data does not know of earlier extensions.
+    if (this.#expiresSoon(job)) await this.listener.fetchRelease(job.id);
     const admitted = this.#admit(job);
     if (!admitted.ok) return admitted;
     const written = await this.platform.storage.write([
@@ -307,12 +327,16 @@ export class LedgerStore {
   }
 
   /** Drops jobs whose retention period after expiry has passed. */
-  #dropExpired(): Promise<void> {
+  async #dropExpired(): Promise<void> {
     const wallMs = this.platform.clock.wall();
-    this.#releases.dropExpired(wallMs);
     for (const [id, atMs] of this.#tombstones)
       if (Math.abs(wallMs - atMs) > 2 * clockSkewMsMax) this.#tombstones.delete(id);
-    return this.#dropAll(this.index.all().filter((job) => isPastRetention(job.manifest, wallMs)));
+    const expiredAmong = (jobs: HeldJob[], time = this.listener.expiryTime()) =>
+      jobs.filter((job) => this.#isExpiredAt(job, time));
+    // Somebody may be waiting for a job in memory, in a tab that has missed its extension.
+    for (const { id } of expiredAmong([...this.index.logs()])) await this.listener.fetchRelease(id);
+    await this.#dropAll(expiredAmong(this.index.all()));
+    this.#releases.dropExpired(this.listener.expiryTime());
   }
 
   /**
@@ -342,9 +366,9 @@ export class LedgerStore {
   /** Applies releases, and returns the logs that they have changed. Deleted jobs are dropped. */
   async release(releases: readonly Release[]): Promise<JobLog[]> {
     const news = releases.filter((release) => this.#releases.add(release));
-    // An evicted job is welcome again once its submitter has retried it.
+    // A job is welcome again once its submitter has retried or extended it.
     for (const release of news)
-      if (release.job && !isEvictable(release, this.platform.clock.wall()))
+      if (release.job && (!isEvictable(release) || release.extendedTo !== undefined))
         this.#tombstones.delete(release.job);
     const subjects = new Set(news.map(({ subject }) => subject));
     const changed: JobLog[] = [];
@@ -388,6 +412,9 @@ export class LedgerStore {
    */
   async #dropAll(which: readonly HeldJob[], cause: DropCause = 'removed'): Promise<void> {
     const gone = [...new Set(which)].filter((job) => this.index.held(job.id) === job);
+    this.expired.add(
+      gone.flatMap((job) => (job.scope === undefined && this.#expiresSoon(job) ? [job.id] : [])),
+    );
     for (const job of gone) {
       this.index.put(job.id, undefined);
       if (cause === 'evicted' || job.release?.state === 'deleted' || this.#expiresSoon(job))
@@ -416,8 +443,13 @@ export class LedgerStore {
     this.index.put(job.id, job);
   }
 
-  #expiresSoon({ manifest }: Pick<HeldJob, 'manifest'>): boolean {
-    return isPastRetention(manifest, this.platform.clock.wall() + clockSkewMsMax);
+  #isExpiredAt({ id, manifest }: Pick<HeldJob, 'id' | 'manifest'>, time: number): boolean {
+    const release = this.#releases.of(manifest);
+    return retentionOfJob({ id, manifest, release }, time).reason === 'expired';
+  }
+
+  #expiresSoon(job: Pick<HeldJob, 'id' | 'manifest'>): boolean {
+    return this.#isExpiredAt(job, this.listener.expiryTime() + clockSkewMsMax);
   }
 
   #addTombstone(id: JobId): void {

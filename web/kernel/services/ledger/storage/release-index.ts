@@ -2,14 +2,12 @@
 import { evictOldest } from '../../../lib/collections/evict-oldest.ts';
 import { releasesMax } from '../../../limits.ts';
 import type { JobManifest } from '../../../protocol/jobs/job-manifest.ts';
-import { releaseKey, releaseStates, type Release } from '../../../protocol/objects/release.ts';
-import { isPastRetention } from '../events/validation.ts';
-
-const compare = (a: Release, b: Release): number =>
-  releaseStates.indexOf(a.state) - releaseStates.indexOf(b.state) || a.at - b.at;
+import { releaseKey, releaseVersion, type Release } from '../../../protocol/objects/release.ts';
+import { expiryOf, retentionOf } from '../../../protocol/objects/retention.ts';
+import { isNewer } from '../../../gossip/gossip.ts';
 
 export class ReleaseIndex {
-  /** Apart from the others, which must not crowd them out. */
+  /** With extensions. Apart from the others, which must not crowd them out. */
   readonly #final = new Map<string, Release>();
   readonly #kept = new Map<string, Release>();
 
@@ -20,20 +18,26 @@ export class ReleaseIndex {
 
   /** Returns whether the release is news. */
   add(release: Release): boolean {
+    if (release.usedBy !== undefined) return false;
     const known = this.of({ submitter: release.owner, nonce: release.subject });
-    if (known !== undefined && compare(release, known) <= 0) return false;
+    if (known !== undefined && !isNewer(releaseVersion(release), releaseVersion(known)))
+      return false;
     const key = releaseKey(release.owner, release.subject);
     this.#kept.delete(key);
     evictOldest(
-      (release.state === 'kept' ? this.#kept : this.#final).set(key, release),
+      (release.state === 'kept' && release.extendedTo === undefined ? this.#kept : this.#final).set(
+        key,
+        release,
+      ),
       releasesMax,
     );
     return true;
   }
 
-  dropExpired(wallMs: number): void {
+  dropExpired(time: number): void {
     for (const releases of [this.#final, this.#kept])
       for (const [key, release] of releases)
-        if (isPastRetention(release, wallMs)) releases.delete(key);
+        if (retentionOf({ expires: expiryOf(release, release) }, time).verdict === 'drop')
+          releases.delete(key);
   }
 }

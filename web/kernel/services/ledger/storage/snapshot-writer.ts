@@ -54,7 +54,7 @@ export class SnapshotWriter {
       ...ids.map((id): WriteOp => ({ table: 'events', key: eventKey(log.id, id), delete: true })),
     ]);
     if (!written.ok) return false;
-    if (this.index.isCurrent(log) && !log.fold.settings.cancelled) {
+    if (this.index.isCurrent(log)) {
       log.markPacked(ids.length);
       log.snapshots.push(key);
     }

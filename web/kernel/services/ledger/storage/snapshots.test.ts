@@ -25,7 +25,11 @@ const items = 24;
 const crypto = { digest: testDigest, signer: testSigner('ann') };
 const submitter = crypto.signer.identity;
 const manifest = manifestOf(items, { submitter });
-const nothing = { changed: () => undefined, dropped: () => undefined };
+const nothing = {
+  changed: () => undefined,
+  dropped: () => undefined,
+  fetchRelease: async () => undefined,
+};
 
 interface Profile {
   readonly platform: Platform;
@@ -46,7 +50,12 @@ function profileOf(clock = new VirtualClock(manifest.createdAt)): Profile {
 }
 
 const bookOf = ({ platform }: Profile, whole = 3) =>
-  new LedgerStore(platform, 'public', nothing, { whole, last: 1 });
+  new LedgerStore(
+    platform,
+    'public',
+    { ...nothing, expiryTime: () => platform.clock.wall() },
+    { whole, last: 1 },
+  );
 const job = async () => unwrap(await signJob(crypto, manifest));
 
 async function signed(by: number, n: number, body: EventBody): Promise<VerifiedEvent> {
@@ -247,7 +256,7 @@ describe('snapshots', () => {
     ]);
   });
 
-  it('are deleted by a cancel, even during their write, and the tombstone stays', async () => {
+  it('survive a cancel during their write', async () => {
     const profile = profileOf();
     const { book, log } = await withEvents(profile, 7);
     const { write } = profile.storage;
@@ -264,9 +273,8 @@ describe('snapshots', () => {
       return write(ops);
     };
     await book.compact();
-    expect(await keysOf(profile)).toHaveLength(1);
     const again = await reloaded(profile);
-    expect([again.size, again.fold.state]).toEqual([1, 'cancelled']);
+    expect([again.size, again.fold.state]).toEqual([8, 'cancelled']);
   });
 
   it('are deleted when the job expires', async () => {

@@ -16,6 +16,7 @@ import type { Range } from '../../../protocol/schemas.ts';
 import type { ServiceContext } from '../../../service.ts';
 import { DailyBudget } from './daily-budget.ts';
 import { putChunk } from './put-chunk.ts';
+import { jobLifeMsDefault } from '../../../limits.ts';
 
 /** Limits disk wear and the time spent copying: 64 MiB every 10 s would be 540 GiB a day. */
 const writtenBytesPerDay = 32 * 2 ** 30;
@@ -44,11 +45,7 @@ export class LocalStates {
   }
 
   /** Replaces the item's local state. False if the store or the budget has no room for it. */
-  async save(
-    position: CheckpointPosition,
-    chunks: readonly Uint8Array[],
-    expires: number,
-  ): Promise<boolean> {
+  async save(position: CheckpointPosition, chunks: readonly Uint8Array[]): Promise<boolean> {
     const { context } = this;
     const bytes = totalLength(chunks);
     if (!this.#hasDisk || !this.#budget.allows(bytes)) return false;
@@ -57,6 +54,8 @@ export class LocalStates {
     // It has to fit beside the state that it replaces.
     if (2 * bytes > this.storageMiB() * 2 ** 20) return false;
     const type = `${localStateType};item=${position.item};step=${position.step}`;
+    // Its job may have been extended. The state is deleted when its item is decided.
+    const expires = context.scope.wall() + jobLifeMsDefault;
     const ids: ObjectId[] = [];
     for (const chunk of chunks) {
       const stored = await putChunk(context, { name: '', type, expires, staged: true }, chunk);

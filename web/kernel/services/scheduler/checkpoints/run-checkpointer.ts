@@ -208,8 +208,8 @@ export class RunCheckpointer {
   #write({ position, chunks }: ItemState): Promise<void> {
     return this.#writing.run(async () => {
       if (this.#written?.item === position.item && this.#written.step >= position.step) return;
-      const { localStates, manifest } = this.deps;
-      if (await localStates.save(position, chunks, manifest.expires)) this.#written = position;
+      const { localStates } = this.deps;
+      if (await localStates.save(position, chunks)) this.#written = position;
     });
   }
 

@@ -1,36 +1,38 @@
-// Frees the data of cancelled jobs.
+// Tells all stores that a job was cancelled or deleted.
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { ledgerContract, type JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
-import { isReleased } from '../../../kernel/protocol/objects/release.ts';
+import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { settleUsage } from '../status/usage.ts';
 import { findRelease, releaseJob } from './releases.ts';
 
+const isStopped = (release: Release | undefined): boolean => (release?.state ?? 'kept') !== 'kept';
+
 /** The final statement comes first, because it is made from the job's data. @throws LullError */
-export async function dropJob(
+export async function stopJob(
   bus: Bus,
   job: JobSummary,
-  state: 'discarded' | 'deleted',
+  state: 'cancelled' | 'deleted',
 ): Promise<void> {
   await settleUsage(bus, job.id);
   await releaseJob(bus, job, { state });
 }
 
 /** For own jobs that were cancelled by an earlier version, or by a tab that closed too soon. */
-export function discardCancelledJobs(bus: Bus): void {
+export function releaseCancelledJobs(bus: Bus): void {
   const seen = new Set<JobId>();
   const oneAtATime = callSemaphore(1);
-  const discard = async (job: JobSummary) => {
-    if (!isReleased(await findRelease(bus, job))) await dropJob(bus, job, 'discarded');
+  const release = async (job: JobSummary) => {
+    if (!isStopped(await findRelease(bus, job))) await stopJob(bus, job, 'cancelled');
   };
   bus.watch(ledgerContract, 'jobs', ({ jobs }) => {
     for (const job of jobs) {
       if (job.state !== 'cancelled' || job.manifest.submitter !== bus.self.identity) continue;
-      if (isReleased(job.release) || seen.has(job.id)) continue;
+      if (isStopped(job.release) || seen.has(job.id)) continue;
       seen.add(job.id);
       // After a failure, the next kernel tries again.
-      oneAtATime.run(() => discard(job)).catch(() => undefined);
+      oneAtATime.run(() => release(job)).catch(() => undefined);
     }
   });
 }

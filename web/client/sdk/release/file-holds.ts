@@ -1,0 +1,48 @@
+// Keeps the stored files that a job uses for as long as the job (rule 12).
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
+import type { ObjectId } from '../../../kernel/lib/ids.ts';
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import { findObjectManifest, updateRelease } from './releases.ts';
+
+const concurrentHoldsMax = 8;
+
+/** @throws LullError */
+export const holdFile = (bus: Bus, file: ObjectId, nonce: string, expires: number): Promise<void> =>
+  updateRelease(bus, { subject: file, usedBy: nonce, expires });
+
+/** An object that is offline may be a file, so it is held too. @throws LullError */
+export async function renewHolds(bus: Bus, job: JobSummary, expires: number): Promise<void> {
+  await forEachConcurrently(
+    [...(await possibleFilesOf(bus, job))],
+    concurrentHoldsMax,
+    async (id) => {
+      if ((await findObjectManifest(bus, id))?.job === undefined)
+        await holdFile(bus, id, job.manifest.nonce, expires);
+    },
+  );
+}
+
+/** The job's code, shared files, and inputs other than lists. @throws LullError */
+export async function possibleFilesOf(bus: Bus, job: JobSummary): Promise<Set<ObjectId>> {
+  const { manifest, items } = job;
+  const inputs = [manifest.input];
+  for (let from = manifest.input.items; from < items;) {
+    const reply = await ledgerClient.listBatches(bus, { job: job.id, from, end: items });
+    const { batches } = valueOf(reply, 'The ledger did not respond').body;
+    inputs.push(...batches.map(({ input }) => input));
+    const last = batches.at(-1);
+    from = last === undefined ? items : last.first + last.input.items;
+  }
+  return new Set([
+    manifest.code,
+    manifest.reduce ?? manifest.code,
+    ...sharedFilesOf(manifest).map(({ object }) => object),
+    ...inputs.flatMap((input) =>
+      input.kind === 'lines' || input.kind === 'chunks' ? [input.object] : [],
+    ),
+  ]);
+}

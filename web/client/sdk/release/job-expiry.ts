@@ -1,0 +1,32 @@
+// Warns of a job's expiry, and postpones it.
+import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import { expiresSoon, jobExpiry } from '../../../kernel/protocol/jobs/job-life.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { LullError } from '../errors.ts';
+import { renewHolds } from './file-holds.ts';
+import { findObjectManifest, releaseJob, type ReleaseChange } from './releases.ts';
+import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
+
+/** '' unless the job `expiresSoon`. */
+export function expiryWarning(job: JobSummary, wallMs: number): string {
+  if (!expiresSoon(job, wallMs)) return '';
+  const expires = jobExpiry(job);
+  const date = new Date(expires).toISOString().slice(0, 16).replace('T', ' at ');
+  return `The job ${expires > wallMs ? 'expires' : 'expired'} on ${date} UTC, and will be deleted with its results. Its submitter can extend it.`;
+}
+
+/** @throws LullError 'refused' for a job from before format 11, whose objects do not name it */
+export async function extendJob(
+  bus: Bus,
+  job: JobSummary,
+  change: ReleaseChange & { readonly extendedTo: number },
+): Promise<void> {
+  const code = await findObjectManifest(bus, job.manifest.code);
+  if (code?.type === codeType && code.job === undefined && code.expires === job.manifest.expires)
+    throw new LullError(
+      'refused',
+      'A job from before Lull 0.3 cannot be extended. Save its results before it expires.',
+    );
+  await releaseJob(bus, job, change);
+  await renewHolds(bus, job, Math.max(change.extendedTo, jobExpiry(job)));
+}

@@ -1,0 +1,117 @@
+// Whether data may go, and why (rule 12). Pure. Every store and ledger decides by `retentionOf`, and
+// readers get its reason.
+import type { IdentityId } from '../../lib/ids.ts';
+import { expiryGraceMs } from '../../limits.ts';
+import type { Range } from '../schemas.ts';
+import type { Release } from './release.ts';
+
+export type RemovalReason =
+  | 'denied'
+  | 'deleted'
+  | 'discarded'
+  | 'expired'
+  | 'cancelled'
+  | 'received';
+
+/** Evictable data goes only from a full store, in the order of `evictionOrder`. */
+export type Retention =
+  | { readonly verdict: 'keep'; readonly reason?: undefined }
+  | { readonly verdict: 'evictable' | 'drop'; readonly reason: RemovalReason };
+
+/** What is known about a job, one of its objects, or a file. A missing fact never removes data. */
+export interface RetentionFacts {
+  /** As its manifest says. */
+  readonly expires?: number | undefined;
+  /** Its owner's. */
+  readonly release?: Release | undefined;
+  /** Of an object: only these items need it. */
+  readonly items?: Range | undefined;
+  /** Of a job. */
+  readonly itemCount?: number | undefined;
+  /** By its ledger, which may know before its release arrives. */
+  readonly isCancelled?: boolean;
+  /** Of a file: when the last job that needs it expires. */
+  readonly heldUntil?: number | undefined;
+  /** The operator has shut out its owner, or purged the content itself. */
+  readonly denial?: 'owner' | 'content' | undefined;
+}
+
+/** A ledger's reply to a request for a job that it has dropped for this reason. */
+export const jobExpiredReason = 'The job has expired.';
+
+const keep: Retention = { verdict: 'keep' };
+const drop = (reason: RemovalReason): Retention => ({ verdict: 'drop', reason });
+const evictable = (reason: RemovalReason): Retention => ({ verdict: 'evictable', reason });
+
+/** `time` comes from the `ExpiryClock`. Without it, nothing has expired. */
+export function retentionOf(facts: RetentionFacts, time = 0): Retention {
+  const { expires = Infinity, release, items, itemCount, isCancelled, heldUntil, denial } = facts;
+  const hasPassed = (date: number) => date + expiryGraceMs <= time;
+  if (denial === 'content') return drop('denied');
+  if (heldUntil !== undefined && !hasPassed(heldUntil)) return keep;
+  if (denial === 'owner') return drop('denied');
+  if (release?.state === 'deleted') return drop('deleted');
+  if (hasPassed(expiryOf({ expires }, release))) return drop('expired');
+  if (release?.state === 'discarded') return drop('discarded');
+  if (release && items && hasReceived(release, items)) return drop('received');
+  if (isCancelled || release?.state === 'cancelled') return evictable('cancelled');
+  if (release === undefined) return keep;
+  const { at, evictableAt = Infinity } = release;
+  if (evictableAt <= at) return evictable('received');
+  // A caller whose lease has lapsed may only be asleep, so what it has yet to receive stays.
+  const isAbandoned =
+    evictableAt <= time && itemCount !== undefined && hasReceived(release, [0, itemCount]);
+  return isAbandoned ? evictable('received') : keep;
+}
+
+const hasReceived = ({ received = [] }: Release, [first, end]: Range): boolean =>
+  first === end || received.some((range) => range[0] <= first && end <= range[1]);
+
+export const expiryOf = (
+  { expires }: { readonly expires: number },
+  release: Release | undefined,
+): number => Math.max(expires, release?.extendedTo ?? 0);
+
+/** Whether the owner has given up the data that only `items` need, or by default all of it. */
+export const isReleased = (release: Release | undefined, items?: Range): boolean =>
+  retentionOf({ release, items }).verdict === 'drop';
+
+export const isEvictable = (release: Release | undefined): boolean =>
+  retentionOf({ release }).verdict !== 'keep';
+
+export interface Occupant {
+  readonly owner: IdentityId;
+  /** The fraction that it takes of whatever has run out. */
+  readonly share: number;
+  readonly isEvictable: boolean;
+}
+
+/**
+ * The occupants of a full store that make room for the claimant: its own, and then those of each
+ * owner who holds over a fair share. Both keep their given order.
+ */
+export function evictionOrder<T extends Occupant>(
+  occupants: readonly T[],
+  claimant?: IdentityId,
+): T[] {
+  const held = new Map<IdentityId | undefined, number>();
+  for (const { owner, share } of occupants) held.set(owner, (held.get(owner) ?? 0) + share);
+  const candidates = occupants.filter((occupant) => occupant.isEvictable);
+  const others = candidates.filter(({ owner }) => owner !== claimant);
+  const rivals = new Set(others.map(({ owner }) => owner)).size + 1;
+  const contested = others.reduce((sum, { share }) => sum + share, 0);
+  // An equal share of the store. Where other data leaves less, rivals share what there is with a
+  // claimant that has under half as much, or a newcomer would get nothing.
+  const fairShare = Math.min(
+    1 / rivals,
+    Math.max(contested / rivals, 2 * (held.get(claimant) ?? 0)),
+  );
+  const order = candidates.filter(({ owner }) => owner === claimant);
+  for (const occupant of others) {
+    const holding = held.get(occupant.owner)!;
+    if (holding <= fairShare) continue;
+    held.set(occupant.owner, holding - occupant.share);
+    order.push(occupant);
+  }
+  return order;
+}

@@ -1,0 +1,64 @@
+// The time by which data expires (rule 12). Deleting cannot be undone, so it is the earlier of the
+// machine's time and the site's, and it stands still for a while after that has jumped. An absence
+// looks like a jump too, which gives a returning store time to learn of extensions.
+import * as v from 'valibot';
+import { clockJumpWaitMs, expiryGraceMs } from '../limits.ts';
+import type { Platform } from '../platform.ts';
+
+const key = 'expiry-clock';
+const saveEveryMs = 3_600_000;
+
+const historySchema = v.strictObject({
+  last: v.number(),
+  /** Those that are not trusted yet, the oldest first. */
+  jumps: v.array(v.strictObject({ from: v.number(), to: v.number() })),
+});
+type History = v.InferOutput<typeof historySchema>;
+
+/** Setting the clock back undoes a jump. One within the grace period cannot expire anything early. */
+const withReading = ({ last, jumps }: History, reading: number): History => ({
+  last: reading,
+  jumps: [...jumps, { from: last, to: reading }]
+    .map(({ from, to }) => ({ from, to: Math.min(to, reading) }))
+    .filter(({ from, to }) => to - from > expiryGraceMs && reading < to + clockJumpWaitMs),
+});
+
+export class ExpiryClock {
+  #history: History | undefined;
+  #saved = -Infinity;
+  #loading: Promise<void> | undefined;
+
+  constructor(private readonly platform: Pick<Platform, 'clock' | 'storage'>) {}
+
+  load(): Promise<void> {
+    return (this.#loading ??= this.#read().then((history) => void (this.#history = history)));
+  }
+
+  /** In ms since 1970; 0 until it is loaded. */
+  time(): number {
+    if (this.#history === undefined) return 0;
+    const reading = this.#reading() ?? this.#history.last;
+    if (reading !== this.#history.last) this.#history = withReading(this.#history, reading);
+    if (Math.abs(reading - this.#saved) >= saveEveryMs) {
+      this.#saved = reading;
+      // If this fails, the next start sees a jump, and waits.
+      void this.platform.storage.write([{ table: 'meta', key, value: this.#history }]);
+    }
+    return this.#history.jumps[0]?.from ?? reading;
+  }
+
+  #reading(): number | undefined {
+    const { clock } = this.platform;
+    return clock.earliestWall ? clock.earliestWall() : clock.wall();
+  }
+
+  async #read(): Promise<History> {
+    const { storage } = this.platform;
+    const stored = await storage.get('meta', key);
+    if (stored.ok && v.is(historySchema, stored.value)) return stored.value;
+    const contents = await Promise.all([storage.keys('jobs', ''), storage.keys('objects', '')]);
+    const isEmpty = contents.every((keys) => keys.ok && keys.value.length === 0);
+    // Data from before format 12 has no last reading, so the first one counts as a jump.
+    return { last: isEmpty ? (this.#reading() ?? 0) : 0, jumps: [] };
+  }
+}
