@@ -6,3 +6,7 @@ interface HasState {
 export const wasStopped = ({ state }: HasState): boolean =>
   state === 'failed' || state === 'cancelled';
 export const hasEnded = (job: HasState): boolean => job.state === 'done' || wasStopped(job);
+
+/** A cancelled job still takes the results that groups had finished by then. */
+export const takesDeliveries = (job: HasState): boolean =>
+  !hasEnded(job) || job.state === 'cancelled';

@@ -7,7 +7,7 @@
 import { assert } from '../../lib/assert.ts';
 import type { EventId, GroupId, JobId } from '../../lib/ids.ts';
 import { speedLimitMsMax } from '../../lib/jobs/implausible-speed.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import {
   countItems,
@@ -158,7 +158,7 @@ export class ShardCoordinator {
   ): Promise<void> {
     const { lease, batch, round, bundle, groups } = delivery;
     return this.#exclusively(async () => {
-      if (hasEnded(this.#summary)) return;
+      if (!takesDeliveries(this.#summary)) return;
       const needed = await this.#undecided(hull(delivery.ranges), round);
       // A failure counts only under an open lease, or a repeated delivery would confirm itself.
       const open =

@@ -2,7 +2,7 @@
 // verification; the coordinator decides.
 import type { GroupId, JobId, PeerId } from '../../lib/ids.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import { hasEnded } from '../../lib/jobs/terminal-states.ts';
+import { hasEnded, takesDeliveries } from '../../lib/jobs/terminal-states.ts';
 import { FaultError, unwrap } from '../../lib/outcome.ts';
 import { heartbeatTimeoutMs, slowTransferMsMax } from '../../limits.ts';
 import { durabilityClient } from '../../clients/durability.ts';
@@ -75,7 +75,7 @@ export class HomeGroup {
     },
     deliveries: {
       create: async ({ job, delivery }) => {
-        if (hasEnded(this.#requireHomeJob(job))) return {};
+        if (!takesDeliveries(this.#requireHomeJob(job))) return {};
         if (this.#verifications >= verificationsMax)
           throw new FaultError('overloaded', 'This tab is verifying too many deliveries.');
         this.#verifications++;

@@ -54,7 +54,7 @@ export const shardsService: ServiceFactory<typeof shardsContract> = (context) =>
 
   const hasJobs = () =>
     [...host.jobs.values()].some(
-      (job) => !hasEnded(job) && (!job.away || (job.sharding?.here ?? 0) > 0),
+      (job) => (!hasEnded(job) && !job.away) || (job.sharding?.here ?? 0) > 0,
     );
   const wakeHome = loop(
     () => home.tick(),

@@ -22,6 +22,7 @@ import { createShardLog, shardId } from './shard-log.ts';
 import { loadEvents } from '../storage/load-ledger.ts';
 import { isShardable } from '../../../formats/job-rules.ts';
 import { decodeStoredShard } from '../../../formats/stored-shard.ts';
+import { takesDeliveries } from '../../../lib/jobs/terminal-states.ts';
 
 const prefix = 'shard/';
 const tombstonesMax = 1_024;
@@ -102,11 +103,14 @@ export class LocalShards {
   }
 
   update(root: JobLog, homes: GroupId[], shards: readonly Shard[]): void {
-    if (!isShardable(root.manifest) || root.ended) return;
+    if (!isShardable(root.manifest) || !takesDeliveries(root)) return;
     for (const shard of shards) {
       const id = shardId(root.id, shard.lease);
       const existing = this.#shards.get(id);
-      if (existing === undefined && (this.#tombstones.has(id) || this.#shards.size >= reportsMax))
+      if (
+        existing === undefined &&
+        (root.ended || this.#tombstones.has(id) || this.#shards.size >= reportsMax)
+      )
         continue;
       const local = existing ?? this.#open(root, { ...shard, open: shard.ranges }, homes);
       const open = intersect(local.shard.open, shard.open);
@@ -120,17 +124,18 @@ export class LocalShards {
   }
 
   isClosed(root: JobLog, { lease }: Shard): boolean {
-    return root.ended || this.#tombstones.has(shardId(root.id, lease));
+    return !takesDeliveries(root) || this.#tombstones.has(shardId(root.id, lease));
   }
 
-  /** Closes the shards of ended jobs, and those that this tab has carried into another group. */
+  /** Closes the shards of finished jobs, and those that this tab has carried into another group. */
   sweep(): void {
     for (const local of this.#shards.values()) {
       const { root, shard, confirmedAt } = local;
       const isForeign =
         !this.roles.answersFor(shard.to) &&
         this.platform.clock.now() - confirmedAt > foreignGraceMs;
-      if (isForeign || root.ended || this.store.index.get(root.id) !== root) this.#close(local);
+      if (isForeign || !takesDeliveries(root) || this.store.index.get(root.id) !== root)
+        this.#close(local);
     }
   }
 
