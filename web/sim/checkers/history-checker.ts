@@ -28,19 +28,15 @@ export class HistoryChecker {
     const replicas = new Map<JobId, JobReplica[]>();
     for (const by of this.world.processes.values())
       for (const summary of await fetchJobSummaries(by)) {
-        const { id: job, state } = summary;
+        const { id: job } = summary;
         const detail = await by.kernel.bus.ask(ledgerContract, 'decisions', 'get', { job });
         if (!by.clock.alive || !detail.ok) continue;
-        const { round, surplusItems } = detail.value.body;
+        const { round, surplusItems, clock } = detail.value.body;
         this.#checkFinalState(by, summary, round);
-        // Only the tombstone of a cancelled job remains, even at its author.
-        const clock = state === 'cancelled' ? {} : detail.value.body.clock;
-        if (state !== 'cancelled') this.#checkClock(by, job, clock);
+        this.#checkClock(by, job, clock);
         replicas.set(job, [...(replicas.get(job) ?? []), { by, summary, clock, surplusItems }]);
       }
-    this.#checkAuthors(
-      [...replicas.values()].flat().filter(({ summary }) => summary.state !== 'cancelled'),
-    );
+    this.#checkAuthors([...replicas.values()].flat());
     return replicas;
   }
 

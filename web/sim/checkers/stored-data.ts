@@ -56,7 +56,6 @@ export async function checkFolds(
     const byClock = new Map<string, { readonly tab: number; readonly fold: string }>();
     for (const replica of sample.get(id!) ?? []) {
       const { by, summary } = replica;
-      if (summary.state === 'cancelled') continue;
       const spans = (await fetchDecidedSpans(by.kernel.bus, id!)) ?? [];
       const fold = [
         `${summary.state} ${summary.committed}+${summary.failed}`,
@@ -191,9 +190,6 @@ async function checkJob(
     if (span.range[0] > at && summary?.state === 'done')
       world.violations.add('S1', `item ${at} of job ${job.number}, which is done, has no result`);
     at = span.range[1];
-    // For a cancelled job a tab has only the events that arrived before the cancel, which may lack
-    // delivered results.
-    if (summary?.state === 'cancelled') continue;
     checkResultUnchanged(world, job, span);
     reads.push(async () => {
       if (await retryRead(world, () => checkValues(world, bus, job, span))) return;

@@ -1,6 +1,6 @@
-// Weeks of daily use, by several submitters on small stores that come and go. The hours in which
-// nothing happens are skipped. Checks S18 every evening: a newcomer reads all that its owners have
-// not released, and finds nothing that they have deleted.
+// Weeks of daily use, by several submitters on small stores that come and go, with wrong clocks and
+// donors who are shut out. The hours in which nothing happens are skipped. Checks S18 every evening,
+// as users see it: a newcomer reads all that they expect to keep, and is told why the rest is gone.
 import { equalBytes } from '../../kernel/lib/bytes/bytes.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import { jobLifeMsDefault } from '../../kernel/limits.ts';
@@ -12,6 +12,8 @@ import { seededRandom } from '../../kernel/testing/seeded-random.ts';
 import { TestNetwork, type Tab } from '../../client/sdk/testing/test-network.ts';
 import type { Job, JobSpec, Lull } from '../../client/api/types.ts';
 import { SeededRng } from '../seeded-rng.ts';
+import type { DenyEntry } from '../../kernel/protocol/operator/deny-list.ts';
+import { FakeOperatorClient, signedList } from '../../kernel/testing/fake-operator.ts';
 
 const dayMs = 86_400_000;
 const storageMiB = 4;
@@ -37,6 +39,7 @@ export interface DayReport {
 
 interface Expectation {
   readonly what: string;
+  readonly from: number;
   readonly until: number;
   holdsFor(reader: Lull): Promise<boolean>;
 }
@@ -47,11 +50,13 @@ export class WeeksRun {
   readonly #draw: SeededRng;
   readonly #expectations = new Set<Expectation>();
   /** Yesterday's, so that a store that is away today has it. */
-  #doomed: { owner: string; id: string; expectation: Expectation } | undefined;
+  #doomed: { owner: string; shown: string; id: string; expectation: Expectation } | undefined;
   #net!: TestNetwork;
   #donors: Tab[] = [];
   #away: string | undefined;
   #names = 0;
+  readonly #operator = new FakeOperatorClient();
+  readonly #denied: DenyEntry[] = [];
   /** The job that is running, which determines what the sandboxes return. */
   #current = { number: 0, bytes: 0 };
 
@@ -73,7 +78,9 @@ export class WeeksRun {
     while (this.days.length < this.plan.days && this.violations.length === 0) {
       await this.#changeDonors();
       await this.#deleteDoomed();
+      await this.#visit(`guest ${this.#names++}`, (tab) => this.#tryOut(tab));
       await this.#visit(`submitter ${this.days.length % submitters}`, (tab) => this.#work(tab));
+      if (this.days.length % 3 === 1) await this.#setWrongDate();
       await this.#visit(`reader ${this.#names++}`, ({ lull }) => this.#check(lull));
       this.days.push(await this.#measure());
       net.clock.skip(dayMs - (net.clock.wall() % dayMs));
@@ -83,7 +90,10 @@ export class WeeksRun {
 
   #join(name: string, donates: boolean): Promise<Tab> {
     const { services } = this.plan;
-    return this.#net.join(name, donates, { ...(services && { services }) });
+    return this.#net.join(name, donates, {
+      operator: this.#operator,
+      ...(services && { services }),
+    });
   }
 
   async #addDonor(name = `donor ${this.#names++}`): Promise<void> {
@@ -93,7 +103,7 @@ export class WeeksRun {
     this.#donors.push(tab);
   }
 
-  /** One donor leaves. A newcomer takes its place, or the one that left yesterday. */
+  /** One donor leaves, or is shut out. A newcomer takes its place, or the one that left yesterday. */
   async #changeDonors(): Promise<void> {
     // The results of a group's only donor would be offline, which is not what S18 is about.
     const candidates = this.#donors
@@ -102,9 +112,34 @@ export class WeeksRun {
     const leaver = this.#draw.pick(candidates);
     this.#donors = this.#donors.filter((donor) => donor !== leaver);
     await this.#net.kill([leaver]);
+    const isDenied = this.days.length % 2 === 1;
+    if (isDenied) {
+      this.#denied.push({ what: 'identity', id: leaver.kernel.self.identity, reason: 'Has left.' });
+      this.#operator.list = await signedList(this.#denied.length, this.#denied);
+    }
     await this.#addDonor(this.#draw.chance(0.5) ? this.#away : undefined);
-    this.#away = leaver.name;
+    this.#away = isDenied ? undefined : leaver.name;
     await this.#net.clock.advance(30_000);
+  }
+
+  /** On every machine at once, so that no clock contradicts it. */
+  async #setWrongDate(): Promise<void> {
+    const { clock } = this.#net;
+    const offsetMs = (this.days.length === 4 ? -31 : 31) * dayMs;
+    clock.skip(offsetMs);
+    await clock.advance(2 * idleMs);
+    clock.skip(-offsetMs);
+  }
+
+  /** Somebody who stores little and never returns loses nothing to the others' work. */
+  async #tryOut({ lull }: Tab): Promise<void> {
+    const net = this.#net;
+    const cancels = this.days.length % 2 === 0;
+    this.#current = { number: this.#names++, bytes: smallBytes };
+    const job = lull.map('export default (n) => n', { range: [0, 2] }, { open: cancels });
+    await net.eventually(() => job.progress.committed === 2);
+    await net.settle<unknown>(cancels ? job.cancel() : job.values());
+    this.#expectReadable(job, jobLifeMsDefault);
   }
 
   async #visit(name: string, act: (tab: Tab) => Promise<void>): Promise<void> {
@@ -126,6 +161,7 @@ export class WeeksRun {
     };
     const shown = await finish(2, smallBytes);
     await net.settle(shown.peek(0, 2));
+    await net.settle(shown[Symbol.asyncIterator]().next());
     this.#expectReadable(shown, jobLifeMsDefault);
 
     const retained = await finish(2, smallBytes, {
@@ -133,10 +169,12 @@ export class WeeksRun {
     });
     await net.settle(retained.values());
     this.#expectReadable(retained, 3 * dayMs);
+    this.#expectGone(retained.id, 'expired', 10 * dayMs);
 
     const doomed = await finish(3, largeBytes);
     this.#doomed = {
       owner: tab.name,
+      shown: shown.id,
       id: doomed.id,
       expectation: this.#expectReadable(doomed, jobLifeMsDefault),
     };
@@ -163,29 +201,46 @@ export class WeeksRun {
     });
   }
 
-  #expect(what: string, forMs: number, holdsFor: Expectation['holdsFor']): Expectation {
-    const expectation = { what, until: this.#net.clock.wall() + forMs, holdsFor };
+  #expect(
+    what: string,
+    forMs: number,
+    holdsFor: Expectation['holdsFor'],
+    afterMs = 0,
+  ): Expectation {
+    const from = this.#net.clock.wall() + afterMs;
+    const expectation = { what, from, until: from + forMs, holdsFor };
     this.#expectations.add(expectation);
     return expectation;
   }
 
+  /** Its owner also reads yesterday's other job, which a later program may do freely. */
   async #deleteDoomed(): Promise<void> {
     if (this.#doomed === undefined) return;
-    const { owner, id, expectation } = this.#doomed;
-    await this.#visit(owner, ({ lull }) =>
-      this.#net.settle(lull.find(id).then((job) => job.delete())),
-    );
+    const { owner, shown, id, expectation } = this.#doomed;
+    await this.#visit(owner, async ({ lull }) => {
+      await this.#net.settle(lull.find(shown).then((job) => job.values()));
+      await this.#net.settle(lull.find(id).then((job) => job.delete()));
+    });
     this.#expectations.delete(expectation);
-    this.#expect(`job ${id} stays deleted`, 3 * dayMs, (reader) =>
-      reader.find(id).then(
-        () => false,
-        (error: Error) => error.message.includes('deleted'),
-      ),
+    this.#expectGone(id, 'deleted');
+  }
+
+  #expectGone(id: string, reason: string, afterMs = 0): void {
+    this.#expect(
+      `job ${id} stays ${reason}`,
+      3 * dayMs,
+      (reader) =>
+        reader.find(id).then(
+          () => false,
+          (error: Error) => error.message.includes(reason),
+        ),
+      afterMs,
     );
   }
 
   async #check(reader: Lull): Promise<void> {
-    const due = [...this.#expectations].filter(({ until }) => until > this.#net.clock.wall());
+    const now = this.#net.clock.wall();
+    const due = [...this.#expectations].filter(({ from, until }) => from <= now && now < until);
     const outcomes = await this.#net.settle(
       Promise.all(due.map((each) => each.holdsFor(reader).catch(String))),
     );

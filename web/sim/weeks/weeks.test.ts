@@ -52,3 +52,12 @@ test('S18 catches a job that makes room although nobody has received its results
   const { violations } = await new WeeksRun('planted', { ...oneGroup, days: 14, services }).run();
   expect(violations[0]).toContain('is readable');
 });
+
+test('S18 catches a store that believes a wrong date', async () => {
+  const services = new Map(serviceCatalogue).set('blocks', (context) => {
+    context.expiryClock.time = () => context.scope.wall();
+    return serviceCatalogue.get('blocks')!(context);
+  });
+  const { violations } = await new WeeksRun('planted', { ...oneGroup, days: 2, services }).run();
+  expect(violations[0]).toMatch(/^day 1: .* is readable/);
+});
