@@ -5,6 +5,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { RunningNetwork } from '../../../web/client/node/testing/running-network.ts';
+import { TestTerminal } from '../../../web/terminal/testing/test-terminal.ts';
 import type { CommandResult } from '../../../worker/engines/command-result.ts';
 import { openCommand } from '../../../worker/engines/testing/open-command.ts';
 import { buildTool } from '../../harness/native-builds.ts';
@@ -29,4 +31,29 @@ test.each([
     expect(native).not.toBe('');
     expect(stdout).toBe(native);
   }
+});
+
+test('time budgets are real, and time-based seeds differ between items and repeat only with --seed', async () => {
+  const terminal = await TestTerminal.open(() => network.inNode());
+  await buildTool(terminal.folder, 'clang', 'probe.c');
+  const network: RunningNetwork = await RunningNetwork.open('clocks', 1);
+  const items = ['budget', 'seconds', 'seconds', 'nanoseconds', 'nanoseconds'];
+  const draw = async (...options: string[]) => {
+    const { stdout, stderr } = await terminal.run([
+      'run',
+      'tool {}',
+      '--program',
+      'tool.wasm',
+      ...options,
+      ':::',
+      ...items,
+    ]);
+    const [rounds, ...numbers] = stdout.trim().split('\n');
+    expect(Number(rounds)).toBeGreaterThan(5_000);
+    expect(stderr).toContain('the date is not the real one');
+    return numbers;
+  };
+  const seeded = await draw('--seed', '42');
+  expect(await draw('--seed', '42')).toEqual(seeded);
+  expect(new Set([...seeded, ...(await draw()), ...(await draw())]).size).toBe(12);
 });

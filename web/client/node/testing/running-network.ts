@@ -1,5 +1,5 @@
-// A network whose virtual clock runs by itself until the test ends, and whose donors evaluate
-// JavaScript, with each kind of client.
+// A network whose virtual clock runs by itself until the test ends, and whose donors run
+// JavaScript and WASI programs, with each kind of client.
 import { onTestFinished } from 'vitest';
 import { EmbedHost } from '../../embed/host.ts';
 import { noSandbox } from '../../embed/stub-ports.ts';
@@ -8,6 +8,7 @@ import { deferred } from '../../sdk/lib/deferred.ts';
 import { createLull } from '../../sdk/lull.ts';
 import type { Port } from '../../sdk/remote/port-calls.ts';
 import { createPortConnection } from '../../sdk/remote/remote-net.ts';
+import type { ProgramRewriter } from '../../sdk/runtimes/make-programs-stoppable.ts';
 import { evaluatingSandbox } from '../../sdk/testing/evaluating-sandbox.ts';
 import { hostOf } from '../../sdk/testing/lull-of.ts';
 import { runClock } from '../../sdk/testing/run-clock.ts';
@@ -19,6 +20,11 @@ import { handoverOf } from '../handover.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
 import { openPeerChannel } from '../peer/peer-channel.ts';
 import { reduceRunner } from '../reduce.ts';
+
+const rewrite: ProgramRewriter = async (program) => {
+  const rewriter = await import('../../../../worker/rewriter/rewrite.ts');
+  return { ok: true, program: rewriter.rewrite(program) };
+};
 
 export class RunningNetwork {
   /** What `onNotice` has received. */
@@ -66,9 +72,9 @@ export class RunningNetwork {
     return createLull(this.#host(), lazyAnalyzer);
   }
 
-  /** As `connect()` in Node. The submitter's kernel outlives the connection. */
-  inNode(): Promise<NodeNet> {
-    const kernel = { ...this.#host(), runsCode: false };
+  /** As `connect()` in Node. The tab's kernel outlives the connection. */
+  inNode(tab = this.submitter): Promise<NodeNet> {
+    const kernel = { ...this.#host(tab), runsCode: false };
     const peer = { lull: createLull(kernel), kernel, stop: async () => undefined };
     const channel = openPeerChannel(peer, '');
     return this.#connect(channel.port, () => channel.close());
@@ -91,7 +97,7 @@ export class RunningNetwork {
 
   /** Each client has its own name, so that none repeats another's nonces. */
   #host(tab = this.submitter) {
-    return hostOf(this.net, { ...tab, name: `client ${this.#connections++}` });
+    return { rewrite, ...hostOf(this.net, { ...tab, name: `client ${this.#connections++}` }) };
   }
 
   async #connect(port: Port, close: () => Promise<void>): Promise<NodeNet> {

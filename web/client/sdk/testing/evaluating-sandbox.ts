@@ -1,19 +1,25 @@
-// A sandbox that runs a test's own JavaScript in this realm, on a virtual clock. It has the real
-// codecs and file reader, but no isolation, limits, metering or checkpoints.
+// A sandbox that runs a test's own JavaScript or WASI program in this realm, on a virtual clock. It
+// has the real codecs and file reader, but no isolation, limits, metering or checkpoints.
 import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
+import type { EngineContext, Program } from '../../../../worker/engines/engine.ts';
 import { describeThrown } from '../../../../worker/item/describe-error.ts';
 import { encodeResult, inputOf } from '../../../../worker/item/item-value-codec.ts';
 import { PackedFiles } from '../../../../worker/item/packed-files.ts';
 import { itemRandom } from '../../../../worker/item/random.ts';
 import { heldFiles } from '../../../../worker/sandbox/in-memory-blobs.ts';
 import { ResultBatch } from '../../../../worker/sandbox/result-batch.ts';
+import { runCheck } from '../../../../worker/sandbox/run-check.ts';
 import { SharedFiles } from '../../../../worker/sandbox/shared-file-reader.ts';
 import { decodeValue } from '../../../data/values/decode-value.ts';
 import { concatBytes } from '../../../kernel/lib/bytes/bytes.ts';
 import { success, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Sandbox } from '../../../kernel/platform.ts';
-import type { SandboxEvent, SandboxSpan } from '../../../kernel/protocol/sandbox/sandbox-types.ts';
+import type {
+  SandboxEvent,
+  SandboxJob,
+  SandboxSpan,
+} from '../../../kernel/protocol/sandbox/sandbox-types.ts';
 import type { VirtualClock } from '../../../kernel/testing/virtual-clock.ts';
 
 type ItemFunction = (item: unknown, task: object) => unknown;
@@ -22,14 +28,21 @@ const itemMs = 1;
 const filename = 'evaluated.mjs';
 
 /** `import()` would load it in real time. */
-function defaultExportOf(code: string | Uint8Array, clock: VirtualClock): ItemFunction {
-  const source = typeof code === 'string' ? code : new TextDecoder().decode(code);
+function defaultExportOf(source: string, clock: VirtualClock): ItemFunction {
   const exports = {} as { default: ItemFunction };
   const script = transform(source, { transforms: ['imports'] }).code;
   const setTimeout = (run: () => void, ms: number) => clock.after(ms, run);
   const globals = { exports, setTimeout, ...heldFiles };
   compileFunction(script, Object.keys(globals), { filename })(...Object.values(globals));
   return exports.default;
+}
+
+async function commandOf(
+  job: SandboxJob,
+  context: Pick<EngineContext, 'code' | 'read' | 'log'>,
+): Promise<Program> {
+  const { openCommand } = await import('../../../../worker/engines/testing/open-command.ts');
+  return openCommand(new Uint8Array(), { ...job, ...context });
 }
 
 export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
@@ -39,25 +52,35 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
     const read = async (file: number, from: number, end: number) =>
       concatBytes(unwrap(await host.read!({ file, from, end })));
     const files = new SharedFiles(shared, read, undefined, await PackedFiles.open(shared, read));
-    const compute = defaultExportOf(job.code, clock);
     let isAlive = true;
     const emit = (event: SandboxEvent) => void (isAlive && host.event(event));
     const kill = () => void (isAlive = false);
+    let running = 0;
+    const log = (text: string) => emit({ type: 'log', lines: [{ index: running, text }] });
+    const code = typeof job.code === 'string' ? job.code : new TextDecoder().decode(job.code);
+    const program: Program =
+      job.runtime === 'wasi'
+        ? await commandOf(job, { code, read, log })
+        : { run: defaultExportOf(code, clock) };
     const taskOf = (index: number) => ({
       index,
       args: decodeValue(job.args),
       random: itemRandom(seed, index),
       read: files.read.bind(files),
       text: files.text.bind(files),
-      log: (text: string) => emit({ type: 'log', lines: [{ index, text }] }),
+      log,
     });
     const run = async (span: SandboxSpan) => {
       const batch = new ResultBatch();
       for (let index = span.first; index < span.end; index++) {
         await clock.sleep(itemMs);
         if (!isAlive) return;
+        running = index;
         try {
-          const value = await compute(inputOf(span, index), taskOf(index));
+          const [input, task] = [inputOf(span, index, program.decode), taskOf(index)];
+          const value = await (span.check
+            ? runCheck(span.check, program, input, task, [])
+            : program.run(input, task));
           batch.add(index, encodeResult(value, resultItemBytesMax), itemMs, undefined);
         } catch (thrown) {
           batch.add(index, new Uint8Array(), itemMs, describeThrown(thrown, index, filename));
