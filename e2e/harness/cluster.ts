@@ -157,14 +157,6 @@ export const sharedGroup = (
   { env, ...options }: PeerOptions & { readonly env?: Parameters<typeof sharedCluster>[1] } = {},
 ) => sharedCluster((cluster) => cluster.donorsAndSubmitter(donors, options), env);
 
-/** For tests whose submitter is not a tab of the site. */
-export const sharedDonors = (count: number) =>
-  sharedCluster(async (cluster) => {
-    const donors = await Promise.all(Array.from({ length: count }, () => cluster.donor()));
-    await Promise.all(donors.map(({ page }) => waitForMembers(page, count)));
-    return { donors };
-  });
-
 /** Code that keeps a core busy for `ms` per item, and returns the item doubled. */
 export const busyCode = (ms: number) => `export default (item) => {
   const end = performance.now() + ${ms};
