@@ -1,4 +1,4 @@
-// The manual's examples, run in real tabs: on a page of another origin, on the site, in a
+// The manual's examples, run in real tabs: on a page of another origin, in Node, in a
 // shell. sdk-examples.test.ts runs those that need no browser.
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -104,18 +104,6 @@ for (const example of embeddedExamples.filter(needsBrowser)) {
     expect(documentedOutputOf(example.code).length).toBeGreaterThan(0);
   });
 }
-
-test("the examples for the site's console run", async () => {
-  const page = await profile.context.newPage();
-  await page.goto(cluster.server.url);
-  await listen(page);
-  for (const example of sdkExamples.filter(
-    ({ language, info }) => language === 'js' && info === 'site',
-  )) {
-    await page.evaluate(`(async () => { ${example.code} })()`);
-    expect(await linesOf(page), example.place).toEqual(documentedOutputOf(example.code));
-  }
-});
 
 test('the Node examples run', async () => {
   // Inside the repository, 'lull' resolves to the package itself.

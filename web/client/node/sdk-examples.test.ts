@@ -6,9 +6,13 @@ import { embeddedExamples, needsBrowser, sdkExamples } from '../../../e2e/harnes
 import * as sdk from '../sdk/remote/sdk.ts';
 import { RunningNetwork } from './testing/running-network.ts';
 
+const forConsole = sdkExamples.filter(({ info }) => info === 'site');
+
 test.each(
-  embeddedExamples.filter((one) => !needsBrowser(one)).map(({ place, code }) => [place, code]),
-)('%s prints the documented output', async (_, code) => {
+  [...embeddedExamples.filter((one) => !needsBrowser(one)), ...forConsole].map(
+    ({ place, code, info }) => [place, code, info],
+  ),
+)('%s prints the documented output', async (_, code, info) => {
   const network = await RunningNetwork.open('examples', 1);
   const printed: string[] = [];
   const log = (...parts: unknown[]) =>
@@ -16,9 +20,10 @@ test.each(
       parts.map((part) => (typeof part === 'string' ? part : JSON.stringify(part))).join(' '),
     );
   const body = code.replace(/^import (.*) from '.*\/sdk\.js';$/m, 'const $1 = sdk;');
-  await compileFunction(`return (async () => { ${body} })()`, ['sdk', 'console'])(
+  await compileFunction(`return (async () => { ${body} })()`, ['sdk', 'console', 'lull'])(
     { ...sdk, connect: () => network.throughFrame() },
     { log },
+    info === 'site' ? network.inPage() : undefined,
   );
   expect(printed).toEqual(documentedOutputOf(code));
   expect(printed).not.toEqual([]);
