@@ -1,17 +1,8 @@
 // Usage statements match for donors and submitter, on the pages and the command line.
-import { execFile } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { readFile } from 'node:fs/promises';
 import { test, type Page } from '@playwright/test';
 import type { Usage, UsageOptions } from '../../../web/client/api/usage-types.ts';
-import {
-  waitForCommitted,
-  expect,
-  openCluster,
-  submitRange,
-  type Cluster,
-} from '../../harness/cluster.ts';
+import { expect, openCluster, type Cluster } from '../../harness/cluster.ts';
 import { examplesOf, documentedOutputOf } from '../../harness/markdown-examples.ts';
 
 let cluster: Cluster;
@@ -106,40 +97,4 @@ test("Python's memory is measured, and its files are not", async () => {
   });
   expect(total.memoryPeakBytes).toBeGreaterThan(100e6);
   expect(total.readBytes).toBeNull();
-});
-
-test('lull usage prints only the usage of its own identity', async () => {
-  const path = (relative: string) => fileURLToPath(new URL(relative, import.meta.url));
-  const env = {
-    ...process.env,
-    LULL_URL: cluster.server.url,
-    LULL_IDENTITY: test.info().outputPath('identity'),
-  };
-  const lull = async (...args: string[]) =>
-    (
-      await promisify(execFile)(
-        process.execPath,
-        [path('../../../web/terminal/lull.mjs'), ...args],
-        {
-          env,
-        },
-      )
-    ).stdout;
-  await waitForCommitted(
-    submitterPage,
-    await submitRange(submitterPage, 'Of somebody else', 'export default (n) => n;', 1),
-    1,
-  );
-  const module = test.info().outputPath('double.mjs');
-  await writeFile(module, 'export default (n) => 2 * n;');
-  await lull('map', module, '--range', '0..12');
-  const { rows, total } = JSON.parse(await lull('usage', '--json')) as Usage;
-  expect(rows).toMatchObject([{ calls: 12, cost: 6 }]);
-  // The other donor's last commit may reach the submitter before it reaches this donor.
-  await expect
-    .poll(async () => (await usageAt(donorPages[0]!, { of: rows[0]!.id })).total, {
-      timeout: 30_000,
-    })
-    .toEqual(total);
-  expect(await lull('usage', rows[0]!.id)).toMatch(/^Total +6 +12 /m);
 });

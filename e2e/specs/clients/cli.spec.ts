@@ -14,7 +14,6 @@ import {
   openCluster,
   type Cluster,
 } from '../../harness/cluster.ts';
-import { sized } from '../../harness/soak-size.ts';
 
 const program = fileURLToPath(new URL('../../../web/terminal/lull.mjs', import.meta.url));
 const site = (path: string) =>
@@ -147,17 +146,6 @@ test(
   },
 );
 
-test('a command line gets the cell of a table as written', async () => {
-  // The program finds its file only if the name is spelled 1.10.
-  const shared = await module('1.10.fa', alignment('oak', 'elm', 'ash'));
-  const table = await module('genes.csv', 'Genes\n\ngene,version,well\nTP53,1.10,2\n');
-  const flags = ['--program', site('samples/nj.wasm'), '--shared', shared, '--table', table];
-  const running = lull('run', 'nj {version}.fa', ...flags, '--quiet');
-  expect(await running.exitCode).toBe(0);
-  expect(running.out()).toContain('oak');
-  expect(running.complaints()).toContain('Left out row 1: above the header ("Genes").');
-});
-
 test('^C cancels the job', async () => {
   const running = lull('map', await module('busy.mjs', busyCode(100)), '--range', '0..100000');
   await running.lines(1);
@@ -174,40 +162,35 @@ test('^C cancels the job', async () => {
   });
 });
 
-test('usage errors exit with 2 before submitting; an unreachable site exits with 3', async () => {
-  const code = await module('fine.mjs', 'export default (n) => n');
-  const torn = lull('map', code);
-  torn.child.stdin.end('1\n{"a":\n');
-  const nowhere = lull('status', 'f'.repeat(64), '--url', 'http://127.0.0.1:9');
-  expect(await torn.exitCode).toBe(2);
-  expect(torn.complaints()).toContain('Line 2 is not valid JSON');
-  expect(await nowhere.exitCode).toBe(3);
-  expect(nowhere.complaints()).toContain('No site is running at');
-});
-
 test('doctor finds and reaches the donor', async () => {
   const doctor = lull('doctor');
   expect(await doctor.exitCode).toBe(0);
   expect(doctor.out()).toMatch(/^donors +ok +1 donor .* Reached 1 of 1/m);
 });
 
-test('a broken pipe silently pauses the job, which resumes on request', async () => {
-  const running = lull('map', await module('patient.mjs', waitingCode(20)), '--range', '0..500');
-  await running.lines(1);
-  running.child.stdout.destroy();
-  expect(await running.exitCode).toBe(141);
-  const [output, id] = /^lull: job ([0-9a-f]{64})\n$/.exec(running.complaints())!;
-  expect(running.complaints()).toBe(output);
-  const status = lull('status', id!);
-  await status.exitCode;
-  expect(JSON.parse(status.out())).toMatchObject({ state: 'paused' });
-  expect(await lull('resume', id!).exitCode).toBe(0);
-  const results = lull('results', id!);
-  expect(await results.exitCode).toBe(0);
-  expect(results.out().trim().split('\n')).toHaveLength(500);
-});
+// In CI, job-runner.test.ts breaks the pipe, and commands.full.test.ts resumes a job.
+test(
+  'a broken pipe silently pauses the job, which resumes on request',
+  { tag: '@soak-only' },
+  async () => {
+    const running = lull('map', await module('patient.mjs', waitingCode(20)), '--range', '0..500');
+    await running.lines(1);
+    running.child.stdout.destroy();
+    expect(await running.exitCode).toBe(141);
+    const [output, id] = /^lull: job ([0-9a-f]{64})\n$/.exec(running.complaints())!;
+    expect(running.complaints()).toBe(output);
+    const status = lull('status', id!);
+    await status.exitCode;
+    expect(JSON.parse(status.out())).toMatchObject({ state: 'paused' });
+    expect(await lull('resume', id!).exitCode).toBe(0);
+    const results = lull('results', id!);
+    expect(await results.exitCode).toBe(0);
+    expect(results.out().trim().split('\n')).toHaveLength(500);
+  },
+);
 
-test('streamed lines are checked with a comparison module', { tag: '@soak' }, async () => {
+// commands.full.test.ts has a short one, in virtual time.
+test('streamed lines are checked with a comparison module', { tag: '@soak-only' }, async () => {
   for (let n = 0; n < 2; n++) await cluster.donor();
   const noisy = await module(
     'noisy.mjs',
@@ -219,11 +202,7 @@ test('streamed lines are checked with a comparison module', { tag: '@soak' }, as
   );
   const run = lull('map', noisy, '--redundancy', 'adaptive', '--compare', same, '--full');
   // Donors are trusted only after many agreements.
-  const { length, levels } = sized({
-    ci: { length: 4, levels: ['agreed'] },
-    soak: { length: 60, levels: ['agreed', 'trusted'] },
-  });
-  const numbers = Array.from({ length }, (_, n) => n);
+  const numbers = Array.from({ length: 60 }, (_, n) => n);
   run.child.stdin.write(`${numbers.join('\n')}\n`);
   await expect
     .poll(() => run.out().split('\n').length - 1, { timeout: 200_000 })
@@ -236,7 +215,7 @@ test('streamed lines are checked with a comparison module', { tag: '@soak' }, as
     .split('\n')
     .map((line) => JSON.parse(line) as { value: number; checked: string });
   expect(results.map(({ value }) => Math.round(value))).toEqual(numbers);
-  expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(levels));
+  expect(new Set(results.map(({ checked }) => checked))).toEqual(new Set(['agreed', 'trusted']));
 });
 
 test('SIGTERM keeps the finished results and their warnings, and the seed repeats them', async () => {

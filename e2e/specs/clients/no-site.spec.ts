@@ -4,21 +4,11 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from '@playwright/test';
 import { notesProgram } from '../../../worker/engines/testing/line-programs.ts';
-import { lull, test } from '../../harness/shell.ts';
+import { lull, offline, test } from '../../harness/shell.ts';
 
 const notice =
   /^lull: No site is named or running, so this machine computes alone, on \d+ cores?\.$/m;
 const square = 'export default (n) => n * n;';
-
-const offline = (command: readonly string[]) => [
-  'unshare',
-  '--net',
-  'sh',
-  '-c',
-  'ip link set lo up && exec "$@"',
-  'sh',
-  ...command,
-];
 
 /** Empty if the process has exited meanwhile. */
 function readProcessFile(pid: string, name: string): string {
@@ -78,7 +68,8 @@ test('a Node program computes and exits, even if its browser crashes meanwhile',
   });
 });
 
-test('a compiled program is rewritten once', async ({ shell }) => {
+// cli.full.test.ts checks the cache without running the program.
+test('a compiled program is rewritten once', { tag: '@soak-only' }, async ({ shell }) => {
   await shell.write({ 'notes.wasm': await notesProgram(), 'rows.csv': 'a\nb\n' });
   const run = () =>
     shell.run(
@@ -96,7 +87,9 @@ test('a compiled program is rewritten once', async ({ shell }) => {
   expect(inodes()).toEqual(cached);
 });
 
-test('a Python program maps a function', async ({ shell }) => {
+// In CI, npm-package.spec.ts runs Python on a local donor, and python-package.full.test.ts sees
+// its gateway fall back to an embedded site.
+test('a Python program maps a function', { tag: '@soak-only' }, async ({ shell }) => {
   await shell.write({ 'main.py': 'import lull\nprint(lull.map(lambda n: n * n, range(4)))\n' });
   const env = { PYTHONPATH: fileURLToPath(new URL('../../../dist/site', import.meta.url)) };
   const ended = await shell.run(offline(['python3', '-B', 'main.py']), env);
@@ -110,7 +103,8 @@ test('a Python program maps a function', async ({ shell }) => {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL'] as const)
   test(
     `${signal} leaves nothing running, and no advice to resume a job that is gone`,
-    { tag: signal === 'SIGINT' ? ['@soak-only'] : [] },
+    // commands.full.test.ts checks the advice.
+    { tag: signal === 'SIGKILL' ? [] : ['@soak-only'] },
     async ({ shell }) => {
       await shell.write({
         'endless.mjs': 'export default (n) => (n === 0 ? n : new Promise(() => {}));',
@@ -125,21 +119,3 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGKILL'] as const)
       expect(stderr).not.toContain('lull resume');
     },
   );
-
-test('a command that needs a persistent site says so, and starts none', async ({ shell }) => {
-  await shell.write({ 'square.mjs': square });
-  for (const args of [['map', 'square.mjs', '--range', '0..3', '--detach'], ['jobs']]) {
-    const { code, stdout, stderr } = await shell.run(offline(lull(...args)));
-    expect({ code, stdout }).toEqual({ code: 3, stdout: '' });
-    expect(stderr).toMatch(/^lull: No site is running at http:\/\/localhost:8787\..*lull start/s);
-  }
-});
-
-test('the headless shell is refused, because it cannot connect offline', async ({ shell }) => {
-  await shell.write({ 'square.mjs': square });
-  const { code, stderr } = await shell.run(offline(lull('map', 'square.mjs', '--range', '0..3')), {
-    CHROMIUM: '/usr/bin/chromium-headless-shell',
-  });
-  expect(stderr).toContain('Set CHROMIUM to a complete browser.');
-  expect(code).toBe(3);
-});

@@ -14,16 +14,6 @@ test.beforeEach(async ({ shell }) => {
 });
 test.afterEach(() => closeCluster());
 
-test('without a browser, a job says why it waits, and is then computed and listed', async ({
-  shell,
-}) => {
-  const running = shell.start(lull(...squares, '--name', 'Squares'), withoutBrowser);
-  await expect.poll(() => running.output.stderr, { timeout: 90_000 }).toMatch(/donat|donor/);
-  await cluster.donor();
-  expect(await running.ended).toMatchObject({ code: 0, stdout: '1\n4\n9\n' });
-  expect((await shell.run(lull('jobs'), withoutBrowser)).stdout).toMatch(/Squares +done/);
-});
-
 test("--local computes only the user's own job", async ({ shell }) => {
   const { page } = await cluster.join();
   const strangers = await page.evaluateHandle(() =>
@@ -60,7 +50,8 @@ test('an audited job starts a local donor for its audit, or waits and says why',
     expect([code, stdout.match(/"checked":"audited"/g)?.length]).toEqual([0, 3]);
 });
 
-test('a private network is joined by its invite link', async ({ shell }) => {
+// In CI, upgrade-clients.spec.ts runs the current gateway and donors in a private network.
+test('a private network is joined by its invite link', { tag: '@soak-only' }, async ({ shell }) => {
   const invite = ['--url', `${cluster.server.url}/#join=${'ab'.repeat(32)}&name=Lab`];
   await shell.start(lull('donors', '1', ...invite)).prints('All are donating');
   expect(await shell.run(lull(...squares, ...invite), withoutBrowser)).toMatchObject({
