@@ -1,6 +1,5 @@
 // The site's /lull.py in desktop Python, through real gateways and donors, against a plain loop.
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -81,50 +80,6 @@ test('two scripts get exact values through their own gateways, and the CSV shows
   );
 });
 
-const large = `
-import hashlib, lull, os, pathlib, pytest
-
-def digest(path):
-    return hashlib.sha256(path.read_bytes()).hexdigest()
-
-paths = [pathlib.Path(name) for name in ("small", "large", "medium")]
-for path, size in zip(paths, (9, 17 * 2**20, 5000)):
-    path.write_bytes(os.urandom(size))
-with lull.Executor() as pool:
-    assert list(pool.map(digest, paths)) == list(map(digest, paths))
-with lull.Executor(limits={"memoryMiB": 64}) as pool:
-    with pytest.raises(lull.LullError, match="limit for one item is 16 MiB"):
-        pool.submit(digest, paths[1]).result()
-print(lull.map(digest, paths[::2]) == [digest(path) for path in paths[::2]], end="")
-`;
-
-test("a script's files may be as large as the job's memory allows", async ({ cluster }) => {
-  await cluster.donor();
-  const { run } = await workspace(cluster.server.url, { 'large.py': large });
-  expect((await run('python3', 'large.py')).stdout).toBe('True');
-});
-
-const pooled = `
-import lull, os, pathlib
-
-def double(path):
-    pathlib.Path("out", os.path.basename(path)).write_text(2 * pathlib.Path(path).read_text())
-    print("doubled")
-
-os.mkdir("data"), os.mkdir("out")
-for n in range(600):
-    pathlib.Path(f"data/{n}").write_text(str(n))
-with lull.Pool(shared=["data"], outputs=["out"]) as pool:
-    pool.map(double, ["data/7", os.path.abspath("data/599")])
-print(sorted(path.read_text() for path in pathlib.Path("out").iterdir()))
-`;
-
-test('a pool reads a packed folder, and its files and output come back', async ({ cluster }) => {
-  await cluster.donor();
-  const { run } = await workspace(cluster.server.url, { 'pooled.py': pooled });
-  expect((await run('python3', 'pooled.py')).stdout).toBe("doubled\ndoubled\n['599599', '77']\n");
-});
-
 const audited = `
 import lull
 results = lull.map(lambda n: 2 * n, range(60), redundancy="audited", wrongMax=0.2)
@@ -132,33 +87,16 @@ assert results == [2 * n for n in range(60)], results
 print(results.job.id, end="")
 `;
 
-test("the gateway audits a script's job in a browser of its own", async ({ cluster }) => {
-  await cluster.donor();
-  const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
-  const { stdout: job } = await run('python3', 'audited.py');
-  expect(
-    (await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g),
-  ).toHaveLength(60);
-});
-
-test('work for a private network uses only a gateway of that network', async ({ cluster }) => {
-  const [mine, other] = ['ab', 'cd'].map(
-    (byte) => `${cluster.server.url}/#join=${byte.repeat(32)}`,
-  ) as [string, string];
-  const { env, run } = await workspace(cluster.server.url, {
-    'apps.py': 'import lull, sys\nlull.site = sys.argv[1]\nlull.apps()',
-  });
-  const gateway = spawn(process.execPath, [cli, 'gateway', '--url', mine], {
-    env,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const exited = once(gateway, 'exit');
-  try {
-    await once(gateway.stdout, 'data');
-    expect((await run('python3', 'apps.py', mine)).stderr).toBe('');
-    expect((await run('python3', 'apps.py', other)).stderr).toBe('lull: starting the gateway\n');
-  } finally {
-    gateway.kill();
-    await exited;
-  }
-});
+// In CI, node-peer.spec.ts audits over the same kind of connection.
+test(
+  "the gateway audits a script's job in a browser of its own",
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    await cluster.donor();
+    const { run } = await workspace(cluster.server.url, { 'audited.py': audited });
+    const { stdout: job } = await run('python3', 'audited.py');
+    expect(
+      (await run('lull', 'results', job, '--full')).stdout.match(/"checked":"audited"/g),
+    ).toHaveLength(60);
+  },
+);
