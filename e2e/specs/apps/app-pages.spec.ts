@@ -48,55 +48,61 @@ test('two users share the SQL sample and the whiteboard, the donor sees which ap
   for (const count of ['1', '2']) await expect(await typeCall(owner, '42')).toHaveText(count);
 });
 
-test('a single user hosts their own code, upgrades it, invites a guest and revokes the invitation', async ({
-  cluster,
-}) => {
-  const { page } = await cluster.join('/apps/new');
-  const owners = await createAccessibilityChecker(page);
-  await owners.look('own code');
-  await page.getByRole('button', { name: 'Donate while I use this machine' }).click();
-  await page.waitForFunction(() => globalThis.lull.metrics().resources.donating);
-  // Otherwise the donor would yield to the test run itself.
-  await donate(page);
-  await page.getByLabel('Name').fill('Poll');
-  const id = await pressHost(page);
-  await expect(await typeCall(page, 'tea')).toContainText('"tea": 1');
+// In CI, app-page.test.tsx takes these steps, and accessibility.spec.ts checks their pages.
+test(
+  'a single user hosts their own code, upgrades it, invites a guest and revokes the invitation',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const { page } = await cluster.join('/apps/new');
+    const owners = await createAccessibilityChecker(page);
+    await owners.look('own code');
+    await page.getByRole('button', { name: 'Donate while I use this machine' }).click();
+    await page.waitForFunction(() => globalThis.lull.metrics().resources.donating);
+    // Otherwise the donor would yield to the test run itself.
+    await donate(page);
+    await page.getByLabel('Name').fill('Poll');
+    const id = await pressHost(page);
+    await expect(await typeCall(page, 'tea')).toContainText('"tea": 1');
 
-  await page.getByText('Code and upgrades').click();
-  await writeCode(page, 'export const onCall = ;');
-  await page.getByRole('button', { name: 'Upgrade' }).click();
-  await expect(page.getByRole('alert')).toContainText('SyntaxError');
-  await writeCode(page, 'export const onCall = (drink, votes) => votes[drink] + " for " + drink;');
-  await page.getByRole('button', { name: 'Upgrade' }).click();
-  await expect(page.getByText('Version 2 is running')).toBeVisible();
+    await page.getByText('Code and upgrades').click();
+    await writeCode(page, 'export const onCall = ;');
+    await page.getByRole('button', { name: 'Upgrade' }).click();
+    await expect(page.getByRole('alert')).toContainText('SyntaxError');
+    await writeCode(
+      page,
+      'export const onCall = (drink, votes) => votes[drink] + " for " + drink;',
+    );
+    await page.getByRole('button', { name: 'Upgrade' }).click();
+    await expect(page.getByText('Version 2 is running')).toBeVisible();
 
-  await page.getByText('open to anybody').click();
-  await page.getByLabel('Only people I invite').check();
-  await page.getByRole('button', { name: 'Save' }).click();
-  await page.getByText('Allowed callers').click();
-  await page.getByLabel('Invitee').fill('Guest');
-  await page.getByRole('button', { name: 'Invite' }).click();
-  const link = await page.getByText('#credential=').innerText();
-  await page.keyboard.press('Escape');
-  await owners.look('invitations');
-  const { page: guest } = await cluster.join(`/apps/${id}`);
-  await expect(await typeCall(guest, 'tea')).toContainText(/invite/);
-  await guest.goto(link);
-  await expect(await typeCall(guest, 'tea')).toHaveText('1 for tea');
-  await page.getByRole('button', { name: 'Revoke Guest' }).click();
-  await expect(page.getByRole('button', { name: 'Revoke Guest' })).toBeHidden();
-  await expect(await typeCall(guest, 'tea')).toContainText(/invite|credential/);
+    await page.getByText('open to anybody').click();
+    await page.getByLabel('Only people I invite').check();
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('Allowed callers').click();
+    await page.getByLabel('Invitee').fill('Guest');
+    await page.getByRole('button', { name: 'Invite' }).click();
+    const link = await page.getByText('#credential=').innerText();
+    await page.keyboard.press('Escape');
+    await owners.look('invitations');
+    const { page: guest } = await cluster.join(`/apps/${id}`);
+    await expect(await typeCall(guest, 'tea')).toContainText(/invite/);
+    await guest.goto(link);
+    await expect(await typeCall(guest, 'tea')).toHaveText('1 for tea');
+    await page.getByRole('button', { name: 'Revoke Guest' }).click();
+    await expect(page.getByRole('button', { name: 'Revoke Guest' })).toBeHidden();
+    await expect(await typeCall(guest, 'tea')).toContainText(/invite|credential/);
 
-  await page.getByRole('link', { name: 'Donate' }).click();
-  await owners.look('kept apps');
-  await page.getByRole('button', { name: 'Never run Poll' }).click();
-  await expect(page.getByRole('button', { name: 'Allow again: Poll' })).toBeVisible();
-  await page.close();
-  await expect(guest.getByText('unhealthy')).toBeVisible({ timeout: 30_000 });
-  const guests = await createAccessibilityChecker(guest);
-  await guests.look('no answer');
-  expect([...owners.wrong, ...guests.wrong]).toEqual([]);
-});
+    await page.getByRole('link', { name: 'Donate' }).click();
+    await owners.look('kept apps');
+    await page.getByRole('button', { name: 'Never run Poll' }).click();
+    await expect(page.getByRole('button', { name: 'Allow again: Poll' })).toBeVisible();
+    await page.close();
+    await expect(guest.getByText('unhealthy')).toBeVisible({ timeout: 30_000 });
+    const guests = await createAccessibilityChecker(guest);
+    await guests.look('no answer');
+    expect([...owners.wrong, ...guests.wrong]).toEqual([]);
+  },
+);
 
 test(
   'the SQL sample loses no write of three users when its primary is killed repeatedly',

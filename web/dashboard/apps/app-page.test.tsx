@@ -1,4 +1,4 @@
-import { fireEvent } from '@testing-library/dom';
+import { fireEvent, within } from '@testing-library/dom';
 import { expect, test } from 'vitest';
 import { listSandbox } from '../../kernel/testing/list-app-sandbox.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
@@ -70,6 +70,9 @@ test('an app is hosted, configured, upgraded, moved and ended from its pages', a
   await page.shows('you and 0 others');
   await page.find('heading', 'Poll');
   await page.expand('Code and upgrades');
+  await page.write('Code', 'unloadable');
+  await page.click('Upgrade');
+  await page.part('alert').shows('SyntaxError');
   await page.write('Code', 'second');
   await page.click('Upgrade');
   await page.shows(/Version \d is running/);
@@ -103,6 +106,7 @@ test('a lone visitor can donate to run an app, and block that app later', async 
   await page.part('region', 'Apps running here').shows('A listrunningyou1 of 1');
   await page.click('Never run A list');
   await page.eventually(() => expect(resources()?.limits.never).toEqual([app.id]));
+  await page.find('button', 'Allow again: A list');
 });
 
 test("an app's page reports when its responses change", async () => {
@@ -115,4 +119,29 @@ test("an app's page reports when its responses change", async () => {
   await openPage(net, owner, `/apps/${app.id}`)
     .part('region', 'Anomalies')
     .shows('give nine times as much output as before');
+});
+
+test("an invitation's link admits a guest until it is revoked, and the guest sees the keeper go", async () => {
+  const { net, owner } = await keepers('invitation', 1);
+  const app = await net.settle(owner.lull.host('first', { access: 'invited' }));
+  const page = openPage(net, owner, `/apps/${app.id}`);
+  await page.expand('Allowed callers');
+  await page.fillAll({ Invitee: 'Guest' });
+  await page.click('Invite');
+  const link = await page.eventually(
+    () => within(document.body).getByText(/#credential=/).textContent,
+  );
+
+  const calls = page.part('region', 'Calls');
+  openPage(net, net.tabs[1]!, `/apps/${app.id}`);
+  await calls.enter('"code"');
+  await calls.shows('Ask the owner for a credential');
+  openPage(net, net.tabs[1]!, link);
+  await calls.enter('"code"');
+  await calls.shows('"first"');
+  await net.settle(app.revoke('Guest'));
+  await calls.enter('"code"');
+  await calls.shows('revoked');
+  await net.kill([owner]);
+  await page.shows('unhealthy');
 });
