@@ -12,6 +12,7 @@ import {
   waitingCode,
 } from '../../harness/cluster.ts';
 import { waitForMembers } from '../../harness/profile.ts';
+import { expectWordBars } from '../../harness/word-bars.ts';
 import { plainCounts } from '../../harness/word-counts.ts';
 import type { WordCounts } from '../../../web/dashboard/samples/word-count.ts';
 
@@ -58,6 +59,7 @@ test.describe('two donors and a submitter', { tag: '@quick' }, () => {
     expect(answer.counts.distinctPhrases).toBe(plain.phrases.size);
     for (const [phrase, times] of answer.counts.phrases)
       expect(plain.phrases.get(phrase)).toBe(times);
+    await expectWordBars(page, await readFile(text, 'utf8'));
     expect(answer.progress.committed).toBe(answer.progress.items);
     // The submitter computed nothing: others ran the job, and the page names them.
     const names = await Promise.all(

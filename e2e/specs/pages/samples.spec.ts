@@ -8,7 +8,7 @@ import { expect, sharedGroup, test } from '../../harness/cluster.ts';
 import { goTo } from '../../harness/navigation.ts';
 import { donate } from '../../harness/profile.ts';
 import { siteWithWheels } from '../../harness/python-wheels.ts';
-import { plainCounts } from '../../harness/word-counts.ts';
+import { expectWordBars } from '../../harness/word-bars.ts';
 
 type Point = readonly [x: number, y: number];
 
@@ -154,29 +154,18 @@ const pictureChecks: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     expect(strongest).toEqual(['red', 'blue', 'green']);
   },
 
-  async 'word-count'(page) {
-    const commonest = [...plainCounts(dataOf('genesis-to-samuel.txt')).words].toSorted(
-      ([, a], [, b]) => b - a,
-    );
-    const bars = reduced(page).locator('.bars').first().getByRole('listitem');
-    for (const [at, [word, times]] of commonest.slice(0, 5).entries()) {
-      await expect(bars.nth(at)).toHaveText(
-        new RegExp(`^${word}${times.toLocaleString('en').replace(',', '.')}$`),
-      );
-      expect(Number(await bars.nth(at).locator('rect').getAttribute('width'))).toBeCloseTo(
-        (100 * times) / commonest[0]![1],
-      );
-    }
-  },
+  'word-count': (page) => expectWordBars(page, dataOf('genesis-to-samuel.txt')),
 };
 
 /** These compute for long. Unit tests check their results, and the others draw the same way. */
 const longSamples = ['fractal', 'sweep', 'penguins'];
+/** job-lifecycle.spec.ts submits the word count too. */
+const soakOnly = [...longSamples, 'word-count'];
 
 for (const { id, name, picture } of gallery)
   test(
     `${name} ends in: ${picture}`,
-    { tag: longSamples.includes(id) ? ['@soak-only'] : [] },
+    { tag: soakOnly.includes(id) ? ['@soak-only'] : [] },
     async () => {
       const { page } = group.submitter;
       await goTo(page, '/samples');
