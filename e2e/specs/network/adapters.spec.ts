@@ -147,42 +147,52 @@ test('two tabs connect through the server, agree on the binding and use both pla
   expect(rate).toBeGreaterThan(0);
 });
 
-test('links outlive the server, and new ones open when it is back', async () => {
-  const { near, far } = await linkedTabs();
-  const { port } = server;
-  await server.close();
-  await near.evaluate(() => globalThis.adapters.tab.send('say still here'));
-  await near.waitForFunction(() => globalThis.adapters.tab.heard.includes('still here'));
-  const farPeer = await far.evaluate(() => globalThis.adapters.tab.peer);
-  await expect
-    .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer))
-    .toBe('unreachable');
-  server = await serve(port);
-  await expect
-    .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer), {
-      timeout: 40_000,
-    })
-    .toMatch(/^[0-9a-f]{128}$/);
-  expect(await near.evaluate(() => globalThis.adapters.tab.closes)).toBe(0);
-});
+// In CI, job-lifecycle.spec.ts shows this with whole kernels.
+test(
+  'links outlive the server, and new ones open when it is back',
+  { tag: '@soak-only' },
+  async () => {
+    const { near, far } = await linkedTabs();
+    const { port } = server;
+    await server.close();
+    await near.evaluate(() => globalThis.adapters.tab.send('say still here'));
+    await near.waitForFunction(() => globalThis.adapters.tab.heard.includes('still here'));
+    const farPeer = await far.evaluate(() => globalThis.adapters.tab.peer);
+    await expect
+      .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer))
+      .toBe('unreachable');
+    server = await serve(port);
+    await expect
+      .poll(() => near.evaluate((peer) => globalThis.adapters.tab.dial(peer), farPeer), {
+        timeout: 40_000,
+      })
+      .toMatch(/^[0-9a-f]{128}$/);
+    expect(await near.evaluate(() => globalThis.adapters.tab.closes)).toBe(0);
+  },
+);
 
-test('a tab that starts while the server is down reports it, and is reachable once the server is back', async () => {
-  const [late, other] = [await tab(), await tab()];
-  const { port } = server;
-  await server.close();
-  const output = await late.evaluate(() =>
-    globalThis.adapters.tab.start().then(String, (error: Error) => error.message),
-  );
-  expect(output).toContain('unreachable');
-  server = await serve(port);
-  await other.evaluate(() => globalThis.adapters.tab.start());
-  const peer = await late.evaluate(() => globalThis.adapters.tab.peer);
-  await expect
-    .poll(() => other.evaluate((each) => globalThis.adapters.tab.dial(each), peer), {
-      timeout: 60_000,
-    })
-    .toMatch(/^[0-9a-f]{128}$/);
-});
+// In CI, offline.spec.ts shows this with a whole kernel.
+test(
+  'a tab that starts while the server is down reports it, and is reachable once the server is back',
+  { tag: '@soak-only' },
+  async () => {
+    const [late, other] = [await tab(), await tab()];
+    const { port } = server;
+    await server.close();
+    const output = await late.evaluate(() =>
+      globalThis.adapters.tab.start().then(String, (error: Error) => error.message),
+    );
+    expect(output).toContain('unreachable');
+    server = await serve(port);
+    await other.evaluate(() => globalThis.adapters.tab.start());
+    const peer = await late.evaluate(() => globalThis.adapters.tab.peer);
+    await expect
+      .poll(() => other.evaluate((each) => globalThis.adapters.tab.dial(each), peer), {
+        timeout: 60_000,
+      })
+      .toMatch(/^[0-9a-f]{128}$/);
+  },
+);
 
 const closedLinksOf = (page: Page) =>
   expect.poll(() => page.evaluate(() => globalThis.adapters.tab.closes), { timeout: 60_000 });
@@ -213,7 +223,8 @@ test("a tab at the browser's connection limit reports it, and connects again lat
   expect(await far.evaluate(() => globalThis.adapters.errors)).toEqual([]);
 });
 
-test('a peer detects a closed tab', async () => {
+// In CI, the contract closes links, and the next test loses a tab without notice.
+test('a peer detects a closed tab', { tag: '@soak-only' }, async () => {
   const { near, far } = await linkedTabs();
   await far.close();
   await closedLinksOf(near).toBe(1);

@@ -60,17 +60,22 @@ test('without the server, two members restore their link through a third', async
   await link(one, other, true);
 });
 
-test('two shrinking groups merge, and a running job continues', async ({ cluster }) => {
-  const [last, ...leaving] = (await groupOfTabs(cluster, 3)) as [Peer, ...Peer[]];
-  const submitter = await cluster.join();
-  await donate(last.page);
-  expect(await groupOf(submitter)).not.toBe(await groupOf(last));
-  const job = await submitOpenRange(submitter.page, 'Merged', waitingCode(20), 20);
-  await waitForCommitted(submitter.page, job, 5, 120_000);
-  // Two tabs are left, in separate groups, which the directory merges.
-  await Promise.all(leaving.map(({ profile }) => profile.kill()));
-  await expect
-    .poll(async () => (await groupOf(submitter)) === (await groupOf(last)), { timeout: 120_000 })
-    .toBe(true);
-  await finishRange(submitter.page, job);
-});
+// In CI, integration/groups.test.ts merges them in virtual time.
+test(
+  'two shrinking groups merge, and a running job continues',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const [last, ...leaving] = (await groupOfTabs(cluster, 3)) as [Peer, ...Peer[]];
+    const submitter = await cluster.join();
+    await donate(last.page);
+    expect(await groupOf(submitter)).not.toBe(await groupOf(last));
+    const job = await submitOpenRange(submitter.page, 'Merged', waitingCode(20), 20);
+    await waitForCommitted(submitter.page, job, 5, 120_000);
+    // Two tabs are left, in separate groups, which the directory merges.
+    await Promise.all(leaving.map(({ profile }) => profile.kill()));
+    await expect
+      .poll(async () => (await groupOf(submitter)) === (await groupOf(last)), { timeout: 120_000 })
+      .toBe(true);
+    await finishRange(submitter.page, job);
+  },
+);

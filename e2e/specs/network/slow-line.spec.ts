@@ -12,14 +12,14 @@ import { webRtcBytes } from '../../harness/webrtc-bytes.ts';
 import { openThrottledTab } from '../../harness/throttled-tab.ts';
 import { digestOf, noise, putNoise } from '../../harness/objects.ts';
 import { donate, waitForMembers } from '../../harness/profile.ts';
-import { sized } from '../../harness/soak-size.ts';
 
 const MiB = 1024 * 1024;
-const line = { latencyMs: 80, bytesPerSecond: sized({ ci: 300_000, soak: 100_000 }) };
+const line = { latencyMs: 80, bytesPerSecond: 100_000 };
 
+// In CI, erasure-coded-storage.test.ts has such lines in virtual time.
 test(
   'a file crosses slow links once, no peer is declared dead, and a job runs meanwhile',
-  { tag: '@soak' },
+  { tag: '@soak-only' },
   async ({ cluster }) => {
     test.setTimeout(360_000);
     const profiles = await Promise.all([0, 1, 2].map(() => cluster.profile({ headless: true })));

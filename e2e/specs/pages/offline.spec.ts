@@ -27,6 +27,10 @@ test('offline, a visited page reopens with its data, and joins when the server i
   );
   await cluster.server.restart();
   await expect(again.getByText('No other tab can be reached')).toHaveCount(0, { timeout: 40_000 });
+  const other = await cluster.join('/', { headless: true });
+  await other.page.waitForFunction(() =>
+    globalThis.lull.peers().some(({ self, rttMs }) => !self && rttMs !== null),
+  );
 });
 
 test('offline, a donor keeps running its parts, each in a new sandbox', async ({ cluster }) => {
