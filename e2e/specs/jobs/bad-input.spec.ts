@@ -140,41 +140,45 @@ test.describe('a job on two donors', () => {
   });
 });
 
-test('a full disk loses nothing: the donor reports it and the job finishes', async ({
-  cluster,
-}) => {
-  const { submitter } = await cluster.donorsAndSubmitter(1);
-  // Before the first visit, because the browser caches the quota that it finds then.
-  const profile = await cluster.profile({ browser: 'own' });
-  const blank = await profile.context.newPage();
-  const session = await profile.context.newCDPSession(blank);
-  await session.send('Storage.overrideQuotaForOrigin', {
-    origin: cluster.server.url,
-    quotaSize: 400_000,
-  });
-  const full = await profile.tab(`${cluster.server.url}/`);
-  await donate(full);
-  await waitForMembers(submitter.page, 3);
-  // Watch from the start: the message disappears once space is freed.
-  const output = full
-    .getByText(/full|no more room|no room/i)
-    .first()
-    .waitFor({ timeout: 120_000 })
-    .then(
-      () => true,
-      () => false,
-    );
-  const job = await submitter.page.evaluate(async () => {
-    const code = 'export default (item) => new Uint8Array(50000).fill(item);';
-    return (
-      await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 60] } })
-    ).id;
-  });
-  const { state, results } = await collectJobResults(submitter.page, job);
-  expect(state).toBe('done');
-  expect(results).toHaveLength(60);
-  expect(await output).toBe(true);
-});
+// In CI, adapters.spec.ts fills a real quota, and stall-monitor.test.ts finishes a job after
+// stores were full.
+test(
+  'a full disk loses nothing: the donor reports it and the job finishes',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const { submitter } = await cluster.donorsAndSubmitter(1);
+    // Before the first visit, because the browser caches the quota that it finds then.
+    const profile = await cluster.profile({ browser: 'own' });
+    const blank = await profile.context.newPage();
+    const session = await profile.context.newCDPSession(blank);
+    await session.send('Storage.overrideQuotaForOrigin', {
+      origin: cluster.server.url,
+      quotaSize: 400_000,
+    });
+    const full = await profile.tab(`${cluster.server.url}/`);
+    await donate(full);
+    await waitForMembers(submitter.page, 3);
+    // Watch from the start: the message disappears once space is freed.
+    const output = full
+      .getByText(/full|no more room|no room/i)
+      .first()
+      .waitFor({ timeout: 120_000 })
+      .then(
+        () => true,
+        () => false,
+      );
+    const job = await submitter.page.evaluate(async () => {
+      const code = 'export default (item) => new Uint8Array(50000).fill(item);';
+      return (
+        await globalThis.lull.submit({ name: 'Large results', code, inputs: { range: [0, 60] } })
+      ).id;
+    });
+    const { state, results } = await collectJobResults(submitter.page, job);
+    expect(state).toBe('done');
+    expect(results).toHaveLength(60);
+    expect(await output).toBe(true);
+  },
+);
 
 test('a browser without WebRTC shows what is missing and what to do', async ({ cluster }) => {
   const profile = await cluster.profile();
@@ -184,27 +188,6 @@ test('a browser without WebRTC shows what is missing and what to do', async ({ c
   const page = await profile.context.newPage();
   await page.goto(cluster.server.url);
   await expect(page.getByText('This browser has no WebRTC')).toBeVisible();
-});
-
-test("a profile's second tab donates only after the first one closes", async ({ cluster }) => {
-  const { profile, page: first } = await cluster.join();
-  await donate(first);
-  const second = await profile.context.newPage();
-  await second.goto(cluster.server.url);
-  await second.evaluate(() => globalThis.lull.ready);
-  await expect(second.getByText(/other tab|another tab/i).first()).toBeVisible();
-  const store = await first.evaluate(
-    () => globalThis.lull.peers().find((peer) => peer.self)!.store,
-  );
-  expect(
-    await second.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store),
-  ).toBeNull();
-  await first.close();
-  await second.waitForFunction(
-    (wanted) => globalThis.lull.peers().find((peer) => peer.self)?.store === wanted,
-    store,
-  );
-  await second.waitForFunction(() => globalThis.lull.metrics().resources.donating, undefined);
 });
 
 test('a browser whose clock is 20 days off shows a warning, and still donates and submits', async ({

@@ -110,17 +110,21 @@ test(
   },
 );
 
-test('an unfinished job completes after all browsers are killed and reopen in another order', async ({
-  cluster,
-}) => {
-  const { submitter, donors } = await cluster.donorsAndSubmitter(2, { browser: 'own' });
-  const job = await submitOpenRange(submitter.page, 'Overnight', waitingCode(60), 100);
-  await waitForCommitted(submitter.page, job, 10);
-  await Promise.all([submitter, ...donors].map(({ profile }) => profile.kill()));
-  // The data now exists only on the browsers' disks.
-  for (const peer of [donors[1]!, submitter, donors[0]!]) {
-    await peer.profile.reopen();
-    peer.page = await peer.profile.tab(cluster.server.url);
-  }
-  await finishRange(submitter.page, job);
-});
+// In CI, adapters.spec.ts kills a browser that writes, stored-formats.spec.ts continues a stored
+// job, and integration/job-lifecycle.test.ts reopens every tab.
+test(
+  'an unfinished job completes after all browsers are killed and reopen in another order',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const { submitter, donors } = await cluster.donorsAndSubmitter(2, { browser: 'own' });
+    const job = await submitOpenRange(submitter.page, 'Overnight', waitingCode(60), 100);
+    await waitForCommitted(submitter.page, job, 10);
+    await Promise.all([submitter, ...donors].map(({ profile }) => profile.kill()));
+    // The data now exists only on the browsers' disks.
+    for (const peer of [donors[1]!, submitter, donors[0]!]) {
+      await peer.profile.reopen();
+      peer.page = await peer.profile.tab(cluster.server.url);
+    }
+    await finishRange(submitter.page, job);
+  },
+);

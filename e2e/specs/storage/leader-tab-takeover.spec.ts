@@ -1,13 +1,19 @@
 // Two tabs of one browser: one leads the store, and the other takes over when it closes.
+import type { Page } from '@playwright/test';
 import { busyCode, waitForCommitted, expect, submitRange, test } from '../../harness/cluster.ts';
 import { getText, putText } from '../../harness/objects.ts';
 import { donate } from '../../harness/profile.ts';
+
+const storeOf = (page: Page) =>
+  page.evaluate(() => globalThis.lull.peers().find((peer) => peer.self)!.store);
 
 test('a second tab that takes over keeps its own data and job, and everything the first tab stored', async ({
   cluster,
 }) => {
   const { page: first, profile } = await cluster.join();
   const before = await putText(first, 'given to the first');
+  await donate(first);
+  const store = await storeOf(first);
   // Prevents links, because the second tab would otherwise send its data to the first one's store.
   await profile.context.addInitScript(() => {
     const fails = () => Promise.reject(new Error('There is no way out of this tab.'));
@@ -21,6 +27,8 @@ test('a second tab that takes over keeps its own data and job, and everything th
   await second.waitForFunction(
     () => globalThis.lull.metrics().resources.reason.code === 'other-tab',
   );
+  await expect(second.getByText(/other tab|another tab/i).first()).toBeVisible();
+  expect(await storeOf(second)).toBeNull();
   const meanwhile = await putText(second, 'given to the second');
   const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
   await first.close();
@@ -30,7 +38,8 @@ test('a second tab that takes over keeps its own data and job, and everything th
 
   const textsOf = () => Promise.all([before, meanwhile].map((ref) => getText(second, ref)));
   await expect.poll(textsOf).toEqual(['given to the first', 'given to the second']);
-  await donate(second);
+  expect(await storeOf(second)).toBe(store);
+  // It computes on the consent that was given in the first tab.
   await waitForCommitted(second, job, 20);
 
   await second.reload();

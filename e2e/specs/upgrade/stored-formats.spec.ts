@@ -150,9 +150,15 @@ for (const format of formats.keys()) {
   );
 }
 
-test("a store node's folder of the newest format serves a new browser", async ({ site }) => {
-  const dump = loadDump(formats.size);
-  const [page] = await Promise.all([site.openTab(), site.startStoreNode(dump.storeNode!)]);
-  await waitForMembers(page, 2);
-  await expectFileAndJobs(page, dump);
-});
+// In CI, stored-formats.full.test.ts serves from every folder, and the apps above need the real
+// node.
+test(
+  "a store node's folder of the newest format serves a new browser",
+  { tag: '@soak-only' },
+  async ({ site }) => {
+    const dump = loadDump(formats.size);
+    const [page] = await Promise.all([site.openTab(), site.startStoreNode(dump.storeNode!)]);
+    await waitForMembers(page, 2);
+    await expectFileAndJobs(page, dump);
+  },
+);
