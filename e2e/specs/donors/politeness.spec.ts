@@ -90,7 +90,8 @@ def run(item):
 for (const runtime of ['python', 'js'] as const)
   test(
     `a ${runtime} item outlasts repeated key presses`,
-    { tag: '@alone' },
+    // In CI, pausing.spec.ts pauses Python in the real sandbox.
+    { tag: runtime === 'js' ? '@alone' : '@soak-only' },
     async ({ cluster }) => {
       const { page } = await openFakeDeviceDonor(cluster);
       await watchSandboxes(page);

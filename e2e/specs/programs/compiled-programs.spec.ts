@@ -66,29 +66,34 @@ async function ranInTabs(page: Page, { program, ...run }: Run): Promise<ProgramO
   );
 }
 
-test('CPython runs over files in other tabs as under node:wasi', { tag: '@soak' }, async () => {
-  test.setTimeout(15 * 60_000);
-  const python = await builtProgram('python');
-  const count = sized({ ci: 6, soak: 100 });
-  const files = Object.fromEntries(
-    Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([dnaSequence(n + 1, 2_000)])]),
-  );
-  const { submitter } = group;
-  const there = await ranInTabs(submitter.page, {
-    program: python,
-    command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`,
-    files,
-    checkpoints: false,
-  });
-  const module = await WebAssembly.compile(await readFile(python));
-  for (const [at, [name, text]] of Object.entries(files).entries()) {
-    const here = await runInNodeWasi(module, ['tool', '-S', '-c', script, name], {
-      files: { [name]: text },
-      env: { PYTHONHASHSEED: '0' },
+// A larger variant of the next test.
+test(
+  'CPython runs over files in other tabs as under node:wasi',
+  { tag: '@soak-only' },
+  async () => {
+    test.setTimeout(15 * 60_000);
+    const python = await builtProgram('python');
+    const count = 100;
+    const files = Object.fromEntries(
+      Array.from({ length: count }, (_, n) => [`s${n}.fa`, fasta([dnaSequence(n + 1, 2_000)])]),
+    );
+    const { submitter } = group;
+    const there = await ranInTabs(submitter.page, {
+      program: python,
+      command: `PYTHONHASHSEED=0 tool -S -c '${script}' {}`,
+      files,
+      checkpoints: false,
     });
-    expect(there[at]).toEqual(here);
-  }
-});
+    const module = await WebAssembly.compile(await readFile(python));
+    for (const [at, [name, text]] of Object.entries(files).entries()) {
+      const here = await runInNodeWasi(module, ['tool', '-S', '-c', script, name], {
+        files: { [name]: text },
+        env: { PYTHONHASHSEED: '0' },
+      });
+      expect(there[at]).toEqual(here);
+    }
+  },
+);
 
 test(
   'FastTree, SQLite and minimap2, built from source, run as under node:wasi',

@@ -110,47 +110,51 @@ const counter = `export default (call, next, { state, options, path, errors }) =
   return { written: call.data.length };
 };`;
 
-test('a module from a stored set keeps its state through a move, and is reconfigured live', async ({
-  cluster,
-}) => {
-  const [{ page }, other, program] = await Promise.all([
-    cluster.join('/', { headless: true }),
-    cluster.join('/', { headless: true }),
-    compiled(counting, declarations).then(rewrite),
-  ]);
-  await Promise.all([
-    watchSandboxes(page),
-    watchSandboxes(other.page),
-    waitForMembers(page, 2),
-    donate(page),
-  ]);
-  const module = { kind: 'module', path: 'counter.js', code: counter };
-  const database = JSON.stringify({
-    counted: [module],
-    closed: [{ ...module, options: { closed: true } }],
-  });
-  const job = await page.evaluateHandle(
-    async ([bytes, sets]) =>
-      globalThis.lull.run('tool', {
-        programs: { tool: new Uint8Array(bytes) },
-        inputs: [''],
-        shared: { table: '', 'layers.json': await globalThis.lull.put(sets) },
-        layers: [{ kind: 'set', name: 'counted', from: 'layers.json' }],
-      }),
-    [[...program], database] as const,
-  );
-  await waitForSandboxLog(page, 'begun');
-  await donate(other.page);
-  expect(await job.evaluate((it) => it.move(0))).toBe(true);
-  await waitForSandboxLog(other.page, 'begun');
-  const { stdout, logs } = await job.evaluate(async (it) => {
-    await it.setLayers([{ kind: 'set', name: 'closed', from: 'layers.json' }]);
-    const [result] = await it.results();
-    return {
-      stdout: ((await it.values())[0] as CommandResult).stdout,
-      logs: JSON.stringify(result),
-    };
-  });
-  expect(logs).toContain('Resumed from a checkpoint');
-  expect(stdout).toMatch(/^([1-9]\d*) \1$/);
-});
+// In CI, the test above moves layers, layer-modules.test.ts resumes a module, and apps.spec.ts
+// loads one in the sandbox.
+test(
+  'a module from a stored set keeps its state through a move, and is reconfigured live',
+  { tag: '@soak-only' },
+  async ({ cluster }) => {
+    const [{ page }, other, program] = await Promise.all([
+      cluster.join('/', { headless: true }),
+      cluster.join('/', { headless: true }),
+      compiled(counting, declarations).then(rewrite),
+    ]);
+    await Promise.all([
+      watchSandboxes(page),
+      watchSandboxes(other.page),
+      waitForMembers(page, 2),
+      donate(page),
+    ]);
+    const module = { kind: 'module', path: 'counter.js', code: counter };
+    const database = JSON.stringify({
+      counted: [module],
+      closed: [{ ...module, options: { closed: true } }],
+    });
+    const job = await page.evaluateHandle(
+      async ([bytes, sets]) =>
+        globalThis.lull.run('tool', {
+          programs: { tool: new Uint8Array(bytes) },
+          inputs: [''],
+          shared: { table: '', 'layers.json': await globalThis.lull.put(sets) },
+          layers: [{ kind: 'set', name: 'counted', from: 'layers.json' }],
+        }),
+      [[...program], database] as const,
+    );
+    await waitForSandboxLog(page, 'begun');
+    await donate(other.page);
+    expect(await job.evaluate((it) => it.move(0))).toBe(true);
+    await waitForSandboxLog(other.page, 'begun');
+    const { stdout, logs } = await job.evaluate(async (it) => {
+      await it.setLayers([{ kind: 'set', name: 'closed', from: 'layers.json' }]);
+      const [result] = await it.results();
+      return {
+        stdout: ((await it.values())[0] as CommandResult).stdout,
+        logs: JSON.stringify(result),
+      };
+    });
+    expect(logs).toContain('Resumed from a checkpoint');
+    expect(stdout).toMatch(/^([1-9]\d*) \1$/);
+  },
+);

@@ -17,15 +17,17 @@ const alignment = `SELECT '>s' || value || char(10) || substr(readfile('letters'
 const keepTree = `'CREATE TABLE t(tree)' '.import /dev/stdin t' 'SELECT length(tree), tree FROM t'`;
 const runLeg = (leg: Leg) => globalThis.runLeg(leg);
 
-for (const [name, command, output] of [
+for (const [name, command, output, tag] of [
   [
     'a pipeline of three programs',
     `sqlite3 :memory: "${alignment}" | fasttree -nt -quiet -nosupport | sqlite3 trees.db ${keepTree}`,
     /^\d+\|\(.*s16:.*;\n$/,
+    // In CI, stops.test.ts stops a pipeline, and program-checkpoints.spec.ts moves SQLite.
+    '@soak-only',
   ],
-  ['threads that read one shared file', 'threads < letters', /^(?:[AB][a-z][ACGT]){400}$/],
+  ['threads that read one shared file', 'threads < letters', /^(?:[AB][a-z][ACGT]){400}$/, '@soak'],
 ] as const)
-  test(`${name}: ${stops} stops between Chromium and Firefox`, { tag: '@soak' }, async () => {
+  test(`${name}: ${stops} stops between Chromium and Firefox`, { tag }, async () => {
     test.setTimeout(15 * 60_000);
     const files = new Map<string, Uint8Array | string>([
       ['letters', dnaSequence(7, 400)],
