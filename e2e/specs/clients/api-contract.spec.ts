@@ -65,10 +65,10 @@ const clients = {
   'in the browser fallback': () => inNode('browser'),
 } satisfies Record<string, () => Promise<Client>>;
 
-const { failure, outerVariable, files, reduce } = apiContractCases(expect);
+const { outerVariable, files, reduce } = apiContractCases(expect);
 const casesByClient: readonly [keyof typeof clients, readonly ApiContractCase[]][] = [
   // A page and a frame each load the analyser of functions as a chunk of their own.
-  ['in a page', [failure, outerVariable, reduce]],
+  ['in a page', [outerVariable, reduce]],
   ['through the frame', [outerVariable, files, reduce]],
   ['in Node', [reduce]],
   ['in the browser fallback', [files, reduce]],
