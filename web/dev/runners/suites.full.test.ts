@@ -32,15 +32,23 @@ function projectsInCi(runner: string): string[] {
   return valuesOf('--project').toSorted();
 }
 
+/** Each match has a browser test's project, its place and title, and its file. */
+const browserTests = [
+  ...outputOf([...playwright, '--list']).matchAll(/\[(\S+)\] › ((\S+\.spec\.ts):.*)/g),
+];
+
+test('CI runs at most 190 browser tests', () => {
+  const inCi = browserTests.filter(([, project]) => project !== 'soak-only');
+  expect(inCi.length, 'contributing.md says where else a test can go').toBeLessThanOrEqual(190);
+});
+
 test('CI runs every browser test once, except those for the soak alone', () => {
-  const listed = [
-    ...outputOf([...playwright, '--list']).matchAll(/\[(\S+)\] › ((\S+\.spec\.ts):.*)/g),
-  ];
-  const distinct = (group: number) => [...new Set(listed.map((match) => match[group]!))].toSorted();
+  const distinct = (group: number) =>
+    [...new Set(browserTests.map((match) => match[group]!))].toSorted();
   expect(distinct(1).filter((project) => project !== 'soak-only')).toEqual(
     projectsInCi('playwright'),
   );
-  expect(distinct(2)).toHaveLength(listed.length);
+  expect(distinct(2)).toHaveLength(browserTests.length);
   expect(distinct(3).map((file) => join(root, 'e2e', file))).toEqual(
     files.filter((file) => /\.spec\.\w+$/.test(file)),
   );
