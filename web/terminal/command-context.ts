@@ -50,7 +50,7 @@ export const untilInterrupted = (signal: AbortSignal): Promise<number> =>
 export async function connectFor(
   { url, identityFile, quiet }: SiteFlagValues,
   context: Pick<CommandContext, 'connect' | 'stderr' | 'signal'>,
-  options: Pick<NodeConnectOptions, 'embed' | 'local'> = {},
+  options: Pick<NodeConnectOptions, 'embed' | 'embeddedFolder' | 'local'> = {},
 ): Promise<NodeNet> {
   const onNotice = quiet ? () => undefined : stderrReporter(context);
   return context.connect(url, {

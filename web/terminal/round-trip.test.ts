@@ -1,16 +1,11 @@
 // What the command line and the gateway submit comes back from donors as written, in virtual time.
 import { once } from 'node:events';
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { RunningNetwork } from '../client/node/testing/running-network.ts';
-import type { CommandContext } from './command-context.ts';
 import { gatewayServer } from './gateway/server.ts';
-import { runJobCommand } from './handlers/job-runner.ts';
-import { parseArguments } from './parse-arguments.ts';
+import { terminalWith } from './testing/terminal-with.ts';
 
 const table = '遺伝子\n\ngene,2021,2020,strand,version,well,note\nTP53,1,2,-,1.10,1E2,=A1\n';
 const code = 'export default (row) => ({ sum: row.version + row.well, change: (-1.5).toFixed(2) })';
@@ -18,34 +13,6 @@ const unguarded =
   'gene,2021,2020,strand,version,well,note,sum,change,error\nTP53,1,2,-,1.10,1E2,=A1,101.1,-1.50,\n';
 const guarded = unguarded.replace('=A1', "'=A1");
 const note = 'Left out row 1: above the header ("遺伝子").';
-
-/** Each command has a connection of its own. */
-async function terminalWith(files: Readonly<Record<string, string>>) {
-  const network = await RunningNetwork.open('terminal', 1);
-  const folder = await mkdtemp(join(tmpdir(), 'lull-round-trip-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const pathOf = (name: string) => join(folder, name);
-  for (const [name, text] of Object.entries(files)) await writeFile(pathOf(name), text);
-  const lull = async (...args: string[]) => {
-    const output = { stdout: '', stderr: '' };
-    const env = { LULL_IDENTITY: pathOf('identity') };
-    const context = {
-      stdin: Readable.from([]),
-      stdout: {
-        isDelivered: async () => true,
-        write: async (text: string) => void (output.stdout += text),
-      },
-      stderr: { write: (text: string) => (output.stderr += text) },
-      env,
-      signal: new AbortController().signal,
-      connect: () => network.inNode(),
-    } as unknown as CommandContext;
-    const argv = args.map((arg) => (arg in files ? pathOf(arg) : arg));
-    const command = parseArguments(argv, env) as Parameters<typeof runJobCommand>[0];
-    return { exitCode: await runJobCommand(command, context), ...output };
-  };
-  return { lull, pathOf };
-}
 
 test("a detached job is collected later by id, with each item's donor", async () => {
   const { lull, pathOf } = await terminalWith({

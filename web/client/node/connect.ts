@@ -1,5 +1,6 @@
 // `connect()` in Node.
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { throwIfAborted } from '../sdk/errors.ts';
 import type { ConnectOptions, Net } from '../api/connection-types.ts';
 import { createPortConnection, type Connection } from '../sdk/remote/remote-net.ts';
@@ -23,6 +24,8 @@ export interface NodeConnectOptions extends ConnectOptions {
   readonly local?: boolean;
   /** Whether to start an embedded site if no site is specified or running. Default: true. */
   readonly embed?: boolean;
+  /** An embedded site keeps its jobs in this folder, for later connections. */
+  readonly embeddedFolder?: string | undefined;
   /**
    * Called when an embedded site starts, an audit cannot run, an option is unknown, or `close`
    * finds sole copies. Default: prints to standard error.
@@ -49,6 +52,7 @@ const connectNames = {
     ...namesOf<Omit<NodeConnectOptions, keyof ConnectOptions>>({
       local: true,
       embed: true,
+      embeddedFolder: true,
       onNotice: true,
     }),
   ],
@@ -148,7 +152,7 @@ async function open(
 
 async function findSite(
   url: string | URL | undefined,
-  { signal, embed = true, onNotice = printNotice }: NodeConnectOptions,
+  { signal, embed = true, embeddedFolder: folder, onNotice = printNotice }: NodeConnectOptions,
   cleanups: Cleanups,
 ): Promise<OpenedSite & { readonly embedded: boolean }> {
   try {
@@ -163,7 +167,14 @@ async function findSite(
   onNotice(
     `No site is named or running, so this machine computes alone, on ${cores} ${cores === 1 ? 'core' : 'cores'}.`,
   );
-  const site = await (await import('./embedded-site.ts')).startEmbeddedSite(process.env);
+  // A network's key has the form of an identity's secret.
+  const key = folder === undefined ? undefined : await readOrCreateIdentity(join(folder, 'key'));
+  const site = await (await import('./embedded-site.ts')).startEmbeddedSite(process.env, key);
   cleanups.push(() => site.close());
-  return { ...(await openSite(site.address, process.env, signal)), embedded: true };
+  const opened = await openSite(site.address, process.env, signal);
+  if (folder !== undefined) {
+    const { startEmbeddedStore } = await import('./embedded-store.ts');
+    cleanups.push(await startEmbeddedStore(folder, opened, onNotice));
+  }
+  return { ...opened, embedded: true };
 }

@@ -14,7 +14,10 @@ export interface EmbeddedSite {
   close(): Promise<void>;
 }
 
-export async function startEmbeddedSite(env: Environment): Promise<EmbeddedSite> {
+export async function startEmbeddedSite(
+  env: Environment,
+  networkKey = randomBytes(networkKeyBytes).toString('hex'),
+): Promise<EmbeddedSite> {
   const { PYTHON_PACKAGES, PYTHON_MIRROR, CACHE_DIRECTORY } = env;
   const options = optionsFromEnvironment({
     ...Object.fromEntries(
@@ -36,7 +39,7 @@ export async function startEmbeddedSite(env: Environment): Promise<EmbeddedSite>
   return {
     address: {
       origin: `http://127.0.0.1:${server.port}`,
-      networkKey: randomBytes(networkKeyBytes).toString('hex'),
+      networkKey,
     },
     close: () => server.close(),
   };

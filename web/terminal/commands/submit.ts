@@ -43,6 +43,7 @@ export interface SubmitCommand extends SiteFlagValues, OutputOptions {
   /** How many items to recompute with the user's own Python. */
   readonly crossCheck: number | undefined;
   readonly dryRun: boolean;
+  readonly resume: boolean;
   readonly detach: boolean;
   readonly local: boolean;
 }
@@ -59,6 +60,8 @@ export const programFlag = {
 const commonFlags = {
   Tables: tableFlags,
   Job: {
+    '--resume':
+      'Continue the job of an identical earlier command with --resume, and print all its results.',
     ...sharedFlag,
     '--package <wheel>': 'Install a Python wheel for the job. Repeatable.',
     '--cross-check <n>':
@@ -80,7 +83,7 @@ const commonFlags = {
 const behaviour = `Results go to standard output in input order. A failed or unfinished item prints null (nothing, for a compiled program), and \
 is reported on standard error. If no site is specified or running, the job runs on this machine.
 
-Ctrl-C prints the finished results and cancels the job, or pauses it if they cannot all be written. SIGTERM prints them and pauses it.`;
+Ctrl-C prints the finished results and cancels the job, or pauses it with --resume or if they cannot all be written. SIGTERM prints them and pauses it.`;
 
 function parseCommonFlags(
   invocation: Invocation,
@@ -114,6 +117,7 @@ function parseCommonFlags(
     programs: flags.all('program'),
     crossCheck: crossCheck === undefined ? undefined : Number(crossCheck),
     dryRun: flags.has('dry-run'),
+    resume: flags.has('resume'),
     detach,
     local: flags.has('local') && !detach,
   };

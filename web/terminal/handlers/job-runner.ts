@@ -27,6 +27,7 @@ import {
   type FailedItem,
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
+import { makeResumable, RecordedJobs } from '../resume/resume-folder.ts';
 import { retryUnreadable } from './retry-unreadable.ts';
 import { StallDetector } from '../output/stall-detector.ts';
 import {
@@ -59,6 +60,8 @@ import { countItems } from '../../kernel/lib/collections/range-list.ts';
 import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const drawEveryMs = 500;
+/** An interrupted run of this length is worth resuming. */
+const longRunMs = 10_000;
 /**
  * After a signal: how long donors get to commit their finished items, and how long writing the
  * results may take.
@@ -88,7 +91,11 @@ export async function runJobCommand(
       return await new JobRunner(net, command, context, outputs).control(command);
     }
     const submission = await Promise.race([
-      prepareSubmission(command, context, files, await outputs?.workspace()),
+      prepareSubmission(command, context, files, await outputs?.workspace()).then((prepared) =>
+        command.resume && !command.dryRun
+          ? makeResumable(command, prepared, files, context.env)
+          : prepared,
+      ),
       untilInterrupted(context.signal),
     ]);
     if (typeof submission === 'number') return submission;
@@ -99,7 +106,11 @@ export async function runJobCommand(
         untilInterrupted(context.signal),
       ]);
     // A detached job must outlive this process, which an embedded site does not.
-    net = await connectFor(command, context, { embed: !command.detach, local: command.local });
+    net = await connectFor(command, context, {
+      embed: !command.detach,
+      embeddedFolder: submission.resumeFolder,
+      local: command.local,
+    });
     return await new JobRunner(net, command, context, outputs).submit(command, submission);
   } finally {
     // A job that should continue has been handed over by now.
@@ -133,6 +144,9 @@ class JobRunner {
   #hasWritten = false;
   #hasWrittenAll = false;
   #wasClosable = false;
+  /** The same command would find the job again. */
+  #isRecorded = false;
+  readonly #startedAt = performance.now();
   /** How many items' results have been written in full. */
   #savedItems = 0;
   /** The result output that must finish after a signal. */
@@ -153,19 +167,27 @@ class JobRunner {
   }
 
   submit(command: SubmitCommand, submission: PreparedSubmission): Promise<number> {
-    const { first, program, spec, python } = submission;
+    const { first, program, spec, python, resumeFolder } = submission;
     const parse = jsonParserFor(program, this.net.encodedValues);
-    this.#isFeeding = !first.last;
     this.#source = submission.source;
     return this.#unlessInterrupted(async () => {
       const wheels = await localWheels(python, program.libraries ?? [], program.packages, this.net);
+      const records =
+        resumeFolder === undefined
+          ? undefined
+          : await RecordedJobs.open(resumeFolder, this.net, wheels);
+      const earlier = await records?.find((message) => this.#report(message));
       this.context.signal.throwIfAborted();
-      const job = (this.#job = this.net.map(spec.code, inputsOf(first.inputs, parse), {
-        ...spec,
-        ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
-        ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
-        ...(!first.last && { open: true }),
-      }));
+      this.#isFeeding = !first.last && earlier === undefined;
+      const job = (this.#job =
+        earlier ??
+        this.net.map(spec.code, inputsOf(first.inputs, parse), {
+          ...spec,
+          ...(wheels.length > 0 && { packages: [...program.packages, ...wheels] }),
+          ...(command.argsJson !== undefined && { args: parse(command.argsJson) }),
+          ...(!first.last && { open: true }),
+        }));
+      if (earlier !== undefined) await this.#continue(earlier);
       const reportNotice = () => {
         if (command.kind === 'run' && !command.quiet && job.reason !== '') this.#report(job.reason);
       };
@@ -174,7 +196,8 @@ class JobRunner {
       await this.#withProgress(job, () => (command.detach ? job.ready : untilStarted(job)));
       this.context.signal.throwIfAborted();
       if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
-      const feeding = first.last ? Promise.resolve() : this.#feed(job, submission, parse);
+      const fed = this.#isFeeding ? this.#feed(job, submission, parse) : Promise.resolve();
+      const feeding = records && !earlier ? fed.then(() => this.#record(job, records)) : fed;
       try {
         if (command.detach) {
           await this.#waitUntilDetached(job, feeding);
@@ -184,7 +207,8 @@ class JobRunner {
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding, job.ready]);
         if (job.state !== 'done') return exitCode;
         const agrees = await this.#crossCheck(job, command, submission);
-        await this.#acknowledge(job);
+        // A script that is run again must also find the jobs that had finished.
+        if (!command.resume) await this.#acknowledge(job);
         return agrees ? exitCode : exitCodes.failed;
       } catch (error) {
         if (isWaitingFor(job, 'no-storage') && !job.open && !this.net.embedded)
@@ -240,6 +264,23 @@ class JobRunner {
     });
   }
 
+  async #record(job: Job, records: RecordedJobs): Promise<void> {
+    await job.ready;
+    await untilClosable(job, this.net.closed);
+    // After a signal, the job may have only part of its input.
+    if (this.context.signal.aborted) return;
+    await records.add(job);
+    this.#isRecorded = true;
+  }
+
+  async #continue(job: Job): Promise<void> {
+    this.#isRecorded = true;
+    const { committed, failed, items } = job.progress;
+    if (!this.command.quiet) this.#report(`Resuming: ${committed} of ${items} items are done.`);
+    if (failed > 0) await job.retry();
+    if (job.state === 'paused') await job.resume();
+  }
+
   async #acknowledge(job: Job): Promise<void> {
     if (!this.#hasWrittenAll || this.net.embedded) return;
     // Closing the connection waits for this.
@@ -285,6 +326,9 @@ class JobRunner {
   ): Promise<number> {
     if (isBrokenPipe && this.#hasWritten) {
       // `| head` has all it needs, so donors should not compute the rest.
+      // A resumable job must not be recorded with part of its input.
+      if ('input' in this.command && this.command.resume)
+        await this.#waitUntilDetached(job, feeding);
       if (this.#isFeeding) await succeedsInTime(job.close());
       await this.#pause(job);
       return exitCodes.brokenPipe;
@@ -403,8 +447,9 @@ class JobRunner {
     const exitCode = signal.reason as number;
     // A command that only reads a job leaves it running.
     await ('input' in this.command && this.#job
-      ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted)
+      ? this.#stopJob(this.#job, exitCode === exitCodes.interrupted && !this.#isRecorded)
       : this.#drain());
+    if ('input' in this.command && this.#job?.id) this.#mentionResume(this.command);
     this.#bar.clear();
     return exitCode;
   }
@@ -432,13 +477,25 @@ class JobRunner {
       this.#report(
         `The cancellation reached no donor, so the job may still run. Try again later with "lull cancel ${job.id}".`,
       );
+    else if (committed > 0 && !this.command.quiet)
+      this.#report(
+        `The job is cancelled. ${this.#resultsCommand(job)} prints its finished results.`,
+      );
+  }
+
+  #mentionResume({ resume, quiet }: SubmitCommand): void {
+    if (this.#isRecorded) this.#report('To continue, run the same command again.');
+    else if (resume)
+      this.#report('No donor or store had the whole job yet, so the next run starts over.');
+    else if (!quiet && performance.now() - this.#startedAt >= longRunMs)
+      this.#report('Next time, add --resume: such a command continues when you run it again.');
   }
 
   /** Leaves the job for a later command to resume or collect. */
   async #keep(job: Job, isPaused: boolean): Promise<void> {
     if (this.#isFeeding && (await succeedsInTime(job.close())))
       this.#report('The input was cut short: the job has only the items read so far.');
-    this.#report(this.#howToContinue(job, isPaused));
+    if (!this.#isRecorded || !isPaused) this.#report(this.#howToContinue(job, isPaused));
   }
 
   /** A job that has ended stays as it is. */

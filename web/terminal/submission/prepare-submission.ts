@@ -34,6 +34,8 @@ export interface PreparedSubmission {
   readonly python: LocalPython | undefined;
   readonly source: ItemSource;
   readonly first: ItemBatch;
+  /** With --resume: where identical submissions are recorded. */
+  readonly resumeFolder?: string;
 }
 
 /** @throws UsageError */

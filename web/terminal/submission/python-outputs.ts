@@ -14,6 +14,8 @@ import {
 } from './local-python.ts';
 import { parseSharedFlag } from './shared-flag.ts';
 
+const workspaceFile = '.lull/workspace.json';
+
 /** Those of `lull.map`. */
 interface FileOptions {
   readonly outputs: readonly string[];
@@ -87,3 +89,17 @@ export class PythonOutputs {
 }
 
 const withFlags = (message: string) => message.replaceAll(/\b(shared|outputs)=/g, '--$1');
+
+/** Shared files without what a run itself changes: the list of folders in and above its outputs. */
+export async function withoutOutputFolders(
+  shared: Readonly<Record<string, unknown>>,
+): Promise<object> {
+  const file = shared[workspaceFile];
+  if (!(file instanceof Blob)) return shared;
+  const layout = JSON.parse(await file.text()) as { folders: string[]; outputs: string[] };
+  const isWithin = (path: string, top: string) => top === '.' || `${path}/`.startsWith(`${top}/`);
+  const folders = layout.folders.filter((folder) =>
+    layout.outputs.every((output) => !isWithin(folder, output) && !isWithin(output, folder)),
+  );
+  return { ...shared, [workspaceFile]: { ...layout, folders } };
+}

@@ -1,0 +1,75 @@
+// Identifies a submission by everything that its results can depend on.
+import { createHash, type Hash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import type { SubmitCommand } from '../commands/submit.ts';
+import { throwReadError, type InputFiles } from '../input/input-files.ts';
+import type { ItemBatch } from '../input/item-source.ts';
+import type { PreparedSubmission } from '../submission/prepare-submission.ts';
+import { withoutOutputFolders } from '../submission/python-outputs.ts';
+
+/**
+ * Reads the input to its end, and returns a submission that replays it.
+ * @throws UsageError
+ */
+export async function fingerprint(
+  { argsJson, kind }: SubmitCommand,
+  submission: PreparedSubmission,
+  files: InputFiles,
+): Promise<{ digest: string; submission: PreparedSubmission }> {
+  const { spec, source } = submission;
+  const hash = createHash('sha256');
+  const shared = await withoutOutputFolders(submission.program.shared);
+  await update(hash, [process.cwd(), { ...spec, shared }, argsJson]);
+
+  const batches: (ItemBatch | Blob)[] = [];
+  // Without a deadline, each batch is full or the last.
+  for (let batch = submission.first; ; batch = await source.take(new Promise(() => undefined))) {
+    // Item by item, because the size of a batch depends on timing.
+    const { inputs } = batch;
+    if ('lines' in inputs)
+      hash.update(inputs.lines.map((line) => `${inputs.are} ${line}\n`).join(''));
+    else
+      for (const item of 'items' in inputs ? inputs.items : [inputs])
+        // A function gets the File itself, with its date.
+        await update(hash, [item, kind === 'map' && item instanceof File && item.lastModified]);
+    if (batch !== submission.first) batches.push(await setAside(batch, files));
+    if (batch.last) break;
+  }
+  const replay = {
+    take: () => restore(batches.shift()!),
+    nameOf: (index: number) => source.nameOf(index),
+  };
+  return { digest: hash.digest('hex'), submission: { ...submission, source: replay } };
+}
+
+export async function digestOf(value: unknown): Promise<string> {
+  const hash = createHash('sha256');
+  await update(hash, value);
+  return hash.digest('hex');
+}
+
+/** Adds the value as JSON, followed by the content of its files. */
+async function update(hash: Hash, value: unknown): Promise<void> {
+  const blobs: Blob[] = [];
+  const json = JSON.stringify(value, (_, part: unknown) => {
+    const blob = part instanceof Uint8Array ? new Blob([part as BlobPart]) : part;
+    if (!(blob instanceof Blob)) return part;
+    blobs.push(blob);
+    return { size: blob.size, name: blob instanceof File ? blob.name : null };
+  });
+  hash.update(json);
+  try {
+    for (const blob of blobs) for await (const chunk of blob.stream()) hash.update(chunk);
+  } catch (error) {
+    throwReadError(error);
+  }
+}
+
+/** Lines wait on disk, because there may be more than fit in memory. */
+const setAside = async (batch: ItemBatch, files: InputFiles): Promise<ItemBatch | Blob> =>
+  'lines' in batch.inputs
+    ? files.spool(Readable.from([JSON.stringify(batch)])).catch(throwReadError)
+    : batch;
+
+const restore = async (saved: ItemBatch | Blob): Promise<ItemBatch> =>
+  saved instanceof Blob ? (JSON.parse(await saved.text()) as ItemBatch) : saved;
