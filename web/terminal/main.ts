@@ -154,6 +154,7 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
     case 'pause':
     case 'resume':
     case 'cancel':
+    case 'extend':
     case 'retry':
       return (await import('./handlers/job-runner.ts')).runJobCommand(command, context);
   }

@@ -4,6 +4,11 @@ import { readFile, stat } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { RunningNetwork } from '../client/node/testing/running-network.ts';
+import { findRelease } from '../client/sdk/release/releases.ts';
+import { ledgerClient } from '../kernel/clients/ledger.ts';
+import { jobId } from '../kernel/lib/ids.ts';
+import { unwrap } from '../kernel/lib/outcome.ts';
+import { isEvictable } from '../kernel/protocol/objects/retention.ts';
 import { gatewayServer } from './gateway/server.ts';
 import { terminalWith } from './testing/terminal-with.ts';
 
@@ -38,6 +43,36 @@ test("a detached job is collected later by id, with each item's donor", async ()
   expect(await readFile(pathOf('identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
 
+test('only a submitter whose output was delivered releases its job', async () => {
+  const { lull, lullWith, network } = await terminalWith({ 'job.mjs': 'export default (n) => n' });
+  const mayGo = async (isDelivered: boolean) => {
+    const stdout = {
+      isTerminal: false,
+      write: async () => undefined,
+      isDelivered: async () => isDelivered,
+    };
+    const { stderr } = await lullWith({ stdout }, 'map', 'job.mjs', '--range', '0..2');
+    const job = jobId(/[0-9a-f]{64}/.exec(stderr)![0]);
+    expect((await lull('results', job)).stdout).toBe('0\n1\n');
+    const { jobs } = unwrap(await ledgerClient.listJobs(network.tabs[0]!.kernel.bus, { job })).body;
+    return isEvictable(await findRelease(network.tabs[0]!.kernel.bus, jobs[0]!));
+  };
+  expect([await mayGo(false), await mayGo(true)]).toEqual([false, true]);
+});
+
+test('lull status warns of a near expiry, until lull extend moves it', async () => {
+  const dayMs = 86_400_000;
+  const { lull, network } = await terminalWith({ 'job.mjs': 'export default (n) => n' });
+  const id = (await lull('map', 'job.mjs', '--range', '0..2', '--detach')).stdout.trim();
+  await lull('results', id);
+  network.skip(13 * dayMs);
+  expect((await lull('status', id)).stderr).toContain('expires');
+  const expiresAt = Date.now() + 40 * dayMs;
+  await lull('extend', id, '--expires', new Date(expiresAt).toISOString());
+  const { stdout, stderr } = await lull('status', id);
+  expect([JSON.parse(stdout), stderr]).toMatchObject([{ expiresAt }, '']);
+});
+
 test('lull map, and lull results on a new connection, preserve cells', async () => {
   const { lull } = await terminalWith({ 'genes.csv': table, 'job.mjs': code });
   const { stdout, stderr } = await lull('map', 'job.mjs', '--table', 'genes.csv');
@@ -47,8 +82,8 @@ test('lull map, and lull results on a new connection, preserve cells', async () 
   expect((await lull('results', id, '--csv', '--no-formula-guard')).stdout).toBe(unguarded);
 });
 
-test('the gateway preserves the cells of a CSV and a workbook', async () => {
-  const net = await (await RunningNetwork.open('gateway', 1)).inNode();
+async function gatewayOn(network: RunningNetwork) {
+  const net = await network.inNode();
   const server = gatewayServer({
     net: async () => net,
     about: { network: null, attached: false },
@@ -60,13 +95,45 @@ test('the gateway preserves the cells of a CSV and a workbook', async () => {
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');
   const origin: string = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const headers = { authorization: 'Bearer secret' };
+  const get = (path: string) => fetch(origin + path, { headers });
   const post = (query: string, fields: Record<string, string | Blob>) => {
     const body = new FormData();
     for (const [name, value] of Object.entries(fields)) body.set(name, value);
-    const headers = { authorization: 'Bearer secret' };
     return fetch(`${origin}/jobs${query}`, { method: 'POST', body, headers });
   };
+  return { post, get };
+}
 
+test('an expiry ends the waits of the terminal and the gateway with that word', async () => {
+  const { lullWith, network } = await terminalWith({});
+  const { get } = await gatewayOn(network);
+  // Neither reader may extend the job of another identity.
+  const job = await network.tabs[1]!.lull.submit({
+    name: 'Open',
+    code,
+    inputs: { items: [{}] },
+    open: true,
+  });
+  const response = await get(`/jobs/${job.id}/results`);
+  const write = async () => {
+    await network.tabs[1]!.kernel.stop();
+    network.skip(16 * 86_400_000);
+  };
+  const stdout = { write, isTerminal: false, isDelivered: async () => true };
+  let text = '';
+  const read = async () => {
+    for await (const chunk of response.body!) text += Buffer.from(chunk).toString();
+  };
+  await Promise.all([
+    expect(read()).rejects.toThrow('terminated'),
+    expect(lullWith({ stdout }, 'results', job.id)).rejects.toThrow('expired'),
+  ]);
+  expect(text).toContain('expired');
+});
+
+test('the gateway preserves the cells of a CSV and a workbook', async () => {
+  const { post } = await gatewayOn(await RunningNetwork.open('gateway', 1));
   const streamed = await post('?form=csv', { code, table });
   expect(JSON.parse(streamed.headers.get('Lull-Notes')!)).toEqual([note]);
   expect(await streamed.text()).toBe(guarded);

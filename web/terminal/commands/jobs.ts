@@ -1,7 +1,9 @@
 // Defines the commands that list, inspect and control existing jobs.
+import { jobOptions } from '../../client/api/job-spec.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
 import {
   parseIntegerArgument,
+  parseOptionFlags,
   UsageError,
   type CommandDefinition,
   type FlagHelp,
@@ -10,7 +12,7 @@ import { outputFlags, parseOutputFlags, type OutputOptions } from './output-flag
 import { siteFlags, parseSiteFlags, type SiteFlagValues } from './site-flags.ts';
 
 export interface JobCommand extends SiteFlagValues, OutputOptions {
-  readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry';
+  readonly kind: 'status' | 'results' | 'logs' | 'pause' | 'resume' | 'cancel' | 'retry' | 'extend';
   readonly id: string;
   /** Print only the result of the job's reduce step. */
   readonly reduced: boolean;
@@ -20,6 +22,8 @@ export interface JobCommand extends SiteFlagValues, OutputOptions {
   readonly items: readonly number[] | undefined;
   /** Retries the items whose results cannot be read instead. */
   readonly unreadable: boolean;
+  /** The new expiry; undefined for the default. */
+  readonly expiresAt?: Date;
 }
 
 export interface ListCommand extends SiteFlagValues {
@@ -50,6 +54,7 @@ const defineJobCommand = (
       id,
       ...parseSiteFlags(invocation),
       ...parseOutputFlags(flags, 'json'),
+      ...parseOptionFlags({ expiresAt: jobOptions.expiresAt }, flags),
       reduced: flags.has('reduced'),
       partial: flags.has('partial'),
       unreadable: flags.has('unreadable'),
@@ -80,7 +85,7 @@ const list: CommandDefinition<ListCommand> = {
 
 export const jobCommands = [
   list,
-  defineJobCommand('status', "Print a job's state and progress as one line of JSON"),
+  defineJobCommand('status', "Print a job's state, progress and expiry as one line of JSON"),
   defineJobCommand(
     'results',
     "Print a job's results in input order, as they arrive",
@@ -97,6 +102,9 @@ export const jobCommands = [
   defineJobCommand('pause', 'Pause a job'),
   defineJobCommand('resume', 'Resume a paused job'),
   defineJobCommand('cancel', 'Stop a job for good, and keep its finished results'),
+  defineJobCommand('extend', 'Keep a job and its results for longer', ['lull extend $JOB'], {
+    Job: { '--expires <date>': 'The new expiry, at most 90 days ahead. Default: in 14 days.' },
+  }),
   defineJobCommand(
     'retry',
     "Retry a job's failed items, or the listed ones",

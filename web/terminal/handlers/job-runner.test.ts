@@ -139,6 +139,14 @@ test('a signal during an upload that precedes the job says at once that nothing 
   });
 });
 
+test('--detach prints no id if the job expires before another peer has it', async () => {
+  const reason = 'The job has expired.';
+  const activity = { kind: 'removed', message: reason } as const;
+  const fake = fakeNet(trickle, { closable: false, state: 'cancelled', activity, reason });
+  const argv = ['map', join(folder, 'job.mjs'), '--range', '0..3', '--detach'];
+  await expect(ran(argv, fake)).rejects.toThrow(reason);
+});
+
 test('lull retry forwards its items', async () => {
   const fake = fakeNet(trickle);
   await ran(['retry', id, '0', '17'], fake);

@@ -32,6 +32,7 @@ import { retryUnreadable } from './retry-unreadable.ts';
 import { StallDetector } from '../output/stall-detector.ts';
 import {
   countOtherPeers,
+  localTime,
   statusLine,
   jobStatusReportOf,
   withBacklog,
@@ -225,6 +226,8 @@ class JobRunner {
   control(command: JobCommand): Promise<number> {
     return this.#unlessInterrupted(async () => {
       const job = (this.#job = await this.net.find(command.id));
+      if (!command.quiet && (command.kind === 'status' || command.kind === 'results'))
+        for (const note of job.notes) this.#report(note);
       switch (command.kind) {
         case 'results':
           if (
@@ -251,6 +254,10 @@ class JobRunner {
         case 'resume':
         case 'cancel':
           await job[command.kind]();
+          break;
+        case 'extend':
+          await job.extend(command.expiresAt);
+          if (!command.quiet) this.#report(`The job is kept until ${localTime(job.expiresAt)}.`);
           break;
         case 'retry':
           if (command.unreadable)

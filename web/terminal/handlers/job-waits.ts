@@ -1,6 +1,7 @@
 // Waits for the stages of a job, and bounds the calls that precede an exit.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job } from '../../client/api/types.ts';
+import { LullError } from '../../client/sdk/errors.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 
 /** How long cancelling or pausing a job may take before the process exits anyway. */
@@ -25,10 +26,12 @@ async function until(job: Job, holds: () => boolean, other: Promise<unknown>): P
 export const untilStarted = (job: Job): Promise<void> =>
   until(job, () => job.progress.committed > 0, job.ready);
 
-/** Resolves when other peers store the job, or it has ended. Rejects if the connection is closed. */
-export const untilClosable = (job: Job, closed: Promise<void>): Promise<void> =>
-  until(
-    job,
-    () => job.closable || hasEnded(job),
-    closed.then(() => job.overview()),
-  );
+/**
+ * Resolves when other peers store the job, or it has ended.
+ * @throws LullError if the connection is closed, or the job expires or is deleted
+ */
+export async function untilClosable(job: Job, closed: Promise<void>): Promise<void> {
+  const lost = closed.then(() => job.overview());
+  await until(job, () => job.closable || hasEnded(job), lost);
+  if (job.activity.kind === 'removed') throw new LullError('not-found', job.reason);
+}

@@ -2,8 +2,8 @@
 import { count } from '../../data/text/format.ts';
 import type { Job } from '../../client/api/types.ts';
 import type { ListCommand } from '../commands/jobs.ts';
-import { statusLine } from '../output/job-status.ts';
-import { exitCodes, withNet, type CommandContext } from '../command-context.ts';
+import { localTime, statusLine } from '../output/job-status.ts';
+import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
 import { formatColumns } from '../output/text-table.ts';
 
 export function listJobs(command: ListCommand, context: CommandContext): Promise<number> {
@@ -12,6 +12,9 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
     await context.stdout.write(
       command.json ? jobs.map((job) => statusLine(job, net)).join('') : tableOf(jobs),
     );
+    if (!command.quiet)
+      for (const { id, notes } of jobs)
+        for (const note of notes) stderrReporter(context)(`${id}: ${note}`);
     return exitCodes.success;
   });
 }
@@ -19,14 +22,14 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
 function tableOf(jobs: readonly Job[]): string {
   if (jobs.length === 0) return 'No jobs of this identity were found on any online peer.\n';
   const rows = jobs.map(
-    ({ id, name, state, createdAt, progress: { committed, failed, items } }) => [
+    ({ id, name, state, createdAt, expiresAt, progress: { committed, failed, items } }) => [
       id,
       name,
       state,
-      // Swedish dates are in ISO order, in the local time zone.
-      new Date(createdAt).toLocaleString('sv', { dateStyle: 'short', timeStyle: 'short' }),
+      localTime(createdAt),
       ...[committed, failed, items].map((amount) => count(amount)),
+      localTime(expiresAt),
     ],
   );
-  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items'], ...rows], 4)}\n`;
+  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Expires'], ...rows], 4)}\n`;
 }

@@ -199,8 +199,7 @@ test.each(cases)(
     expect(mapped.exitCode).toBe(signals.signal.reason ?? exitCodes.failed);
     expect(mapped.stderr).toMatch(/No result for \d+ of 40 items/);
     const printed = itemsIn(form, mapped.stdout);
-    // A cancel from elsewhere deletes the results that were not fetched yet.
-    expect(printed.length).toBeGreaterThanOrEqual(ending === 'cancel' ? 1 : committedBefore);
+    expect(printed.length).toBeGreaterThanOrEqual(committedBefore);
     expect(job.state).toBe(
       {
         failure: 'failed',

@@ -6,7 +6,7 @@ import { describeActivity } from '../../data/text/describe-activity.ts';
 export interface JobStatusReport extends Omit<JobSnapshot, 'notes'> {
   /** Members of the group besides this process. */
   readonly others: number;
-  /** Notes on the input table; absent if there are none. */
+  /** Notes on the input table and on a near expiry; absent if there are none. */
   readonly notes?: readonly string[];
 }
 
@@ -30,3 +30,7 @@ export function statusLine(job: Job, net: Pick<Lull, 'peers'>): string {
   const { others: _, closable: __, ...status } = jobStatusReportOf(job, net);
   return `${JSON.stringify(status)}\n`;
 }
+
+/** Swedish dates are in ISO order, in the local time zone. */
+export const localTime = (ms: number): string =>
+  new Date(ms).toLocaleString('sv', { dateStyle: 'short', timeStyle: 'short' });

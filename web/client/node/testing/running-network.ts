@@ -58,6 +58,11 @@ export class RunningNetwork {
     return this.net.tabs;
   }
 
+  /** As if every machine were suspended for that long. */
+  skip(ms: number): void {
+    this.net.clock.skip(ms);
+  }
+
   nextNotice(): Promise<string> {
     return new Promise((resolve) => (this.#onNotice = resolve));
   }
