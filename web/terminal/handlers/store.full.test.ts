@@ -2,11 +2,10 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { serialize } from 'node:v8';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { openLmdbStorage } from '../../client/node/store/lmdb-storage.ts';
 import { databaseFile } from '../../client/node/store/store-folder.ts';
@@ -94,16 +93,24 @@ test('a store on which LMDB crashes is named everywhere, and the site goes on', 
   expect(await site.stop()).toMatch(/^exit 0/);
 });
 
-test('a store with a damaged value serves the others, and is not written', async () => {
+test('a store with one altered byte serves its other values, and is not written', async () => {
   const file = await makeStore();
   const bytes = await readFile(file);
-  const at = bytes.indexOf(serialize('a'.repeat(10_000)));
-  await writeFile(file, bytes.fill(0xff, at, at + 16));
+  const at = bytes.indexOf('a'.repeat(10_000));
+  await writeFile(file, bytes.fill('b', at, at + 1));
   const storage = openLmdbStorage(join(home, 'lab'));
   onTestFinished(() => storage.close());
   expect(storage.status().state).toBe('damaged');
   expect((await storage.get('meta', `row/${rows - 1}`)).ok).toBe(true);
   await expect(writeRows(storage, 'b')).rejects.toThrow('damaged');
+});
+
+test('a damaged lock file does not end the site', async () => {
+  await mkdir(join(home, 'lab'));
+  await writeFile(join(home, 'lab', 'owner.mdb'), 'x'.repeat(10_000));
+  const site = await startSite('--store', '--directory', 'lab');
+  await site.says(/lab is damaged/);
+  expect(await site.stop()).toMatch(/^exit 0/);
 });
 
 test('an emptied file is not taken for a new store', async () => {

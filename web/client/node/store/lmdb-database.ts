@@ -2,15 +2,15 @@
 // this may end the process with a signal: see store-process.ts.
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { deserialize } from 'node:v8';
 import { open, type RootDatabase } from 'lmdb';
 import { messageOf } from '../../sdk/errors.ts';
 import { StoreError } from './store-status.ts';
+import { decodeStoredValue } from './stored-value.ts';
 
 export type Database = RootDatabase<Buffer, Buffer>;
 type Entry = { readonly key: Buffer; readonly value: Buffer };
 
-/** Has the store's id as plain bytes. All other values are in V8's format. */
+/** Has the store's id as plain bytes, unlike all other keys. */
 export const storeKey = Buffer.from('store');
 const copyBatchBytes = 32 * 1024 * 1024;
 
@@ -35,6 +35,7 @@ export function openDatabase(path: string, { readOnly = false } = {}): Database 
 }
 
 export const isCorruption = (error: unknown): boolean =>
+  (error instanceof StoreError && error.state === 'damaged') ||
   /MDB_(?:CORRUPTED|PAGE_NOTFOUND|INVALID)|deserialize/.test(messageOf(error));
 
 /** All entries of one snapshot. @throws StoreError 'damaged' */
@@ -45,7 +46,7 @@ function* verifiedEntries(database: Database): Generator<Entry> {
     for (const entry of database.getRange()) {
       const key = Buffer.from(entry.key);
       if (key.compare(previous) <= 0) throw new Error('its keys are out of order');
-      if (!key.equals(storeKey)) deserialize(entry.value);
+      if (!key.equals(storeKey)) decodeStoredValue(key, entry.value);
       yield { key, value: entry.value };
       previous = key;
       entryCount--;

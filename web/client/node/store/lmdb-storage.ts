@@ -2,7 +2,6 @@
 // resolve. A damaged database is read as far as possible, and never written.
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
-import { deserialize, serialize } from 'node:v8';
 import { storeId, type StoreId } from '../../../kernel/lib/ids.ts';
 import { failure, success, type Outcome } from '../../../kernel/lib/outcome.ts';
 import type { Storage, Table, WriteOp } from '../../../kernel/platform.ts';
@@ -16,6 +15,7 @@ import {
 } from './lmdb-database.ts';
 import { databaseFile, freeBytes, fullBelowBytes, isDiskFull } from './store-folder.ts';
 import { diskFull, StoreError, type StoreStatus } from './store-status.ts';
+import { decodeStoredValue, encodeStoredValue } from './stored-value.ts';
 
 /** No UTF-8 text contains this byte. */
 const afterAll = Buffer.of(0xff);
@@ -97,7 +97,7 @@ export class LmdbStorage implements Storage {
     const encoded = this.#attempt(() =>
       ops.map((op) => ({
         key: keyOf(op.table, op.key),
-        value: 'delete' in op ? undefined : serialize(op.value),
+        value: 'delete' in op ? undefined : encodeStoredValue(keyOf(op.table, op.key), op.value),
       })),
     );
     if (!encoded.ok) return encoded;
@@ -169,7 +169,7 @@ export class LmdbStorage implements Storage {
 
   #valueOf(table: Table, key: string): unknown {
     const bytes = this.#database.getBinary(keyOf(table, key));
-    return bytes && deserialize(bytes);
+    return bytes && decodeStoredValue(keyOf(table, key), bytes);
   }
 
   #keysOf(table: Table, prefix: string): string[] {

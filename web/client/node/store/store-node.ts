@@ -13,9 +13,10 @@ import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
 import type { SiteAddress } from '../site.ts';
+import { isCorruption } from './lmdb-database.ts';
 import { openLmdbStorage, type LmdbStorage } from './lmdb-storage.ts';
 import type { StoreEvent } from './store-messages.ts';
-import { StoreError, warningThreshold, type StoreStatus } from './store-status.ts';
+import { diskFull, StoreError, warningThreshold, type StoreStatus } from './store-status.ts';
 
 const identityEntry = 'store node/identity';
 const networkEntry = 'store node/network';
@@ -41,6 +42,8 @@ export class StoreNode {
       this.#storage = openLmdbStorage(folder, (message) => this.#warnThrottled(message));
     } catch (error) {
       if (error instanceof StoreError) throw error;
+      if (/no space|ENOSPC/i.test(String(error))) throw new StoreError('full', diskFull.reason);
+      if (isCorruption(error)) throw new StoreError('damaged', (error as Error).message);
       throw badInput(`Cannot open a store in ${folder}: ${(error as Error).message}.`);
     }
   }
