@@ -467,6 +467,8 @@ test('only site-data.ts uses storage APIs that a browser may block', () => {
       (file) =>
         file.startsWith('web/') && !isTest(file) && file !== 'web/adapters/storage/site-data.ts',
     )
+    // Runs only in the profiles of `lull donors`, which never block storage.
+    .filter((file) => file !== 'web/client/node/chromium/move-origin.ts')
     .filter((file) => forbidden.test(withoutComments(read(file))));
   expect(wrong).toEqual([]);
 });
