@@ -9,7 +9,7 @@ import threading
 import time
 from typing import Any, Callable
 
-from lull._errors import LullError, warn
+from lull._errors import LullError, notify, warn
 from lull._files.notices import FILE_NOTICES, applies_here
 from lull._gateway import Gateway
 from lull._progress_bars import progress_bar
@@ -90,8 +90,8 @@ class Display:
             try:
                 status = self._status()
             except LullError:
-                # The thread that waits for the job reports this.
-                return
+                # The thread that waits for the job reports this, unless it can reconnect.
+                continue
             if self._bar:
                 fraction, line = _progress_of(status)
                 with self._lock:
@@ -110,7 +110,7 @@ class Display:
             if not self._closed.is_set():
                 if self._bar:
                     self._bar.clear()
-                print(f"lull: {printable(message)}", file=sys.stderr)
+                notify(printable(message))
 
 
 def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:

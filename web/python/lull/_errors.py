@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import sys
 import warnings
 from typing import Any
@@ -80,3 +81,9 @@ def warn(message: str) -> None:
         warnings.warn_explicit(message, LullWarning, PACKAGE, 0, registry=_thread_warnings)
     else:
         warnings.warn(message, LullWarning, stacklevel=level)
+
+
+def notify(message: str) -> None:
+    """Unlike a warning, this is never silenced and never raises, even on a broken pipe."""
+    with contextlib.suppress(OSError, ValueError):
+        print(f"lull: {message}", file=sys.stderr, flush=True)

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import threading
+from unittest import mock
 
 import dask
 import dask.array
@@ -17,6 +18,7 @@ from open_gateway import encoded, sent
 import lull
 from lull._calls import dispatcher, open_job
 from lull._calls.report import RAISED
+from lull._files.notices import LEFT_NOTICE
 from lull._typed_json import to_typed
 
 
@@ -240,6 +242,21 @@ def test_a_refused_or_ended_job_fails_its_calls_and_not_later_ones(manual):
         later = pool.submit(abs, 2)
         manual.deliver(sent(manual, 1, job=1), {"index": 0, "value": 2})
     assert later.result() == 2
+
+
+def test_a_call_returns_although_standard_error_is_broken(manual, monkeypatch):
+    monkeypatch.setattr(sys, "stderr", mock.Mock(**{"write.side_effect": BrokenPipeError}))
+    with lull.Pool() as pool:
+        call = pool.apply_async(abs, [1])
+        manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": ["a line"]})
+        assert call.get(120) == 1
+
+
+def test_a_call_fails_if_its_warning_is_an_error(manual):
+    with lull.Pool() as pool, pytest.raises(lull.LullWarning):
+        call = pool.apply_async(abs, [1])
+        manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": [f"{LEFT_NOTICE}a"]})
+        call.get(120)
 
 
 def raised(module, name):

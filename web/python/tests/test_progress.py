@@ -10,7 +10,7 @@ from unittest import mock
 
 from jupyter_client.manager import run_kernel
 
-from lull import _display
+from lull import LullError, _display
 from lull._display import _progress_of
 from lull._progress_bars import NotebookBar, TerminalBar
 
@@ -81,14 +81,16 @@ def test_the_time_left_is_shown_only_while_computing_decides_it():
     assert lines == ["3 of 9  1:38 left  Why.", "3 of 9  Why.", "3 of 9  Why."]
 
 
-def test_an_upload_is_shown_while_a_request_waits(monkeypatch, capsys):
+def test_an_upload_is_shown_while_a_request_waits_even_after_a_failed_poll(monkeypatch, capsys):
     monkeypatch.setattr(_display, "_POLL_EVERY_SECONDS", 0)
     monkeypatch.setattr(_display, "_PRINT_EVERY_SECONDS", 0)
-    answers, shown = [["Uploading 1 MB of 4 MB."], []], threading.Event()
+    answers, shown = [["Uploading 1 MB of 4 MB."], [], None], threading.Event()
 
     def uploads():
         if answers:
-            return answers.pop()
+            if (answer := answers.pop()) is None:
+                raise LullError("Lost the connection.", "unreachable")
+            return answer
         shown.set()
         return []
 

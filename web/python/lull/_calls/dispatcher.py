@@ -17,7 +17,7 @@ from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigi
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
 from lull._diagnostics.repeated_data import RepeatedData
-from lull._errors import ItemError, LullError
+from lull._errors import ItemError, LullError, notify
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
@@ -206,7 +206,7 @@ class Dispatcher:
         elif self._files.is_strict and isinstance(future.exception(), (LullError, ItemError)):
             # A local run would have succeeded, so the script may never ask for the result.
             if not self._has_reported_failure:
-                print(f"lull: {future.exception()}", file=sys.stderr)
+                notify(str(future.exception()))
             self._has_reported_failure = True
 
     def _on_settled(self, future: CallFuture) -> None:

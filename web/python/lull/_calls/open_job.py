@@ -149,7 +149,12 @@ class OpenJob:
             # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
             with contextlib.suppress(RuntimeError):
                 timer.start()
-        call.on_result(call, self.id, line)
+        try:
+            call.on_result(call, self.id, line)
+        except BaseException as error:
+            # It is no longer pending, so nothing else would settle it.
+            call.future.fail(error)
+            raise
 
     def _is_pending(self, index: int) -> bool:
         if index >= self._size:
