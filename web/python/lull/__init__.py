@@ -27,7 +27,7 @@ from lull._calls.executor import Executor
 from lull._calls.import_hooks import when_imported
 from lull._calls.joblib_backend import register_with_joblib
 from lull._calls.pool import Pool
-from lull._display import showing_uploads
+from lull._display import show_expiry, showing_uploads
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._files.job_outputs import JobOutputs
@@ -35,6 +35,7 @@ from lull._gateway import DefaultSite, current_gateway
 from lull._inputs import Inputs
 from lull._job import Job
 from lull._results import Results
+from lull._sole_copies import watch_copies
 from lull._submit import submit_command, submit_function
 from lull._unpickling import take_unpickle_option
 
@@ -73,20 +74,23 @@ def map(
     unpickle   accepts any picklable result; only on your own cores or in a private network
 
     Other options are those of the SDK, such as name, priority and limits. The first failed item
-    raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job.
+    raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
+    keeps its finished results.
     """
     inputs = Inputs(rows, options)
     if inputs.items == []:
         return Results()
     with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, inputs, options)
-    return _wait(submitted, return_exceptions, progress)
+    return submitted.wait_or_cancel(return_exceptions, progress)
 
 
 def submit(fn: Callable[..., Any] | str, rows: Iterable[Any] | None = None, **options: Any) -> Job:
     """Like `map`, but returns the job without waiting for it."""
     with showing_uploads(current_gateway()):
-        return submit_function(fn, Inputs(rows, options), options)
+        submitted = submit_function(fn, Inputs(rows, options), options, is_detached=True)
+    watch_copies(current_gateway(), submitted.id, is_job=True)
+    return submitted
 
 
 def run(
@@ -105,15 +109,7 @@ def run(
     inputs = Inputs(rows, options)
     with showing_uploads(current_gateway(), progress):
         submitted = submit_command(command, inputs, {**options, "programs": programs})
-    return _wait(submitted, return_exceptions, progress)
-
-
-def _wait(submitted: Job, return_exceptions: bool, progress: bool) -> Results:
-    try:
-        return submitted.results(return_exceptions, progress)
-    except KeyboardInterrupt:
-        submitted.cancel()
-        raise
+    return submitted.wait_or_cancel(return_exceptions, progress)
 
 
 def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = False) -> Job:
@@ -123,7 +119,7 @@ def job(id: str, *, outputs: Any = None, strict: bool = True, unpickle: bool = F
         outputs=None if outputs is None else JobOutputs({"outputs": outputs, "strict": strict}),
         trusts_donors=take_unpickle_option({"unpickle": unpickle}, current_gateway()),
     )
-    found.status()
+    show_expiry(found.status())
     if not current_gateway().has("encodedValues"):
         warn("The gateway is too old to keep the types of this job's results. Update Lull.")
     return found
@@ -134,7 +130,9 @@ def put(data: bytes | str | os.PathLike[str], name: str = "") -> Any:
     if isinstance(data, os.PathLike):
         name, data = name or os.path.basename(data), pathlib.Path(data).read_bytes()
     with showing_uploads(current_gateway()):
-        return current_gateway().put(data.encode() if isinstance(data, str) else data, name)
+        reference = current_gateway().put(data.encode() if isinstance(data, str) else data, name)
+    watch_copies(current_gateway(), reference["object"], is_job=False)
+    return reference
 
 
 def get(reference: dict[str, Any] | str) -> bytes:

@@ -22,6 +22,8 @@ _PRINT_EVERY_SECONDS = 15.0
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
+_shown_expiries: set[tuple[str, int]] = set()
+
 
 def printable(text: str) -> str:
     """Donors write logs and errors, and a terminal would obey their escape sequences."""
@@ -92,6 +94,7 @@ class Display:
             except LullError:
                 # The thread that waits for the job reports this, unless it can reconnect.
                 continue
+            show_expiry(status, self._print)
             if self._bar:
                 fraction, line = _progress_of(status)
                 with self._lock:
@@ -121,6 +124,18 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
         return {"state": "uploading", "reason": reason, "activity": {"kind": "uploading"}}
 
     return Display(status, progress) if progress else contextlib.nullcontext()
+
+
+def is_expiry_note(note: str) -> bool:
+    return note.startswith("The job expires")
+
+
+def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:
+    """Passes on the warning that a job will expire soon, once for each date."""
+    for note in filter(is_expiry_note, status.get("notes", ())):
+        if (expiry := (status["id"], status["expiresAt"])) not in _shown_expiries:
+            _shown_expiries.add(expiry)
+            show(f"warning: {note}")
 
 
 def activity_kind(status: Any) -> str:

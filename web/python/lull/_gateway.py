@@ -63,6 +63,10 @@ class Gateway:
         """Whether the donors are the user's own cores, or were invited."""
         return self.has("embedded") or self.has("network")
 
+    def is_temporary(self) -> bool:
+        """Whether the site, with all its jobs, ends with this process."""
+        return self.has("embedded") and self.has("attached")
+
     def request(
         self, method: str, path: str, body: bytes | Iterable[bytes] | None = None, type: str = _JSON
     ) -> Any:
@@ -91,6 +95,17 @@ class Gateway:
         with contextlib.suppress(LullError):
             return [] if self._address is None else list(self.request("GET", "/uploads"))
         return []
+
+    def sole_copies(self) -> list[str]:
+        """The jobs and files that no other peer has. It starts no gateway for that."""
+        if self._address is None or not self._info.get("handover"):
+            return []
+        try:
+            with _send(self._address, "GET", "/sole-copies", timeout=_PROBE_TIMEOUT_SECONDS) as got:
+                found = json.loads(got.read())
+        except (LullError, OSError, http.client.HTTPException):
+            return []
+        return [*found["jobs"], *found["files"]]
 
     def _connect(self, instead_of: str | None = None) -> str:
         with self._lock:

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import contextlib
+import datetime
+import json
 from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._display import Display
-from lull._errors import ItemError, LullError, warn
+from lull._errors import ItemError, LullError, notify, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
 from lull._lines import follow_results, read_lines
 from lull._result_decoder import ResultDecoder
 from lull._results import Results
 from lull._shipping.bundle import Bundle
+from lull._sole_copies import unwatch_copies
+from lull._typed_json import as_utc
 from lull._values.decoder import Decoder
 
 
@@ -29,14 +33,17 @@ class Job:
         bundle: Bundle | None = None,
         outputs: JobOutputs | None = None,
         trusts_donors: Callable[[], bool] | None = None,
+        is_submitter: bool = False,
     ) -> None:
         self.id = id
+        self._is_submitter = is_submitter
         self._labelled = labelled
         self._gateway = gateway or current_gateway()
         self._items = items
         self.bundle = bundle
         self._decoder = Decoder(bundle.objects if bundle else {})
         self._result_decoder = ResultDecoder(bundle, trusts_donors)
+        self._unpickles = trusts_donors is not None
         self.outputs = outputs
         self._encoded_items = bundle.items if bundle else []
         # Whether the last reading lacked something that another one could get, such as files.
@@ -60,21 +67,33 @@ class Job:
                     yield outcome
         self._acknowledge()
 
-    def results(self, return_exceptions: bool = False, progress: bool = True) -> Results:
-        """Waits for all results. If the job ends early, the error's `results` has what finished."""
+    def results(
+        self, return_exceptions: bool = False, progress: bool = True, *, partial: bool = False
+    ) -> Results:
+        """Waits for all results. If the job ends early, the error's `results` has what finished.
+
+        `partial` returns that list instead, with an ItemError for each failed or unfinished item.
+        """
         outcomes: list[Any] = []
         try:
             with Display(self.status, progress) as display:
                 for index, outcome in self._outcomes(display):
                     outcomes += [*self._unfinished(len(outcomes), index), outcome]
         except LullError as error:
-            if error.code == "job-ended":
+            if error.code != "job-ended":
+                raise
+            # An expired job has no status, and that must not hide why it ended.
+            with contextlib.suppress(LullError):
                 outcomes += self._unfinished(len(outcomes), self.status()["progress"]["items"])
-                error.results = Results(outcomes, self, self._labelled)
+            error.results = results = Results(outcomes, self, self._labelled)
+            if any(not isinstance(outcome, ItemError) for outcome in outcomes):
+                if partial:
+                    return results
+                error.args = (f"{error} For what finished, call results(partial=True).",)
             raise
         results = Results(outcomes, self, self._labelled)
         failures = [outcome for outcome in results if isinstance(outcome, ItemError)]
-        if failures and not return_exceptions:
+        if failures and not (return_exceptions or partial):
             first = failures[0]
             first.results = results
             if len(failures) > 1:
@@ -101,6 +120,20 @@ class Job:
     def status(self) -> Any:
         return self._gateway.request("GET", f"/jobs/{self.id}")
 
+    @property
+    def expires_at(self) -> datetime.datetime:
+        """When the job and its results are deleted, in UTC."""
+        if (milliseconds := self.status().get("expiresAt")) is None:
+            raise LullError("The gateway is too old for this. Update it.", "not-built")
+        return datetime.datetime.fromtimestamp(milliseconds / 1000, datetime.timezone.utc)
+
+    def extend(self, until: datetime.date | None = None) -> None:
+        """Keeps the job until then, or for two weeks from now. A naive time is in UTC."""
+        if until is not None and not isinstance(until, datetime.date):
+            raise LullError(f"extend() takes a date or a datetime, not {type(until).__name__}.")
+        body = None if until is None else json.dumps(as_utc(until).isoformat()).encode()
+        self._gateway.request("POST", f"/jobs/{self.id}/extend", body)
+
     def pause(self) -> None:
         self._gateway.request("POST", f"/jobs/{self.id}/pause")
 
@@ -108,16 +141,42 @@ class Job:
         self._gateway.request("POST", f"/jobs/{self.id}/resume")
 
     def cancel(self) -> None:
+        """Stops the work. `results(partial=True)` returns what has finished."""
         self._gateway.request("POST", f"/jobs/{self.id}/cancel")
+        unwatch_copies(self.id)
 
     def delete(self) -> None:
         """Removes the job and its results from all stores. It is cancelled if it is unfinished."""
         self._gateway.manage_storage("DELETE", f"/jobs/{self.id}")
+        unwatch_copies(self.id)
+
+    def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
+        """Like `results`, but Ctrl-C cancels the job."""
+        try:
+            return self.results(return_exceptions, progress)
+        except KeyboardInterrupt:
+            try:
+                self.cancel()
+            except LullError as error:
+                notify(f"job {self.id} could not be cancelled: {error}")
+            else:
+                notify(f"the job is cancelled. {self._recovery_advice()}")
+            raise
+
+    def _recovery_advice(self) -> str:
+        options = ", unpickle=True" if self._unpickles else ""
+        if self.outputs is not None:
+            session = self.outputs.session
+            options += f", outputs={session.workspace.outputs!r}, strict={session.is_strict}"
+        where = " before this process ends" if self._gateway.is_temporary() else ""
+        return (
+            f'For what finished, call{where}: lull.job("{self.id}"{options}).results(partial=True)'
+        )
 
     def _acknowledge(self) -> None:
         # If this fails, the job merely stays until it expires.
         with contextlib.suppress(LullError):
-            if self._gateway.has("releases") and not self._has_omissions:
+            if self._is_submitter and self._gateway.has("releases") and not self._has_omissions:
                 self._gateway.request("POST", f"/jobs/{self.id}/acknowledge")
 
     def _item(self, index: int) -> Any:
@@ -137,6 +196,7 @@ class Job:
                     outcome, last = self._outcome(line), line["index"]
                     display.log(self.id, line)
                     yield last, outcome
+                unwatch_copies(self.id)
                 return
             except ImportError as error:
                 if form == "typed":

@@ -8,7 +8,8 @@ import pathlib
 import re
 from typing import Any
 
-from lull._errors import LullError, warn
+from lull._display import is_expiry_note, show_expiry
+from lull._errors import LullError, notify, warn
 from lull._file import File
 from lull._files.file_rules import FILE_OPTIONS, FileRules
 from lull._files.job_outputs import JobOutputs
@@ -19,11 +20,14 @@ from lull._request_body import post_fields
 from lull._shared_files import expand_folders, files_by_name
 from lull._shipping.bundle import Bundle
 from lull._shipping.local_packages import local_wheels
+from lull._sole_copies import SOLE_COPY_NOTE
 from lull._unpickling import PICKLING_CODE, take_unpickle_option
 from lull._values.decoder import ENCODED_VALUE
 
 
-def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> Job:
+def submit_function(
+    function: Any, inputs: Inputs, options: dict[str, Any], is_detached: bool = False
+) -> Job:
     gateway = current_gateway()
     trusts_donors = take_unpickle_option(options, gateway)
     outputs = JobOutputs(options) if FileRules(options).needs_layout else None
@@ -43,8 +47,17 @@ def submit_function(function: Any, inputs: Inputs, options: dict[str, Any]) -> J
     if not gateway.has("encodedValues"):
         # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
         spec["encodedResults"] = True
-    id = post_job(gateway, spec)
-    return Job(id, gateway, inputs.items, inputs.labelled, bundle, outputs, trusts_donors)
+    id = post_job(gateway, spec, is_detached=is_detached)
+    return Job(
+        id,
+        gateway,
+        inputs.items,
+        inputs.labelled,
+        bundle,
+        outputs,
+        trusts_donors,
+        is_submitter=True,
+    )
 
 
 def function_spec(
@@ -81,7 +94,7 @@ def submit_command(command: str, inputs: Inputs, options: dict[str, Any]) -> Job
     given = inputs.description or [_as_arguments(item, command) for item in inputs.items]
     gateway = current_gateway()
     id = post_job(gateway, {**options, "runtime": "wasi", "code": command, "inputs": given})
-    return Job(id, gateway, inputs.items, inputs.labelled)
+    return Job(id, gateway, inputs.items, inputs.labelled, is_submitter=True)
 
 
 def _as_arguments(item: Any, command: str = "") -> Any:
@@ -98,7 +111,9 @@ def _uses_column(command: str, column: object) -> bool:
     return re.search(rf"\{{{source}[./]{{0,2}}\}}", command) is not None
 
 
-def post_job(gateway: Gateway, spec: dict[str, Any], path: str = "/jobs") -> str:
+def post_job(
+    gateway: Gateway, spec: dict[str, Any], path: str = "/jobs", is_detached: bool = False
+) -> str:
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)
@@ -116,8 +131,13 @@ def post_job(gateway: Gateway, spec: dict[str, Any], path: str = "/jobs") -> str
             "Restart the gateway, or download lull.py from the site.",
             "not-built",
         ) from None
+    show_expiry(status)
     for note in status.get("notes", ()):
-        warn(note)
+        if note.startswith(SOLE_COPY_NOTE):
+            if is_detached:
+                notify(f"warning: {note}")
+        elif not is_expiry_note(note):
+            warn(note)
     return str(status["id"])
 
 

@@ -63,7 +63,7 @@ def to_typed(value: Any, path: str, attachments: Attachments | None = None) -> A
     if type(value).__name__ in ("NAType", "NaTType"):
         return None
     if isinstance(value, datetime.date):
-        return {"$date": _as_utc(value).isoformat().replace("+00:00", "Z")}
+        return {"$date": as_utc(value).isoformat().replace("+00:00", "Z")}
     if hasattr(value, "tolist"):
         return to_typed(value.tolist(), path)
     raise LullError(f"{path} cannot be sent: it is {with_article(type(value).__name__)}.")
@@ -79,7 +79,7 @@ def _attach(source: bytes | pathlib.Path, attached: list[Any] | None) -> int | s
     return len(attached) - 1
 
 
-def _as_utc(value: datetime.date) -> datetime.datetime:
+def as_utc(value: datetime.date) -> datetime.datetime:
     if not isinstance(value, datetime.datetime):
         value = datetime.datetime(value.year, value.month, value.day)
     utc = datetime.timezone.utc
