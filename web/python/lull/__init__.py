@@ -35,6 +35,9 @@ from lull._gateway import DefaultSite, current_gateway
 from lull._inputs import Inputs
 from lull._job import Job
 from lull._results import Results
+from lull._resume.resumable_job import ResumableJob
+from lull._resume.saved_results import take_resume_option
+from lull._resume.suggestion import resume_suggestion
 from lull._sole_copies import watch_copies
 from lull._submit import submit_command, submit_function
 from lull._unpickling import take_unpickle_option
@@ -70,6 +73,7 @@ def map(
     mirror     gives donors your working folder's path, so that absolute paths work
     strict     fails an item that would have seen other files here; the default with `outputs`
     packages   paths of wheels that the site does not have
+    resume     a folder that saves results, so that another run computes only the missing ones
     seed       makes the job's random numbers repeatable
     unpickle   accepts any picklable result; only on your own cores or in a private network
 
@@ -81,7 +85,12 @@ def map(
     if inputs.items == []:
         return Results()
     with showing_uploads(current_gateway(), progress):
-        submitted = submit_function(fn, inputs, options)
+        if (saved := take_resume_option(options)) is None:
+            resume_suggestion.begin()
+            submitted = submit_function(fn, inputs, options)
+        else:
+            submitted = ResumableJob(fn, inputs, options, saved)
+            submitted.submit()
     return submitted.wait_or_cancel(return_exceptions, progress)
 
 

@@ -15,7 +15,11 @@ from lull._values.registry import UnsupportedValue
 
 _TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "encoding", "sheet")
 # The gateway refuses all unknown options, but cannot suggest these, which it never sees.
-_CLIENT_OPTIONS = (*_TABLE_OPTIONS, *FILE_OPTIONS, "progress", "return_exceptions", "unpickle")
+_CLIENT_OPTIONS = (
+    *_TABLE_OPTIONS,
+    *FILE_OPTIONS,
+    *("progress", "resume", "return_exceptions", "unpickle"),
+)
 
 
 class Inputs:

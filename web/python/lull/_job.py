@@ -8,6 +8,7 @@ import json
 from collections.abc import Iterator
 from typing import Any, Callable
 
+from lull._calls.effects import SKIPPED, Effects, has_only
 from lull._display import Display
 from lull._errors import ItemError, LullError, notify, warn
 from lull._files.job_outputs import JobOutputs
@@ -15,6 +16,7 @@ from lull._gateway import Gateway, current_gateway
 from lull._lines import follow_results, read_lines
 from lull._result_decoder import ResultDecoder
 from lull._results import Results
+from lull._resume.suggestion import resume_suggestion
 from lull._shipping.bundle import Bundle
 from lull._sole_copies import unwatch_copies
 from lull._typed_json import as_utc
@@ -161,6 +163,7 @@ class Job:
                 notify(f"job {self.id} could not be cancelled: {error}")
             else:
                 notify(f"the job is cancelled. {self._recovery_advice()}")
+            resume_suggestion.on_interruption()
             raise
 
     def _recovery_advice(self) -> str:
@@ -211,17 +214,25 @@ class Job:
         if "error" in line:
             return self._error(index, **line["error"])
         try:
-            value, effects = self._result_decoder.result(line.get("value"))
-            if self.outputs is not None:
-                self.outputs.apply(self.id, index, effects)
-            elif effects.written:
-                self._has_omissions = True
-                warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
-            return value
+            return self._receive(index, line.get("value"))
         except (LullError, ValueError) as error:
             self._has_omissions = True
             name = "FileError" if isinstance(error, LullError) else "UnreadableResult"
             return self._error(index, name=name, message=str(error))
+
+    def _receive(self, index: int, encoded: Any) -> Any:
+        value, effects = self._result_decoder.result(encoded)
+        if has_only(value, SKIPPED):
+            raise ValueError("An earlier run computed it. It is in the folder of resume=.")
+        self._write_files(index, effects)
+        return value
+
+    def _write_files(self, index: int, effects: Effects) -> None:
+        if self.outputs is not None:
+            self.outputs.apply(self.id, index, effects)
+        elif effects.written:
+            self._has_omissions = True
+            warn("The job wrote files. To save them, call lull.job(id, outputs=[...]).")
 
     def _unfinished(self, start: int, stop: int) -> list[ItemError]:
         error = {"name": "Unfinished", "message": "The job ended before this item finished."}

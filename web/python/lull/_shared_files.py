@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._errors import LullError
+from lull._files.paths import JOURNAL_FOLDER
 from lull._hidden_files import report_links, screen_hidden_files, skips_hidden_files
 
 _SHARED_FILES_MAX = 100_000
@@ -39,7 +40,7 @@ def _files_below(
     folder: str, name: str, with_hidden: bool
 ) -> Iterator[tuple[str, os.DirEntry[str]]]:
     for entry in sorted(os.scandir(folder), key=lambda entry: entry.name):
-        if entry.name.startswith(".") and not with_hidden:
+        if entry.name == JOURNAL_FOLDER or (entry.name.startswith(".") and not with_hidden):
             continue
         path = posixpath.join(name, entry.name)
         if entry.is_dir(follow_symlinks=False):

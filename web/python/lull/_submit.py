@@ -6,7 +6,7 @@ import datetime
 import os
 import pathlib
 import re
-from typing import Any
+from typing import Any, Callable
 
 from lull._display import is_expiry_note, show_expiry
 from lull._errors import LullError, notify, warn
@@ -29,24 +29,7 @@ def submit_function(
     function: Any, inputs: Inputs, options: dict[str, Any], is_detached: bool = False
 ) -> Job:
     gateway = current_gateway()
-    trusts_donors = take_unpickle_option(options, gateway)
-    outputs = JobOutputs(options) if FileRules(options).needs_layout else None
-    items = [] if inputs.description else inputs.items
-    is_seeded = options.get("seed") is not None
-    files = outputs.session if outputs else None
-    bundle = Bundle(function, items, options.get("args"), wheel_names(options), is_seeded, files)
-    if outputs:
-        options["shared"] = outputs.shared_files()
-        bundle.code += outputs.CODE
-    if trusts_donors:
-        bundle.code += f"\n{PICKLING_CODE}"
-    spec = function_spec(gateway, getattr(function, "__name__", "map").strip("<>"), bundle, options)
-    spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
-    if "args" in options:
-        spec["args"] = {ENCODED_VALUE: bundle.args}
-    if not gateway.has("encodedValues"):
-        # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
-        spec["encodedResults"] = True
+    spec, bundle, outputs, trusts_donors = prepare_function(function, inputs, options)
     id = post_job(gateway, spec, is_detached=is_detached)
     return Job(
         id,
@@ -60,20 +43,55 @@ def submit_function(
     )
 
 
+def prepare_function(
+    function: Any, inputs: Inputs, options: dict[str, Any], is_stable: bool = False
+) -> tuple[dict[str, Any], Bundle, JobOutputs | None, Callable[[], bool] | None]:
+    """The job, and what reading its results takes."""
+    gateway = current_gateway()
+    trusts_donors = take_unpickle_option(options, gateway)
+    outputs = JobOutputs(options) if FileRules(options).needs_layout else None
+    items = [] if inputs.description else inputs.items
+    is_seeded = options.get("seed") is not None
+    files = outputs.session if outputs else None
+    bundle = Bundle(
+        function, items, options.get("args"), wheel_names(options), is_seeded, files, is_stable
+    )
+    if outputs:
+        options["shared"] = outputs.shared_files()
+        bundle.code += outputs.CODE
+    if trusts_donors:
+        bundle.code += f"\n{PICKLING_CODE}"
+    spec = function_spec(gateway, getattr(function, "__name__", "map").strip("<>"), bundle, options)
+    spec["inputs"] = inputs.description or [{ENCODED_VALUE: item} for item in bundle.items]
+    if "args" in options:
+        spec["args"] = {ENCODED_VALUE: bundle.args}
+    if not gateway.has("encodedValues"):
+        # An older gateway passes this on to the site's SDK, which refuses it if it is older too.
+        spec["encodedResults"] = True
+    return spec, bundle, outputs, trusts_donors
+
+
 def function_spec(
     gateway: Gateway, name: str, bundle: Bundle, options: dict[str, Any]
 ) -> dict[str, Any]:
     """All of the job but its input."""
-    if (libraries := tuple(bundle.libraries)) not in bundle.local_wheels:
-        bundle.local_wheels[libraries] = local_wheels(
-            libraries, wheel_names(options), lambda name: _site_has(gateway, name)
-        )
     shared = {**bundle.files, **files_by_name(options.get("shared", ()))}
     given = {key: value for key, value in options.items() if key not in FILE_OPTIONS}
     spec = {"name": name, "runtime": "python", **given, "code": bundle.code, "shared": shared}
-    if local := bundle.local_wheels[libraries]:
+    if local := wheels_for(gateway, bundle, tuple(bundle.libraries), options):
         spec["packages"] = {**files_by_name(options.get("packages", ())), **local}
     return spec
+
+
+def wheels_for(
+    gateway: Gateway, bundle: Bundle, libraries: tuple[str, ...], options: dict[str, Any]
+) -> dict[str, bytes]:
+    """Those that neither the site nor `packages=` has."""
+    if libraries not in bundle.local_wheels:
+        bundle.local_wheels[libraries] = local_wheels(
+            libraries, wheel_names(options), lambda name: _site_has(gateway, name)
+        )
+    return bundle.local_wheels[libraries]
 
 
 def _site_has(gateway: Gateway, package: str) -> bool:
@@ -114,6 +132,8 @@ def _uses_column(command: str, column: object) -> bool:
 def post_job(
     gateway: Gateway, spec: dict[str, Any], path: str = "/jobs", is_detached: bool = False
 ) -> str:
+    if spec.pop("resume", None) is not None:
+        raise LullError("resume= is for lull.map and pools. Collect other jobs with lull.job(id).")
     # As text, a seed may have any size.
     if (seed := spec.pop("seed", None)) is not None:
         spec["seed"] = str(seed)

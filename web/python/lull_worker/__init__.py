@@ -12,11 +12,12 @@ import pathlib
 import random
 import sys
 import time
-from collections.abc import Iterable
+import zlib
+from collections.abc import Iterable, Sequence
 from types import FrameType
 from typing import Any, Callable
 
-from lull._calls.effects import WORKSPACE_FILE
+from lull._calls.effects import SKIPPED, WORKSPACE_FILE
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
@@ -46,7 +47,7 @@ from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += ["watch_time_zone"]
+__all__ += ["skip_items", "watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -67,9 +68,12 @@ _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
 
 
-def load(sources: list[str], data: str = "", file: str | None = None) -> Any:
+def load(
+    sources: list[str], data: str = "", file: str | None = None, lines: Sequence[int] = ()
+) -> Any:
     """Called by the module that lull.py generates. Returns its `run`."""
     _loader.sources = [source[1:-1] for source in sources]
+    _loader.first_lines = lines
     _loader.unpickle(base64.b64decode(data) if file is None else pathlib.Path(file).read_bytes())
     return _loader.entry_point
 
@@ -82,6 +86,11 @@ def record_effects(**settings: Any) -> EffectRecorder:
 
 def pickle_results() -> None:
     _loader.pickles_results = True
+
+
+def skip_items(flags: str) -> None:
+    """Those whose results the client has from an earlier run."""
+    _loader.skipped = zlib.decompress(base64.b64decode(flags))
 
 
 def call_runner(
@@ -190,6 +199,11 @@ class Worker:
         if not self._local_generators.can_resume_from(encoded, callers):
             return None
         return [encoded, self._encode_checkpoint(self.streams.snapshot())]
+
+    def placeholder(self, index: int) -> bytes | None:
+        """The result of an item that is skipped."""
+        is_skipped = index < len(_loader.skipped) and _loader.skipped[index]
+        return self.encode_result({SKIPPED: True}) if is_skipped else None
 
     def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
         """Returns the state that the item resumes from."""

@@ -18,6 +18,7 @@ import pickle
 import pkgutil
 import sys
 import types
+from collections.abc import Sequence
 from typing import Any
 
 from lull._errors import ItemError, LullError, LullWarning, warn
@@ -34,7 +35,9 @@ class _Unpickler(pickle.Unpickler):
         super().__init__(stream)
         self._loader = loader
 
-    def persistent_load(self, key: str | int) -> Any:
+    def persistent_load(self, key: Any) -> Any:
+        if isinstance(key, (set, frozenset)):
+            return key
         if isinstance(key, int):
             self._loader.objects.setdefault(key, float("nan"))
         return nan_for(key, self._loader.objects)
@@ -49,6 +52,9 @@ class Loader(ClassLoader):
     def __init__(self) -> None:
         super().__init__()
         self.sources: list[str] = []
+        self.first_lines: Sequence[int] = ()
+        self.skipped = b""
+        """A flag for each index."""
         self.entry_point: Any = None
         self.uses_getstate = False
         """A local pool pickles its results, whereas a loop does not."""
@@ -181,6 +187,9 @@ class Loader(ClassLoader):
         definition = Definition(self.sources[source], *details)
         _show_in_tracebacks(definition.text, definition.file, definition.line)
         return compile_definition(definition)
+
+    def first_line(self, number: int) -> int:
+        return self.first_lines[number]
 
     def cell(self) -> types.CellType:
         return types.CellType()

@@ -10,7 +10,7 @@ const anyOf = (...patterns: RegExp[]) =>
 
 /** Tools look for these by name, in whichever folder they are started. */
 const softwareFolder = anyOf(
-  /\.git|node_modules|(site|dist)-packages|.*\.(dist|egg)-info|conda-meta/,
+  /\.git|node_modules|(site|dist)-packages|.*\.(dist|egg)-info|conda-meta|lull-journal/,
 );
 const softwareFile = anyOf(
   /\.npmrc|package(-lock)?\.json|npm-shrinkwrap\.json|lull\.mjs|pyvenv\.cfg|pip\.(conf|ini)/,
@@ -37,6 +37,7 @@ const installations: Record<string, readonly string[]> = {
   'conda-meta/history': environmentFolders,
   'web/terminal/lull.mjs': ['dist', 'docs', 'public', 'signaling', 'web', 'worker'],
   'v8_context_snapshot.bin': [],
+  'lull-journal/README.txt': [],
 };
 const pathVariables = 'PATH NODE_PATH CHROMIUM PYTHON LULL_IDENTITY PIP_CONFIG_FILE'.split(' ');
 const homeVariables = 'XDG_CONFIG_HOME XDG_CACHE_HOME XDG_DATA_HOME APPDATA LOCALAPPDATA'.split(

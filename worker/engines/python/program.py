@@ -559,6 +559,8 @@ def run(index, item, is_encoded):
     task.index = index
     try:
         if worker:
+            if placeholder := worker.placeholder(index):
+                return to_js(placeholder)
             task.restored = worker.begin_item(index, resumed)
         else:
             reseed_defaults()

@@ -7,9 +7,10 @@ import dataclasses
 import threading
 from typing import Any, Callable
 
-from lull._calls.encoding import CallBundle
+from lull._calls.encoding import CallBundle, CodeVersion
 from lull._files.workspace import Workspace
 from lull._interruptible import wait_interruptibly
+from lull._resume.saved_results import ResultKey
 
 
 class CallFuture(concurrent.futures.Future[Any]):
@@ -62,6 +63,9 @@ class Call:
     item: bytes
     chunk_size: int | None
     on_result: Callable[[Call, str, dict[str, Any]], None]
+    identity: tuple[CodeVersion, str] | None
+    """With `resume=`: its code, and its arguments and occurrence."""
+    key: ResultKey | None = None
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
     runs: int = 1

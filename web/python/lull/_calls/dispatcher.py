@@ -13,14 +13,18 @@ from typing import Any, Callable
 
 from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread
-from lull._calls.encoding import CallBundle, CallSettings, Invocation, PathOrigins
+from lull._calls.effects import Effects
+from lull._calls.encoding import CallBundle, CallSettings, CodeVersion, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
+from lull._calls.result_keys import result_keys
 from lull._diagnostics.repeated_data import RepeatedData
 from lull._errors import ItemError, LullError, notify
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
+from lull._resume.saved_results import SavedResults, take_resume_option
+from lull._resume.suggestion import resume_suggestion
 from lull._submit import function_spec, wheel_names
 from lull._unpickling import take_unpickle_option
 
@@ -57,6 +61,10 @@ class Dispatcher:
             raise TypeError("initializer must be a callable")
         self._options = checked_options(options, front_end)
         self._is_daemon = is_daemon
+        # Its folder must exist before the files are listed, as it will in the next run.
+        self._saved = take_resume_option(self._options)
+        if self._saved is None:
+            resume_suggestion.begin()
         self._files = FileSession(options)
         self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
@@ -72,6 +80,7 @@ class Dispatcher:
             take_unpickle_option(self._options, self._gateway),
             watches_arguments,
             shares_memory_maps,
+            is_stable=self._saved is not None,
         )
         # Guards the bundles.
         self._encoding = threading.RLock()
@@ -95,11 +104,14 @@ class Dispatcher:
         future = CallFuture(self._on_settled)
         with self.batching():
             try:
-                bundle, item = self._encode(invocation)
+                bundle, item, code = self._encode(invocation)
             except LullError as error:
                 future.set_exception(error)
                 self._on_done(future)
                 return future
+            identity = None
+            if self._saved and code:
+                identity = code, self._saved.identify(code.digest, item)
             future.add_done_callback(self._on_done)
             with self._changed:
                 if self._is_closed:
@@ -111,7 +123,9 @@ class Dispatcher:
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
-                self._enqueue(Call(invocation.name, future, bundle, item, chunk_size, on_result))
+                self._enqueue(
+                    Call(invocation.name, future, bundle, item, chunk_size, on_result, identity)
+                )
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:
@@ -154,6 +168,12 @@ class Dispatcher:
             futures = list(self._unsettled)
         for future in futures:
             future.cancel()
+        error = sys.exc_info()[1]
+        is_interrupted = isinstance(error, KeyboardInterrupt) or _is_exiting_after_interrupt()
+        if self._saved and is_interrupted:
+            self._saved.rewind()
+        elif not self._saved and (is_interrupted or isinstance(error, Exception)):
+            resume_suggestion.on_interruption()
 
     def wait(self) -> None:
         finished = self._finished
@@ -173,6 +193,38 @@ class Dispatcher:
     def _on_result(self, activity: Activity, call: Call, job_id: str, line: dict[str, Any]) -> None:
         activity.display.log(job_id, line)
         value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
+        if self._saved and call.key:
+            self._saved.observe(call.key, effects)
+            if error is None and self._files.effects.accepts(effects, call.workspace):
+                self._saved.save(call.key, job_id, line)
+        self._settle(activity, call, value, error, effects)
+
+    def _replay(self, activity: Activity, saved: SavedResults, batch: list[Call]) -> Iterator[Call]:
+        """Settles the calls that have a saved result, and yields the others."""
+        files = saved.file_state(batch[0].workspace)
+        for call, key in zip(batch, result_keys(batch, files, self._options, self._gateway)):
+            call.key = key
+            if call.future.cancelled():
+                continue
+            if found := saved.load(key):
+                value, error, effects = call.bundle.decoder.outcome(
+                    found[1], call.name, call.chunk_size
+                )
+                effects = saved.for_replay(key, effects)
+                is_accepted = self._files.effects.accepts(effects, call.workspace)
+                # After a conflict it is looked up again, with the new files.
+                if error is None and (
+                    is_accepted or self._files.detect_conflict(effects, call.workspace)
+                ):
+                    activity.display.log(*found)
+                    activity.replayed += 1
+                    self._settle(activity, call, value, None, effects)
+                    continue
+            yield call
+
+    def _settle(
+        self, activity: Activity, call: Call, value: Any, error: Exception | None, effects: Effects
+    ) -> None:
         with self._applying:
             can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()
             if can_repeat and self._files.detect_conflict(effects, call.workspace):
@@ -183,21 +235,30 @@ class Dispatcher:
                 return
             try:
                 activity.display.write_output(effects.stdout)
-                self._files.effects.apply(effects, call.workspace, f"{call.name}()")
+                self._write_files(call, effects)
             except Exception as failure:
                 failure.__cause__, error = error, failure
         call.future.resolve(value, error)
+
+    def _write_files(self, call: Call, effects: Effects) -> None:
+        if not (self._saved and call.key):
+            return self._files.effects.apply(effects, call.workspace, f"{call.name}()")
+        try:
+            self._saved.apply(call.key, self._files.effects, effects, f"{call.name}()")
+        except Exception as error:
+            self._saved.forget(call.key, error)
+            raise
 
     def _close_idle_jobs(self) -> None:
         if self._is_closed and self._owner is not None:
             job_registry.close_idle(self._owner)
 
-    def _encode(self, invocation: Invocation) -> tuple[CallBundle, bytes]:
+    def _encode(self, invocation: Invocation) -> tuple[CallBundle, bytes, CodeVersion | None]:
         with self._encoding:
-            if self._bundle is not None and (item := self._bundle.add(invocation)) is not None:
-                return self._bundle, item
-            self._bundle = CallBundle(invocation, self._settings)
-            return self._bundle, self._bundle.items.pop()
+            if self._bundle is None or (item := self._bundle.add(invocation)) is None:
+                self._bundle = CallBundle(invocation, self._settings)
+                item = self._bundle.items.pop()
+            return self._bundle, item, self._bundle.version_for(invocation) if self._saved else None
 
     def _on_done(self, future: Any) -> None:
         if future.cancelled():
@@ -291,12 +352,16 @@ class Dispatcher:
             workspace = self._files.current_workspace()
             for call in batch:
                 call.workspace = workspace
+            if self._saved and not (batch := list(self._replay(activity, self._saved, batch))):
+                return
             key = self._key(batch[0].bundle)
             job, activity.current = activity.current or job_registry.take(key), None
             if job is None or job.key != key or not job.append(batch):
                 if job is not None:
                     job.close()
                 job = OpenJob(key, batch)
+                if self._saved:
+                    self._saved.verify(self._saved.file_state(workspace))
             activity.current = job
             activity.jobs = [*(other for other in activity.jobs if other is not job), job]
         except Exception as error:

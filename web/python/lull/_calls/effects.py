@@ -9,6 +9,8 @@ from lull._values.registry import require_type
 
 PATH_CHARS_MAX = 1024
 RESULT_BYTES_MAX = 256 * 2**20
+SKIPPED = "lull:skipped"
+"""The only key of the result of an item that a resumed job does not compute."""
 WITH_EFFECTS = "lull:effects"
 """The only key of such a result. Its value is the result, and its `Effects` as a dict."""
 WORKSPACE_FILE = ".lull/workspace.json"

@@ -12,6 +12,7 @@ from lull._calls.outcomes import OutcomeDecoder
 from lull._errors import LullError, warn
 from lull._files.file_session import FileSession
 from lull._logging_config import export_logging
+from lull._resume.keys import digest_of
 from lull._revision import revision_check
 from lull._shipping.analysis import global_names
 from lull._shipping.bundle import Bundle, interpreter_settings
@@ -20,7 +21,7 @@ from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
 from lull._unpickling import PICKLING_CODE
-from lull._values.registry import UnsupportedValue
+from lull._values.registry import Reduced, UnsupportedValue
 
 _CALLS_REVISION = 5
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
@@ -54,6 +55,15 @@ class PathOrigins:
 class _CallEncoder(ItemEncoder):
     """Each call gets copies of its arguments, as in a process pool."""
 
+    def encode(self, value: Any) -> bytes:
+        self.objects_seen = 0
+        """In the last call, besides built-in scalars and containers. Its function is one."""
+        return super().encode(value)
+
+    def reduce(self, value: Any) -> Reduced | None:
+        self.objects_seen += 1
+        return super().reduce(value)
+
     def has_identity(self, value: Any) -> bool:
         return isinstance(value, DEFINITION_TYPES) or type(value) is object
 
@@ -73,6 +83,7 @@ class CallSettings(NamedTuple):
     """The script may expect threads, which share their arguments with it."""
     shares_memory_maps: bool
     """joblib and Dask pass a memory map on, whereas a process pool copies it."""
+    is_stable: bool
 
     def prelude(self) -> str:
         """Precedes a bundle's code."""
@@ -86,6 +97,13 @@ class CallSettings(NamedTuple):
         return f"{code}_effects = {None if settings is None else recorder}\n"
 
 
+class CodeVersion(NamedTuple):
+    """A bundle at a time when it had all that a call needs."""
+
+    digest: str
+    libraries: tuple[str, ...]
+
+
 class CallBundle(Bundle):
     """A bundle that grows. Each function and global is pickled once, when a call first needs it."""
 
@@ -93,9 +111,12 @@ class CallBundle(Bundle):
         self._first, self._settings = first, settings
         self.name = first.name
         self.is_damaged = False
-        super().__init__("", [], wheels=settings.wheels, files=settings.files)
+        super().__init__(
+            "", [], wheels=settings.wheels, files=settings.files, is_stable=settings.is_stable
+        )
         self.decoder = OutcomeDecoder(self, settings.paths.received, settings.trusts_donors)
         self._built_for = self._contents()
+        self._versions: dict[object, CodeVersion] = {}
         del self._first
 
     def add(self, call: Invocation) -> bytes | None:
@@ -115,6 +136,27 @@ class CallBundle(Bundle):
             return None
         self._warn_of_reassignments()
         return item
+
+    def version_for(self, call: Invocation) -> CodeVersion:
+        """For the call that was added last."""
+        job, settings = self._job, self._settings
+        # Plain arguments need only their function. Its first version keeps their keys independent
+        # of other functions, which may come sooner or later in another run.
+        is_plain = isinstance(call.function, types.FunctionType) and self._encoder.objects_seen == 1
+        is_closed = is_plain and not (job.introspects or job.namespaces.dynamic)
+        key = call.function if is_closed else (self._contents(), len(self.files))
+        if key not in self._versions:
+            uses_logging = (
+                settings.files.rules.needs_layout and "logging" in job.requirements.modules
+            )
+            digest = digest_of(
+                self.digest(),
+                self._initializer_number,
+                settings.trusts_donors is not None,
+                export_logging() if uses_logging else None,
+            )
+            self._versions[key] = CodeVersion(digest, tuple(job.requirements.libraries))
+        return self._versions[key]
 
     def update_code(self) -> None:
         if self._built_for != self._contents():

@@ -15,6 +15,7 @@ from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._lines import follow_results
 from lull._request_body import post_fields
+from lull._resume.suggestion import resume_suggestion
 from lull._submit import post_job
 from lull._values.decoder import ENCODED_VALUE
 
@@ -235,6 +236,7 @@ class _JobRegistry:
         for job in list(self._all):
             if job.has_pending:
                 job.cancel()
+                resume_suggestion.on_interruption()
             else:
                 job.close()
 

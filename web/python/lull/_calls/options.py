@@ -12,7 +12,7 @@ from lull._unknown_names import unknown_name_message
 
 CALL_OPTIONS = (
     *("compare", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
-    *("priority", "progress", "purpose", "redundancy", "shared", "strict", "unpickle"),
+    *("priority", "progress", "purpose", "redundancy", "resume", "shared", "strict", "unpickle"),
 )
 # Local workers have no time limit. This is the most that a job allows.
 _CALL_MS_DEFAULT = 24 * 3_600_000

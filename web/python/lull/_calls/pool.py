@@ -25,6 +25,7 @@ class Pool:
 
     shared     the files and folders that calls read
     outputs    the folders or files that calls write
+    resume     a folder that saves results, so that another run computes only the missing ones
 
     `progress=True` shows a bar. Other options are those of `map`, such as limits.
     """

@@ -13,7 +13,7 @@ from lull._calls.effects import Effects
 from lull._display import printable
 from lull._errors import LullError, warn
 from lull._files.output_writer import BeginAppend, OutputWriter
-from lull._files.paths import is_safe_to_look_up
+from lull._files.paths import JOURNAL_FOLDER, is_safe_to_look_up
 from lull._files.workspace import Workspace
 from lull._hidden_files import CREDENTIAL_PATH
 
@@ -38,6 +38,15 @@ class FileEffects:
         self.writer = OutputWriter()
         self._warned: set[str] = set()
         self._lasting_error = ""
+
+    def accepts(self, effects: Effects, workspace: Workspace) -> bool:
+        """Whether `apply` would get as far as writing."""
+        try:
+            differences = {message for message, _ in _file_differences(effects, workspace)}
+        except ValueError:
+            return False
+        is_refused = workspace.rules.is_strict and differences - {_NOT_LISTED}
+        return not (is_refused or self._lasting_error)
 
     def apply(
         self,
@@ -89,6 +98,8 @@ def _file_differences(effects: Effects, workspace: Workspace) -> Iterator[tuple[
     for real, path in {real: path for path, real in _resolved(effects.listed, workspace)}.items():
         with contextlib.suppress(OSError):
             for name in os.listdir(real):
+                if name == JOURNAL_FOLDER:
+                    continue
                 entry = os.path.join(real, name)
                 is_seen = entry in workspace.versions or entry in workspace.folders
                 if not is_seen or (workspace.is_output(entry) and workspace.has_changed(entry)):

@@ -35,7 +35,7 @@ class JobOutputs:
         if index in self._written:
             return
         workspace = self.session.workspace
-        journal = self._journal = self._journal or OutputJournal(job, workspace.outputs)
+        journal = self._journal = self._journal or OutputJournal.of_job(job, workspace.outputs)
         try:
             if not self._is_submitter:
                 self._check_collection(effects)

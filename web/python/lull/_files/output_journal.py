@@ -22,19 +22,23 @@ _JOURNAL_SECONDS = 92 * 24 * 3600
 
 
 class OutputJournal:
-    def __init__(self, job: str, outputs: list[str]) -> None:
-        home = os.environ.get("XDG_DATA_HOME") or os.environ.get("LOCALAPPDATA")
-        folder = pathlib.Path(home or os.path.expanduser("~/.local/share"), "lull", "outputs")
-        self._file = folder / hashlib.sha256(json.dumps([job, outputs]).encode()).hexdigest()
-        self.items: set[int] = set()
+    def __init__(self, file: pathlib.Path) -> None:
+        self._file = file
+        self.items: set[int | str] = set()
         """Those that have a record."""
         # For each file, where each write of an item starts, in ascending order.
-        self._offsets: dict[str, dict[tuple[int, int], int]] = {}
+        self._offsets: dict[str, dict[tuple[int | str, int], int]] = {}
         self._bytes_read = 0
+
+    @classmethod
+    def of_job(cls, job: str, outputs: list[str]) -> OutputJournal:
+        home = os.environ.get("XDG_DATA_HOME") or os.environ.get("LOCALAPPDATA")
+        folder = pathlib.Path(home or os.path.expanduser("~/.local/share"), "lull", "outputs")
         with contextlib.suppress(OSError):
             for other in folder.iterdir():
                 if other.stat().st_mtime < time.time() - _JOURNAL_SECONDS:
                     other.unlink()
+        return cls(folder / hashlib.sha256(json.dumps([job, outputs]).encode()).hexdigest())
 
     @contextlib.contextmanager
     def locked(self) -> Iterator[None]:
@@ -48,12 +52,12 @@ class OutputJournal:
                 file.seek(self._bytes_read)
                 for line in file:
                     # A crash may have cut a line short.
-                    with contextlib.suppress(ValueError):
+                    with contextlib.suppress(TypeError, ValueError):
                         self._replay(*json.loads(line))
                 self._bytes_read = file.tell()
             yield
 
-    def begin_append(self, item: int, write: int, path: str, data: bytes) -> bytes:
+    def begin_append(self, item: int | str, write: int, path: str, data: bytes) -> bytes:
         """Returns the part of `data` that the file still lacks."""
         size = os.path.getsize(path) if os.path.exists(path) else 0
         if (offset := self._offsets.get(path, {}).get((item, write), size)) < size:
@@ -64,7 +68,7 @@ class OutputJournal:
         self.record(item, write, path, size)
         return data
 
-    def record(self, item: int, write: int = 0, path: str = "", offset: int = 0) -> None:
+    def record(self, item: int | str, write: int = 0, path: str = "", offset: int = 0) -> None:
         self._replay(item, write, path, offset)
         try:
             with self._file.open("a") as file:
@@ -72,7 +76,7 @@ class OutputJournal:
         except OSError as error:
             warn(f"{self._file}: {error.strerror}. Collecting this job again would repeat appends.")
 
-    def _replay(self, item: int, write: int, path: str, offset: int) -> None:
+    def _replay(self, item: int | str, write: int, path: str, offset: int) -> None:
         self.items.add(item)
         offsets = self._offsets.setdefault(path, {})
         offsets.pop((item, write), None)

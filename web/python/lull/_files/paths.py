@@ -4,6 +4,10 @@ from __future__ import annotations
 
 import os
 
+JOURNAL_FOLDER = "lull-journal"
+"""Inside the folder of `resume=`. No job shares or writes a folder of this name."""
+JOURNAL_MARKER = f"{JOURNAL_FOLDER}/README.txt"
+
 
 def is_within(path: str, folder: str) -> bool:
     return f"{path}{os.sep}".startswith(f"{folder.rstrip(os.sep)}{os.sep}")

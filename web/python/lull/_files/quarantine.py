@@ -12,11 +12,11 @@ import sys
 import unicodedata
 from collections.abc import Iterable
 
-from lull._files.paths import is_within
+from lull._files.paths import JOURNAL_MARKER, is_within
 
 # Tools look for these by name, in whichever folder they are started.
 _SOFTWARE_FOLDER = re.compile(
-    r"\.git|node_modules|(site|dist)-packages|.*\.(dist|egg)-info|conda-meta"
+    r"\.git|node_modules|(site|dist)-packages|.*\.(dist|egg)-info|conda-meta|lull-journal"
 )
 _SOFTWARE_FILE = re.compile(
     r"\.npmrc|package(-lock)?\.json|npm-shrinkwrap\.json|lull\.mjs|pyvenv\.cfg|pip\.(conf|ini)"
@@ -34,6 +34,7 @@ _INSTALLATIONS = {
     "conda-meta/history": _ENVIRONMENT_FOLDERS,
     "web/terminal/lull.mjs": ("dist", "docs", "public", "signaling", "web", "worker"),
     "v8_context_snapshot.bin": (),
+    JOURNAL_MARKER: (),
 }
 _PATH_VARIABLES = ("PATH", "NODE_PATH", "CHROMIUM", "PYTHON", "LULL_IDENTITY", "PIP_CONFIG_FILE")
 _HOME_VARIABLES = ("XDG_CONFIG_HOME", "XDG_CACHE_HOME", "XDG_DATA_HOME", "APPDATA", "LOCALAPPDATA")

@@ -9,7 +9,7 @@ from typing import Any
 
 from lull._errors import LullError
 from lull._files.file_rules import FileRules
-from lull._files.paths import is_within
+from lull._files.paths import JOURNAL_FOLDER, is_within
 from lull._shared_files import expand_folders, files_by_name
 
 
@@ -22,6 +22,10 @@ class Workspace:
         }
         self._given_outputs = [os.path.abspath(path) for path in _as_paths(outputs)]
         self.outputs = [os.path.realpath(path) for path in self._given_outputs]
+        if any(JOURNAL_FOLDER in path.split(os.sep) for path in self.outputs):
+            raise LullError(
+                f"{JOURNAL_FOLDER} holds the results of resume=, and cannot be an output."
+            )
         # Files that have other names on donors are known only by those.
         self._places: dict[str, Any] = {
             name: path
@@ -44,6 +48,8 @@ class Workspace:
         self.files: dict[str, Any] = {}
         self.versions: dict[str, tuple[int, ...]] = {}
         """By the real path of each shared file."""
+        self.real_paths: dict[str, str] = {}
+        """By name."""
         for name, source in self._roots.items():
             self._add(name, source)
         tops = (*self._places.values(), *self._given_outputs)
@@ -101,8 +107,9 @@ class Workspace:
     def _add(self, root: str, source: Any) -> None:
         for name, file in expand_folders({root: source}, self.rules.hidden_default).items():
             if not isinstance(file, bytes):
+                self.real_paths[name] = self.resolve(file)
                 try:
-                    self.versions[self.resolve(file)] = _version_of(file)
+                    self.versions[self.real_paths[name]] = _version_of(file)
                 except FileNotFoundError:
                     continue
                 file = file if self.rules.is_strict else pathlib.Path(file).read_bytes()
@@ -136,6 +143,6 @@ def _folders_of(top: Any) -> list[str]:
     parents = [str(p) for p in pathlib.Path(os.path.abspath(top)).parents if p.is_dir()]
     folders = parents[:1]
     for folder, names, _ in os.walk(top):
-        names[:] = sorted(name for name in names if not name.startswith("."))
+        names[:] = sorted(name for name in names if name[0] != "." and name != JOURNAL_FOLDER)
         folders.append(folder)
     return folders

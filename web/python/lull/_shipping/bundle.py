@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import base64
 import decimal
+import functools
+import hashlib
 import inspect
 import random
 import sys
@@ -12,9 +14,10 @@ from typing import Any, Callable
 
 from lull._cross_check import LocalRun, run_of_module
 from lull._diagnostics.mutations import method_behind
-from lull._errors import LullError, warn
+from lull._errors import LullError, notify, warn
 from lull._files.file_session import FileSession
 from lull._modules import is_own_module
+from lull._resume.keys import digest_of, files_digest
 from lull._revision import revision_check
 from lull._shipping.analysis import imported_modules
 from lull._shipping.items import ItemEncoder
@@ -22,6 +25,7 @@ from lull._shipping.library_settings import library_settings
 from lull._shipping.ordering import Variable
 from lull._shipping.pickler import JobPickler
 from lull._shipping.steps import Step
+from lull._shipping.unseeded import is_unseeded
 from lull._values.registry import UnsupportedValue
 from lull._warning_filters import export_filters
 
@@ -36,7 +40,8 @@ _generator_uses: dict[int, tuple[Any, int]] = {}
 class Bundle:
     """`function` may also be the text of a module. `seeded` says that the job has a seed.
 
-    A path that `files` covers travels without its file.
+    A path that `files` covers travels without its file. If the bundle `is_stable`, the same
+    code and values have the same `digest` in every run.
     """
 
     def __init__(
@@ -47,6 +52,7 @@ class Bundle:
         wheels: Sequence[str] = (),
         seeded: bool = False,
         files: FileSession | None = None,
+        is_stable: bool = False,
     ) -> None:
         self._is_in_workspace = files.covers if files else lambda _: False
         self._filters = export_filters()
@@ -55,7 +61,7 @@ class Bundle:
         """By `libraries`, so that a pool does not look at their files for every call."""
         reimported: dict[int, Variable] = {}
         while True:
-            job = JobPickler(wheels, reimported)
+            job = JobPickler(wheels, reimported, is_stable)
             job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
             try:
                 self._pickle(job, function, items, args)
@@ -72,9 +78,19 @@ class Bundle:
                 f"{module}.{name} cannot be sent, so donors run the source of {module} to create "
                 "it. They will not see changes made to it since the import."
             )
+        seeds = {}
         if not isinstance(function, str):
-            job.dump([interpreter_settings(), _random_settings(job, seeded)])
+            seeds = {} if seeded else _default_seeds(job)
+            job.dump([interpreter_settings(), _random_settings(job, seeds, seeded)])
             self._add_library_settings(job)
+        has_random_state = bool(seeds or job.generators)
+        if is_stable and has_random_state:
+            _explain_random_state()
+        self.uses_index = (
+            seeded or has_random_state or isinstance(function, str) or _takes_task(function)
+        )
+        """Whether a result may depend on its item's position."""
+        self._digest = _JobDigest(job) if is_stable else None
         self.files = job.requirements.files
         self.objects = job.objects
         self.file_aliases = job.file_aliases
@@ -84,6 +100,11 @@ class Bundle:
             names = imported_modules(function)
             self.libraries += ["tzdata" if name == "zoneinfo" else name for name in names]
         self._function, self.local_args = function, args
+
+    def digest(self) -> str:
+        """Of the code, and of the values that it has captured so far."""
+        assert self._digest is not None
+        return digest_of(self._digest.current(), self._filters)
 
     def local_run(self) -> LocalRun:
         """The job's function, to be called in this process."""
@@ -115,6 +136,8 @@ class Bundle:
             state = f'file="{_PICKLE_FILE}"'
         else:
             state = f'data="""\n{base64.encodebytes(data).decode()}"""'
+        if job.first_lines:
+            state += f", lines={job.first_lines}"
         sources = "".join(f'"""\n{_escaped(source)}\n""",\n' for source in job.sources)
         load = f'__import__("lull_worker").load([\n{sources}], {state})\n'
         declaration = job.requirements.declaration() + self._revision_check
@@ -125,6 +148,27 @@ class Bundle:
     def _filter_code(self) -> str:
         code = f'{revision_check(5)}__import__("lull_worker").import_filters({self._filters!a})\n'
         return code if self._filters else ""
+
+
+class _JobDigest:
+    """Reads only what is new, because a pool's bundle may grow with every call."""
+
+    def __init__(self, job: JobPickler) -> None:
+        self._job, self._pickles, self._sources = job, hashlib.sha256(), hashlib.sha256()
+        self._bytes_read = self._sources_read = 0
+
+    def current(self) -> str:
+        job = self._job
+        job.output.seek(self._bytes_read)
+        self._pickles.update(job.output.read())
+        for source in job.sources[self._sources_read :]:
+            self._sources.update(ascii(source).encode())
+        self._bytes_read, self._sources_read = job.output.tell(), len(job.sources)
+        files = {
+            name: data for name, data in job.requirements.files.items() if name != _PICKLE_FILE
+        }
+        streams = self._pickles.digest(), self._sources.digest()
+        return digest_of(*streams, job.requirements.declaration(), files_digest(files))
 
 
 def _escaped(source: str) -> str:
@@ -186,13 +230,29 @@ def interpreter_settings() -> Step:
     return Step("interpreter", decimal.getcontext().copy(), sys.getrecursionlimit(), digits)
 
 
-def _random_settings(job: JobPickler, seeded: bool) -> Step:
+@functools.cache
+def _explain_random_state() -> None:
+    notify(
+        "the function uses a random generator from outside it, so resume= works only if the "
+        "script gives that a fixed seed."
+    )
+
+
+def _default_seeds(job: JobPickler) -> dict[str, int]:
     """A loop would advance the generators, so the next job must not repeat this one's numbers."""
     seeds = {}
-    if not seeded and "random" in job.namespaces.default_generators:
+    used = job.namespaces.default_generators
+    if job.is_stable:
+        # Donors then seed these from the job's own entropy.
+        used = {module for module in used if not is_unseeded(module)}
+    if "random" in used:
         seeds["random"] = random.getrandbits(128)
-    if not seeded and "numpy.random" in job.namespaces.default_generators:
+    if "numpy.random" in used:
         seeds["numpy.random"] = int.from_bytes(sys.modules["numpy.random"].bytes(16), "little")
+    return seeds
+
+
+def _random_settings(job: JobPickler, seeds: dict[str, int], seeded: bool) -> Step:
     # Captured generators are counted, not advanced: the function may never draw from them.
     reuse = 0
     for generator in job.generators:

@@ -7,12 +7,14 @@ import io
 import os
 import pathlib
 import pickle
+from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._errors import warn
 from lull._generators import is_generator
 from lull._shipping.ordering import DEFINITION_TYPES
 from lull._shipping.pickler import JobPickler
+from lull._shipping.sorted_sets import SortedSets, sorted_elements
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._values.encoder import Encoder, label_of, reduce_library_value
 from lull._values.instances import aliased_dict, class_kind
@@ -92,6 +94,11 @@ class ItemEncoder(Encoder):
         if is_generator(value):
             self._generators_of_item[id(value)] = value
 
+    def _add_elements(self, node: list[Any], values: Iterable[Any], depth: int) -> list[Any]:
+        if self.job.is_stable and type(values) in (set, frozenset):
+            values = sorted_elements(values)
+        return super()._add_elements(node, values, depth)
+
     def _customizes_pickling(self, cls: type) -> bool:
         hooks = {"__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__del__"}
         own = [base for base in cls.__mro__ if self.job.namespaces.is_own(base.__module__)]
@@ -131,13 +138,15 @@ def _reduce_path(value: Any) -> Reduced | None:
 class _ItemPickler(pickle.Pickler):
     def __init__(self, output: io.BytesIO, encoder: ItemEncoder) -> None:
         super().__init__(output, PICKLE_PROTOCOL)
-        self._encoder = encoder
+        self._encoder, self._sets = encoder, SortedSets()
         self.mutable: dict[int, Any] = {}
         """The containers and instances that it has copied, by id."""
 
-    def persistent_id(self, value: Any) -> str | int | None:
+    def persistent_id(self, value: Any) -> object:
         if type(value) in (list, dict, set):
             self.mutable[id(value)] = value
+        if type(value) in (set, frozenset) and self._encoder.job.is_stable:
+            return self._sets.substitute(value)
         return nan_key(value, self._encoder.job.numbers) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:

@@ -33,6 +33,7 @@ from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
 from lull._shipping.requirements import Requirements
 from lull._shipping.shared_state import refuse_shared_state
+from lull._shipping.sorted_sets import SortedSets
 from lull._shipping.source import find_definition
 from lull._shipping.steps import Lazy, Step, _lull_step
 from lull._shipping.wrappers import reduce_wrapper
@@ -42,6 +43,7 @@ from lull._values.numpy_values import reduce_mapped_array
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 
 _METHOD_TYPES = (types.FunctionType, classmethod, staticmethod, property)
+_INTROSPECTION = {"__subclasses__", "__import__", "import_module"}
 _FUNCTION_ATTRIBUTES = ("__name__", "__qualname__", "__module__", "__doc__")
 
 
@@ -53,12 +55,21 @@ class _Code(NamedTuple):
 
 
 class JobPickler(pickle.Pickler):
-    """`reimported` are values, by id, that donors get by running the source of their module."""
+    """`reimported` are values, by id, that donors get by running the source of their module.
 
-    def __init__(self, wheels: Iterable[str], reimported: Mapping[int, Variable]) -> None:
+    If it `is_stable`, its output depends neither on the order of sets nor on line numbers.
+    """
+
+    def __init__(
+        self, wheels: Iterable[str], reimported: Mapping[int, Variable], is_stable: bool = False
+    ) -> None:
         self.output = io.BytesIO()
         super().__init__(self.output, PICKLE_PROTOCOL)
         self.requirements = Requirements()
+        self.is_stable, self._sets = is_stable, SortedSets()
+        self.first_lines: list[int] = []
+        if is_stable:
+            self.requirements.add_revision(7)
         self.order = LoadOrder()
         self.namespaces = Namespaces(self.requirements, self.order, wheels, self._named)
         self.sources: list[str] = []
@@ -70,6 +81,8 @@ class JobPickler(pickle.Pickler):
         self.generators: list[Any] = []
         self.entry_method: Any = None
         """Set if the mapped function is a method, whose object all items share."""
+        self.introspects = False
+        """Whether some code may find classes or modules that it does not name."""
         self._reimported = reimported
         self._code: dict[int, _Code] = {}
         self._filled: set[int] = set()
@@ -107,8 +120,10 @@ class JobPickler(pickle.Pickler):
                 return
             self.dump(steps)
 
-    def persistent_id(self, value: Any) -> str | int | None:
+    def persistent_id(self, value: Any) -> object:
         """The only hook that pickle calls for floats."""
+        if self.is_stable and type(value) in (set, frozenset):
+            return self._sets.substitute(value)
         return (nan_key(value, {}) or self.number(value)) if is_nan(value) else None
 
     def reducer_override(self, value: Any) -> Any:
@@ -204,9 +219,9 @@ class JobPickler(pickle.Pickler):
             tree = parse_definition(definition)
             usage = Usage(tree, function.__globals__.get("__package__"))
             self.sources.append(definition.text)
-            step = Step(
-                "code", len(self.sources) - 1, self._alias(definition.file), *definition[2:]
-            )
+            place = self._alias(definition.file), self._line(definition.line)
+            step = Step("code", len(self.sources) - 1, *place, *definition[3:])
+            self.introspects |= not _INTROSPECTION.isdisjoint({*usage.attributes, *usage.called})
             names = global_names(code)
             self._code[id(code)] = _Code(step, usage, names, accumulated_objects(tree))
             for hazard in usage.hazards(
@@ -214,6 +229,12 @@ class JobPickler(pickle.Pickler):
             ):
                 warn(f"{code.co_name} {hazard}.")
         return self._code[id(code)]
+
+    def _line(self, line: int) -> int | Step:
+        if not self.is_stable:
+            return line
+        self.first_lines.append(line)
+        return Step("first_line", len(self.first_lines) - 1)
 
     def _alias(self, path: str) -> str:
         """Donors can read the job, and need not learn the user's folders."""
@@ -284,6 +305,8 @@ class JobPickler(pickle.Pickler):
             return []
         self._filled.add(id(cls))
         data = class_attributes(cls)
+        if self.is_stable:
+            data.pop("__firstlineno__", None)
         methods = {k: data.pop(k) for k, v in list(data.items()) if isinstance(v, _METHOD_TYPES)}
         data["__annotations__"] = annotations_of(cls, self.namespaces.is_own)
         steps: list[Any] = [

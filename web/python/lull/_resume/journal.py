@@ -1,0 +1,106 @@
+"""A key-value store of append-only files, as in Bitcask. Each writer has its own, so none locks.
+
+A record is one line: a checksum, a key and typed JSON. A torn or damaged line costs only itself,
+and a donor's bytes cannot pass for another record, because JSON has no line breaks.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import pathlib
+import threading
+import time
+import zlib
+from typing import Any
+
+from lull._errors import LullError, notify
+from lull._files.paths import JOURNAL_MARKER
+from lull._typed_json import load_typed, to_typed
+
+_MARKER_TEXT = "Lull saves results here for resume=. Delete this folder to start over.\n"
+
+
+def _checksum(body: bytes) -> bytes:
+    return b"%08x " % zlib.crc32(body)
+
+
+def _parse_record(line: bytes) -> tuple[str, bytes] | None:
+    body = line[9:]
+    key, _, value = body.partition(b" ")
+    return (key.decode(), value) if line[:9] == _checksum(body) else None
+
+
+class Journal:
+    """Has the records that existed when it was opened, and its own. The last for a key counts."""
+
+    def __init__(self, folder: str) -> None:
+        self._marker = pathlib.Path(folder, JOURNAL_MARKER)
+        self.folder = self._marker.parent
+        self._file = self.folder / f"{time.time_ns():020}-{os.urandom(4).hex()}.calls"
+        self._places: dict[str, tuple[pathlib.Path, int]] = {}
+        self._lock = threading.Lock()
+        self._has_failed = False
+        try:
+            self.folder.mkdir(parents=True, exist_ok=True)
+            if not self._marker.exists():
+                self._marker.write_text(_MARKER_TEXT)
+            damaged = sum(self._index(file) for file in sorted(self.folder.glob("*.calls")))
+        except OSError as error:
+            raise LullError(f"resume= cannot use {folder}: {error.strerror}.", "storage") from None
+        if damaged:
+            notify(f"warning: damaged records in {self.folder} are ignored: {damaged:,}")
+
+    def exists(self) -> bool:
+        return self._marker.exists()
+
+    def keys(self, prefix: str) -> list[str]:
+        return [key for key in list(self._places) if key.startswith(prefix)]
+
+    def __contains__(self, key: str) -> bool:
+        return key in self._places
+
+    def get(self, key: str) -> Any:
+        """None if the record is absent or cannot be read."""
+        with contextlib.suppress(KeyError, OSError, ValueError):
+            path, offset = self._places[key]
+            with path.open("rb") as file:
+                file.seek(offset)
+                record = _parse_record(file.readline())
+            if record is not None and record[0] == key:
+                return load_typed(record[1])
+        return None
+
+    def put(self, key: str, value: Any) -> bool:
+        """Whether it was written. The run goes on without, as its results are still of use."""
+        body = f"{key} {json.dumps(to_typed(value, key))}\n".encode()
+        with self._lock:
+            try:
+                with self._file.open("ab") as file:
+                    # A failed write may have left part of a line.
+                    file.write(b"\n" * self._has_failed)
+                    offset = file.tell()
+                    file.write(_checksum(body) + body)
+            except OSError as error:
+                if not self._has_failed:
+                    notify(
+                        f"warning: results cannot be saved in {self.folder}: {error.strerror}. "
+                        "The run continues, but another would compute them again."
+                    )
+                self._has_failed = True
+                return False
+            self._places[key] = self._file, offset
+            return True
+
+    def _index(self, path: pathlib.Path) -> int:
+        """Counts the damaged lines. An incomplete last one is normal after a crash."""
+        offset = damaged = 0
+        with path.open("rb") as file:
+            for line in file:
+                if record := _parse_record(line):
+                    self._places[record[0]] = path, offset
+                elif line.endswith(b"\n") and line != b"\n":
+                    damaged += 1
+                offset += len(line)
+        return damaged

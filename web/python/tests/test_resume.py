@@ -1,0 +1,348 @@
+"""With `resume=`, another run computes only what is missing, and never returns a stale result."""
+
+import errno
+import os
+import pathlib
+import random
+import subprocess
+import sys
+import textwrap
+from unittest import mock
+
+import dask
+import joblib
+import pytest
+from open_gateway import encoded, sent
+
+import lull
+from lull._calls.effects import WITH_EFFECTS
+from lull._calls.report import RAISED
+from lull._resume import saved_results, suggestion
+from lull._resume.journal import Journal
+from lull._shipping.local_packages import _make_wheel
+from lull._shipping.unseeded import is_unseeded
+from lull._typed_json import to_typed
+from lull._values.msgpack import pack
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    return tmp_path
+
+
+class CountingDonor:
+    """Runs no code. Each result is a new number, so a repeated one comes from the journal."""
+
+    def __init__(self):
+        self.count, self.effects = 0, {}
+
+    def __call__(self, items, **_):
+        return [self.line(index) for index, _ in items]
+
+    def line(self, index):
+        self.count += 1
+        return encoded(index, {WITH_EFFECTS: (self.count, self.effects)})
+
+
+@pytest.fixture
+def donor(open_gateway):
+    open_gateway.donor = CountingDonor()
+    return open_gateway.donor
+
+
+def restart():
+    saved_results._resume_folders.clear()
+
+
+def with_executor(function, items, **options):
+    with lull.Executor(resume="saved", **options) as pool:
+        return list(pool.map(function, items))
+
+
+def with_map(function, items, **options):
+    return lull.map(function, items, resume="saved", **options)
+
+
+def with_joblib(function, items):
+    with joblib.parallel_config(backend="lull", resume="saved"):
+        return joblib.Parallel()(joblib.delayed(function)(item) for item in items)
+
+
+def with_dask(function, items):
+    tasks = [dask.delayed(function)(item) for item in items]
+    return sorted(dask.compute(*tasks, scheduler="lull", resume="saved"))
+
+
+@pytest.fixture(params=[with_executor, with_map])
+def rerun(request):
+    """Maps as a new process would."""
+
+    def run(function=abs, items=(0,), **options):
+        restart()
+        return request.param(function, items, **options)
+
+    return run
+
+
+@pytest.mark.parametrize("run", [with_executor, with_map, with_joblib, with_dask])
+def test_equal_calls_stay_distinct_and_a_complete_run_needs_no_job(open_gateway, donor, run):
+    first = [*run(abs, [0, 0]), *run(abs, [0])]
+    assert len(set(first)) == 3
+    restart()
+    jobs = open_gateway.jobs
+    assert [*run(abs, [0, 0]), *run(abs, [0])] == first
+    assert (donor.count, open_gateway.jobs) == (3, jobs)
+
+
+KILLED = """
+import random, sys, types, lull
+WORDS = {"a", "b", "c", frozenset("defg"), ("h", 1)}
+def work(item):
+    return item in WORDS, random.random()
+items = [(n, set("wxyz"), types.MappingProxyType({0: set("stuv")})) for n in range(3)]
+print(%s)
+"""
+
+
+@pytest.mark.parametrize(
+    "call, size, printed",
+    [
+        ("lull.Pool(resume='saved').map(work, items)", 1, "[0, 1, 2]"),
+        ("lull.map(work, items, resume='saved')", 3, "[[0], [1], [2]]"),
+    ],
+)
+def test_a_killed_script_goes_on_with_other_hashes_and_lines(manual, folder, call, size, printed):
+    def start(run):
+        (folder / "main.py").write_text("\n" * run + KILLED % call)
+        env = {**os.environ, "PYTHONHASHSEED": str(run)}
+        return subprocess.Popen([sys.executable, "-B", "main.py"], env=env, stdout=subprocess.PIPE)
+
+    def count_saved():
+        return sum(file.read_text().count('"line"') for file in folder.rglob("*.calls"))
+
+    with start(1) as process:
+        manual.deliver(sent(manual, 3), encoded(1, [1]), encoded(2, [2]))
+        manual.until(lambda: count_saved() == 2)
+        process.kill()
+    manual.until(lambda: manual.call("endGracePeriods") or manual.jobs[0].ended_by == "cancel")
+    with start(2) as process:
+        job = sent(manual, 1, job=1)
+        manual.deliver(job, *(encoded(index, [0]) for index in range(3)))
+        assert process.communicate(timeout=120)[0].decode().strip() == printed
+    assert job.size == size
+
+
+def test_whatever_may_change_a_result_computes_it_again(donor, rerun, script, folder):
+    source = """
+        import helper
+        SCALE = {1}
+        def work(item):
+            return helper.shift(item) * max(SCALE)
+    """
+
+    def run(main=source, helper="x + 1", item=1, data="a", wheel=b"", **options):
+        sys.modules.pop("helper", None)
+        files = {"helper.py": f"def shift(x): return {helper}", "data/a": data}
+        work = script(main, files).work
+        os.utime(folder / "data/a", (0, 0))
+        metadata = {"METADATA": "Metadata-Version: 2.1\nName: extra\nVersion: 1\n"}
+        packages = dict([_make_wheel("extra", "1", {"extra.py": wheel}, metadata)])
+        return rerun(work, [item], shared=["data"], strict=True, packages=packages, **options)[0]
+
+    changes = [
+        {},
+        {"main": source.replace("*", "**")},
+        {"main": source.replace("{1}", "{20}")},
+        {"helper": "x + 10"},
+        {"item": 1.0},
+        {"data": "b"},
+        {"wheel": b"#"},
+        {"mirror": True},
+    ]
+    assert [run(**change) for change in changes] == [*range(1, 9)]
+    assert run(name="other", priority=1, limits={"itemMs": 5000}) == 1
+
+
+def test_a_map_is_keyed_by_its_seeds_args_and_table(donor, folder):
+    def run(outer=None, table="x\n1\n", **options):
+        restart()
+        random.seed(outer)
+        (folder / "t.csv").write_text(table)
+        return with_map(lambda _: random.random(), None, table="t.csv", **options)
+
+    changes = [{}, {"outer": 1}, {"outer": 2}, {"seed": 1}, {"args": 1}, {"table": "x\n2\n"}]
+    assert [run(**change)[0] for change in changes] == [*range(1, 7)]
+    assert run(outer=1) == [2]
+    assert run().to_pandas().to_dict("records") == [{"x": 1, "result": 1}]
+
+
+def test_only_an_untouched_generator_counts_as_unseeded():
+    for seed in (0, 42, 1.5, "text", 2**200, None):
+        random.seed(seed)
+        assert is_unseeded("random") == (seed is None)
+        random.random()
+        assert not is_unseeded("random")
+    code = """
+        import numpy.random as r
+        from lull._shipping.unseeded import is_unseeded
+        assert is_unseeded("numpy.random")
+        for change in (lambda: r.set_state(r.RandomState(1).get_state()), lambda: r.seed(1)):
+            change()
+            assert not is_unseeded("numpy.random")
+    """
+    command = [sys.executable, "-B", "-c", textwrap.dedent(code)]
+    subprocess.run(command, cwd=pathlib.Path(__file__).parents[1], check=True)
+
+
+def test_a_seeded_map_equals_an_uninterrupted_one(open_gateway, pyodide, script, folder):
+    # The fixture tells jobs apart by their seeds.
+    open_gateway.donor = lambda **span: pyodide(**{**span, "interpreter": span["code"]})
+    work = script("""
+        import os, random, sys
+        class Node: pass
+        A = B = {"x", node := Node()}
+        node.owner = A
+        def work(n, task):
+            with open("log", "a") as log:
+                print(n, file=log)
+            facts = A is B is node.owner, len(A), sys._getframe().f_lineno
+            return facts, random.random(), os.urandom(4), task.random(), task.index
+    """).work
+    options = {"seed": 7, "outputs": ["log"]}
+    expected = lull.map(work, range(3), **options)
+    (folder / "log").unlink()
+    with_map(work, range(2), **options)
+    restart()
+    results = with_map(work, range(3), **options)
+    assert results == expected
+    assert (folder / "log").read_text() == "0\n1\n2\n"
+    with pytest.raises(lull.ItemError, match="earlier run.*2 of 3"):
+        lull.job(results.job.id, outputs=["copy"]).results()
+
+
+def test_the_order_in_which_functions_are_first_mixed_does_not_matter(donor):
+    first, second = (lambda n: n), (lambda n: -n)
+    for calls in ([(first, 0), (first, 1), (second, 0)], [(first, 0), (second, 0), (first, 1)]):
+        restart()
+        with lull.Executor(resume="saved") as pool:
+            for call in calls:
+                pool.submit(*call)
+    assert donor.count == 3
+
+
+@pytest.mark.parametrize("shared", [[], ["."]])
+def test_outputs_are_restored_and_appends_are_not_repeated(donor, rerun, folder, shared):
+    written = [(0, "", None, False), (0, "a", b"a", False), (0, "log", b"line\n", True)]
+    donor.effects = {"written": written, "missing": ["out/a"]}
+    for deleted in ([], [], ["a", "log"]):
+        for name in deleted:
+            (folder / "out" / name).unlink()
+        assert rerun(outputs=["out"], shared=shared) == [1]
+        assert [file.read_text() for file in sorted(folder.glob("out/*"))] == ["a", "line\n"]
+
+
+@pytest.mark.parametrize("name, use", [("a", {"read": ["out/a"]}), ("b", {"listed": ["out"]})])
+def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, name, use):
+    def stages(name, content):
+        restart()
+        with lull.Executor(resume="saved", shared=["out"], outputs=["out"]) as pool:
+            donor.effects = {"written": [(0, name, content, False)]}
+            first = pool.submit(lambda _: 1, content).result()
+            donor.effects = use
+            return first, pool.submit(lambda: 2).result()
+
+    (folder / "out").mkdir()
+    assert [stages("a", b"1"), stages("a", b"1"), stages(name, b"2")] == [(1, 2), (1, 2), (3, 4)]
+
+
+def test_donors_neither_see_nor_write_the_folder(open_gateway, donor, rerun, folder):
+    rerun()
+    before = sorted(folder.glob("saved/**/*"))
+    names = ("saved/lull-journal/9.calls", "saved/a", "next/LULL-journal/9.calls")
+    donor.effects = {"written": [(0, name, b"x", False) for name in names], "listed": ["saved"]}
+    lull.map(abs, [0], shared=["."], outputs=["."])
+    assert sorted(folder.glob("saved/**/*")) == before
+    assert len(list(folder.glob("lull-quarantine/*"))) == 3
+    assert [path for path, _ in open_gateway.objects] == [".lull/workspace.json"]
+
+
+def test_failed_and_refused_results_are_computed_again(donor, rerun):
+    refused = {WITH_EFFECTS: (0, {"written": [(0, "../a", b"", False)]})}
+    for line in (encoded(0, refused), {"index": 0, "value": to_typed({"lull:python": b"?!"}, "")}):
+        failure = pytest.raises((lull.LullError, lull.ItemError))
+        with mock.patch.object(donor, "line", return_value=line) as computed, failure:
+            rerun(outputs=["out"])
+        assert computed.called
+    assert rerun(outputs=["out"]) == [1]
+
+
+def test_an_exception_is_not_saved(donor):
+    line = encoded(0, {RAISED: ([(None, "builtins", "KeyError")], (), {}, None, "", False)})
+    with mock.patch.object(donor, "line", return_value=line), pytest.raises(KeyError):
+        with_executor(abs, [0])
+    restart()
+    assert with_executor(abs, [0]) == [1]
+
+
+def test_a_pickle_in_the_journal_is_not_loaded(donor):
+    with_executor(abs, [0])
+    journal = Journal("saved")
+    key = journal.keys("")[-1]
+    line = {"index": 0, "value": {"lull:python": pack(["pickle", b"K\x09.", ""])}}
+    journal.put(key, {**journal.get(key), "line": line})
+    restart()
+    assert with_executor(abs, [0]) == [2]
+
+
+@pytest.mark.parametrize("resume", ["saved", None])
+def test_after_ctrl_c_a_notebook_goes_on_or_learns_how(donor, monkeypatch, capsys, resume):
+    monkeypatch.setattr(suggestion, "_LONG_RUN_SECONDS", 0)
+    for _ in range(2):
+        with pytest.raises(KeyboardInterrupt), lull.Executor(resume=resume) as pool:
+            pool.submit(abs, 0).result()
+            raise KeyboardInterrupt
+    assert donor.count == (1 if resume else 2)
+    assert ('resume="folder"' in capsys.readouterr().err) == (resume is None)
+
+
+def test_a_damaged_or_torn_record_costs_only_itself(folder, capsys):
+    journal = Journal("saved")
+    for key in "abcd":
+        journal.put(key, key * 3)
+    [file] = folder.rglob("*.calls")
+    file.write_bytes(file.read_bytes().replace(b"bbb", b"bcb")[:-2])
+    assert [Journal("saved").get(key) for key in "abcd"] == ["aaa", None, "ccc", None]
+    assert "are ignored: 1" in capsys.readouterr().err
+
+
+def test_two_writers_keep_each_others_records():
+    one, other = Journal("saved"), Journal("saved")
+    for journal, key in ((one, "a"), (other, "b"), (one, "c")):
+        journal.put(key, b"\n")
+    assert [Journal("saved").get(key) for key in "abc"] == [b"\n"] * 3
+
+
+def test_a_full_disk_is_reported_once_and_the_run_goes_on(donor, rerun, monkeypatch, capsys):
+    plain_open, failures = pathlib.Path.open, [OSError(errno.ENOSPC, "No space left")] * 2
+
+    def open_full(path, mode="r", *args, **options):
+        if path.suffix == ".calls" and mode == "ab" and failures:
+            path.write_bytes(b"part of a line")
+            raise failures.pop()
+        return plain_open(path, mode, *args, **options)
+
+    monkeypatch.setattr(pathlib.Path, "open", open_full)
+    first = rerun(items=[0, 1])
+    assert sorted(first) == [1, 2]
+    assert capsys.readouterr().err.count("No space left") == 1
+    assert len(set(rerun(items=[0, 1])) & set(first)) == 1
+
+
+def test_a_wrong_option_is_refused(network, folder):
+    (folder / "file").touch()
+    for resume, message in ((True, "path of a folder"), ("file", "cannot use")):
+        with pytest.raises(lull.LullError, match=message):
+            lull.Pool(resume=resume)
+    with pytest.raises(lull.LullError, match="is for lull.map"):
+        lull.submit(abs, [0], resume="saved")
