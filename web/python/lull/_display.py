@@ -127,7 +127,7 @@ def showing_uploads(gateway: Gateway, progress: bool = True) -> Any:
 
 
 def is_expiry_note(note: str) -> bool:
-    return note.startswith("The job expires")
+    return note.startswith(("The job expires ", "The job expired "))
 
 
 def show_expiry(status: Any, show: Callable[[str], None] = notify) -> None:

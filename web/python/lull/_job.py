@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._calls.effects import SKIPPED, Effects, has_only
-from lull._display import Display
+from lull._display import Display, activity_kind
 from lull._errors import ItemError, LullError, notify, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
@@ -84,14 +84,17 @@ class Job:
         except LullError as error:
             if error.code != "job-ended":
                 raise
-            # An expired job has no status, and that must not hide why it ended.
+            is_kept = False
+            # An expired job may have no status, and that must not hide why it ended.
             with contextlib.suppress(LullError):
-                outcomes += self._unfinished(len(outcomes), self.status()["progress"]["items"])
+                status = self.status()
+                outcomes += self._unfinished(len(outcomes), status["progress"]["items"])
+                is_kept = activity_kind(status) != "removed"
             error.results = results = Results(outcomes, self, self._labelled)
-            if any(not isinstance(outcome, ItemError) for outcome in outcomes):
-                if partial:
-                    return results
-                error.args = (f"{error} For what finished, call results(partial=True).",)
+            if is_kept and partial:
+                return results
+            if is_kept and not all(isinstance(outcome, ItemError) for outcome in outcomes):
+                error.args = (f"{error} {self._recovery_advice()}",)
             raise
         results = Results(outcomes, self, self._labelled)
         failures = [outcome for outcome in results if isinstance(outcome, ItemError)]

@@ -16,6 +16,7 @@ from stub_gateway import StubGateway
 
 import lull
 from lull._calls.open_job import job_registry
+from lull._resume.suggestion import resume_suggestion
 from lull._shipping.local_packages import _LocalPackage
 from lull._typed_json import dump_fields
 
@@ -37,6 +38,12 @@ def no_pip_for_the_environments_packages(monkeypatch):
         return None if is_in_environment and not package.is_pure else wheel(package)
 
     monkeypatch.setattr(_LocalPackage, "wheel", unless_in_environment)
+
+
+@pytest.fixture(autouse=True)
+def no_reports_of_earlier_tests(monkeypatch):
+    monkeypatch.setattr(resume_suggestion, "_began_at", None)
+    monkeypatch.setattr(lull._sole_copies, "_uncollected", {})
 
 
 @contextlib.contextmanager

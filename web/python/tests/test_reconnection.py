@@ -103,7 +103,7 @@ def test_a_pool_gives_up_within_the_grace_period_and_says_why(manual, monkeypatc
 def test_a_pool_that_returns_too_late_learns_why_its_job_was_cancelled(manual, monkeypatch):
     def oversleep(_):
         manual.call("endGracePeriods")
-        manual.until(lambda: manual.jobs[0].release.get("state") == "discarded")
+        manual.until(lambda: manual.jobs[0].release.get("state") == "cancelled")
 
     monkeypatch.setattr(_lines, "time", mock.Mock(wraps=time, sleep=oversleep))
     with lull.Pool() as pool, pytest.raises(lull.LullError, match="client was disconnected"):
@@ -127,7 +127,7 @@ def test_the_job_of_a_killed_pool_is_cancelled_and_released(manual):
         cut(manual)
         await_streams(manual, 1)
         assert job.ended_by is None
-    manual.until(lambda: job.release.get("state") == "discarded")
+    manual.until(lambda: job.release.get("state") == "cancelled")
     assert lull.job(job.id).status()["state"] == "cancelled"
 
 

@@ -87,6 +87,15 @@ export class TestGateway {
     this.#sandbox.finish(span, outcomes);
   }
 
+  /** As if both machines had slept. */
+  skip(ms: number): void {
+    this.#group.clock.skip(ms);
+  }
+
+  crashDonor(): Promise<void> {
+    return this.#group.crash(this.#peers[1]);
+  }
+
   openStreams(): number {
     return this.#streams.size;
   }
