@@ -73,6 +73,8 @@ async function filesIn(root: string, context: SharingContext): Promise<readonly 
     for (const entry of await readdir(resolve(root, folder), { withFileTypes: true })) {
       const path = posix.join(folder, entry.name);
       if (skipsHidden && isHiddenPath(path)) continue;
+      // It holds the results that the Python client saves for `resume=`.
+      if (entry.name === 'lull-journal') continue;
       if (entry.isDirectory()) folders.push(path);
       else if (entry.isFile()) files.push(path);
       else if (entry.isSymbolicLink()) links.push(path);

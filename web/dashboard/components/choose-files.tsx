@@ -7,11 +7,13 @@ export interface PickedFile {
   readonly file: File;
 }
 
-/** Leaves out the hidden files inside a chosen folder. */
+/** Leaves out the hidden files inside a chosen folder, and the Python client's saved results. */
 export const chosenFiles = (files: Iterable<File>): PickedFile[] =>
   [...files]
     .map((file) => ({ path: file.webkitRelativePath || file.name, file }))
-    .filter(({ path }) => !isHiddenPath(path.replace(/^[^/]*/, '')));
+    .filter(
+      ({ path }) => !isHiddenPath(path.replace(/^[^/]*/, '')) && !path.includes('/lull-journal/'),
+    );
 
 /** A change handler for a file input. It resets the input, so that a file can be chosen again. */
 export const onChosen =

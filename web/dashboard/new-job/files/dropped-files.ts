@@ -5,7 +5,8 @@ import { chosenFiles, type PickedFile } from '../../components/choose-files.tsx'
 
 /** Hidden files, caches and folder metadata, which are neither code nor input. */
 export const isSystemPath = (path: string): boolean =>
-  isHiddenPath(path) || /(^|\/)(__pycache__|node_modules|Thumbs\.db|desktop\.ini)(\/|$)/.test(path);
+  isHiddenPath(path) ||
+  /(^|\/)(__pycache__|node_modules|lull-journal|Thumbs\.db|desktop\.ini)(\/|$)/.test(path);
 
 /**
  * Must be called during the drop event, after which the browser clears the data.
