@@ -43,6 +43,8 @@ export interface NodeNet extends Omit<Net, 'close'>, Handover {
    * if necessary.
    */
   hasPythonPackage(name: string): Promise<boolean>;
+  /** The site's Python and its packages, each as a name with a version. */
+  pythonVersions(): Promise<string[]>;
 }
 
 const connectNames = {
@@ -143,11 +145,16 @@ async function open(
   const handover = embedded
     ? withoutHandover(connection, closed)
     : handoverOf(connection, closed, options.onNotice ?? printNotice);
-  const hasPythonPackage = async (name: string) => {
+  const sitePackages = async () => {
     const { SitePackages } = await import('../sdk/runtimes/site-packages.ts');
-    return (await SitePackages.open(siteFetch(opened.address))).has(name);
+    return SitePackages.open(siteFetch(opened.address));
   };
-  return Object.assign(net, handover, { embedded, closed, hasPythonPackage });
+  return Object.assign(net, handover, {
+    embedded,
+    closed,
+    hasPythonPackage: async (name: string) => (await sitePackages()).has(name),
+    pythonVersions: async () => (await sitePackages()).versions(),
+  });
 }
 
 async function findSite(

@@ -96,6 +96,19 @@ class Gateway:
             return [] if self._address is None else list(self.request("GET", "/uploads"))
         return []
 
+    def python_versions(self) -> list[str]:
+        """Those of the site's Python and packages, as of the first request to this gateway."""
+        if not self.has("pythonVersions"):
+            try:
+                self._info["pythonVersions"] = self.request("GET", "/python-versions")
+            except LullError as error:
+                if error.code != "not-found":
+                    raise
+                raise LullError(
+                    "The gateway is too old for this. Update it.", "not-built"
+                ) from None
+        return list(self._info["pythonVersions"])
+
     def sole_copies(self) -> list[str]:
         """The jobs and files that no other peer has. It starts no gateway for that."""
         if self._address is None or not self._info.get("handover"):

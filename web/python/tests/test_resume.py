@@ -53,6 +53,7 @@ def donor(open_gateway):
 
 def restart():
     saved_results._resume_folders.clear()
+    lull._gateway._gateways.clear()
 
 
 def with_executor(function, items, **options):
@@ -133,7 +134,7 @@ def test_a_killed_script_goes_on_with_other_hashes_and_lines(manual, folder, cal
     assert job.size == size
 
 
-def test_whatever_may_change_a_result_computes_it_again(donor, rerun, script, folder):
+def test_whatever_may_change_a_result_computes_it_again(open_gateway, donor, rerun, script, folder):
     source = """
         import helper
         SCALE = {1}
@@ -162,6 +163,8 @@ def test_whatever_may_change_a_result_computes_it_again(donor, rerun, script, fo
     ]
     assert [run(**change) for change in changes] == [*range(1, 9)]
     assert run(name="other", priority=1, limits={"itemMs": 5000}) == 1
+    open_gateway.call("upgradeSitePackage", "numpy")
+    assert run() == 9
 
 
 def test_a_map_is_keyed_by_its_seeds_args_and_table(donor, folder):

@@ -85,6 +85,13 @@ export const routes: readonly GatewayRoute[] = [
   },
   {
     method: 'get',
+    path: '/python-versions',
+    summary: "Lists the versions of the site's Python and its packages",
+    responses: json(list(text())),
+    handle: ({ net }) => net.pythonVersions(),
+  },
+  {
+    method: 'get',
     path: '/python-packages/{id}',
     summary: 'Checks whether the site can supply the named Python package',
     responses: json({ type: 'boolean' }),

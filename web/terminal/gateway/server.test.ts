@@ -113,6 +113,7 @@ const { net, calls } = fakeNet(
     jobs: () => [{ state: 'uploading', reason: 'Uploading a job.' } as Job],
     deleteFile: nothing,
     storage: async () => ({ bytes: 5, jobs: { [id]: 5 }, files: [] }),
+    pythonVersions: async () => ['python-3.14.0'],
     hasPythonPackage: async () => true,
     async put(data, options) {
       stored = [await (data as Blob).text(), options];

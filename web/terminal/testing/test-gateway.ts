@@ -38,6 +38,7 @@ export class TestGateway {
   readonly #sitePackages: string[] = [];
   readonly #streams = new Set<ServerResponse>();
   #gracePeriod = deferred<void>();
+  #lockFile: LockFile = lockFile;
   #peers!: [own: TestPeer, donor: TestPeer];
 
   constructor(seed: string) {
@@ -128,6 +129,12 @@ export class TestGateway {
     this.#about.network = digest;
   }
 
+  upgradeSitePackage(name: string): void {
+    const { info, packages } = this.#lockFile;
+    const upgraded = { ...packages[name]!, file_name: `${name}-99-py3-none-any.whl` };
+    this.#lockFile = { info, packages: { ...packages, [name]: upgraded } };
+  }
+
   /** With its dependencies. Their wheels are empty, so the donor must have them already. */
   addSitePackage(name: string): void {
     const { file_name: fileName, depends } = (lockFile as LockFile).packages[packageName(name)]!;
@@ -153,13 +160,14 @@ export class TestGateway {
       closed: closed.promise,
       close: stop,
       soleCopies: async () => soleCopies.ids,
+      pythonVersions: async () => (await SitePackages.open(fetch)).versions(),
       hasPythonPackage: async (name: string) => (await SitePackages.open(fetch)).has(name),
       submit: async (spec: JobSpec) => this.#withLog(await submit(spec), spec),
     });
   }
 
   #siteFile(name: string): Response {
-    if (name === lockFileName) return Response.json(lockFile);
+    if (name === lockFileName) return Response.json(this.#lockFile);
     return new Response('', { status: this.#sitePackages.includes(name) ? 200 : 404 });
   }
 

@@ -121,6 +121,7 @@ export class RunningNetwork {
     return Object.assign(net, handover, {
       embedded: false,
       closed: closed.promise,
+      pythonVersions: async () => [],
       hasPythonPackage: async () => false,
     });
   }

@@ -15,7 +15,7 @@ from lull._submit import wheels_for
 def result_keys(
     batch: list[Call], files: FileState, options: dict[str, Any], gateway: Gateway
 ) -> list[ResultKey]:
-    common = options_digest(options), files.digest
+    common = digest_of(options_digest(options), files.digest, gateway.python_versions())
     packages: dict[tuple[str, ...], str] = {}
     keys = []
     for call in batch:

@@ -34,8 +34,6 @@ class ResumableJob(Job):
         if "reduce" in options or options.get("open"):
             raise LullError("A job with resume= cannot be open or have a reduce step.")
         gateway, rules = current_gateway(), FileRules(options)
-        if not gateway.has("releases"):
-            raise LullError("The gateway is too old for resume=. Update it.", "not-built")
         if not rules.needs_layout:
             workspace = Workspace(options.get("shared", ()), (), rules)
             options["shared"] = workspace.files
@@ -52,6 +50,7 @@ class ResumableJob(Job):
             bundle.args,
             trusts_donors is not None,
             files_digest(files_by_name(spec.get("packages", ()))),
+            gateway.python_versions(),
             options_digest(options),
             self._files.digest,
             table and (sorted(table.items()), content_digest(table["table"])),
