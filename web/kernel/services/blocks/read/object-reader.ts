@@ -270,7 +270,11 @@ export class ObjectReader {
     }
     // Announcements may be late, or a member may have a cached copy, so all members are queried.
     const inGroup = async () => {
-      for (const [k, sources] of await this.#queryAllMembers(id, manifest, index)) {
+      const held = [...(await this.#queryAllMembers(id, manifest, index))];
+      // An uploader's line is often the slowest, so codings that involve the author come last.
+      const rank = ([, sources]: (typeof held)[number]) =>
+        Number(sources.some(({ member }) => member.identity === manifest.by));
+      for (const [k, sources] of held.toSorted((a, b) => rank(a) - rank(b))) {
         const segment = await attempt(k, sources);
         if (segment !== undefined) return segment;
       }
