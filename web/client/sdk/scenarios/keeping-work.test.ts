@@ -171,13 +171,20 @@ describe('expiry', () => {
     const { net, owner } = await oneDonor('waiting');
     const expiresAt = new Date(net.clock.wall() + 2 * day);
     const lines = await net.settle(owner.lull.put('a\nb', { expiresAt }));
-    const job = owner.lull.map(code, { lines }, { expiresAt, open: true });
+    const large = await net.settle(owner.lull.put(new Uint8Array(1_500_000), { expiresAt }));
+    const job = owner.lull.map(code, { lines }, { expiresAt, open: true, shared: { large } });
     const values = job.values();
     await net.eventually(() => job.progress.committed === 2);
     await passDays(net, 6);
+    await net.join('successor', true);
+    await net.clock.advance(60_000);
+    await net.kill([net.tabs[0]!]);
     await net.settle(job.append(['c']).then(() => job.close()));
     expect(await net.settle(values)).toEqual(tripled(3));
-    expect((await net.settle((await script(net)).lull.get(lines))).size).toBe(3);
+    await net.kill([owner]);
+    const { lull } = await script(net);
+    const files = await net.settle(Promise.all([lull.get(lines), lull.get(large)]));
+    expect(files.map(({ size }) => size)).toEqual([3, 1_500_000]);
   });
 
   test.each([

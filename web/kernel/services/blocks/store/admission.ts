@@ -1,7 +1,7 @@
 // Decides what this store accepts from other peers, by its owner's consent, the deny list, expiry,
 // and each identity's share of the quota.
 import { hexOf } from '../../../lib/bytes/bytes.ts';
-import type { IdentityId, ObjectId, StoreId } from '../../../lib/ids.ts';
+import { objectId, type IdentityId, type ObjectId, type StoreId } from '../../../lib/ids.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import { forEachConcurrently } from '../../../lib/async/for-each-concurrently.ts';
 import { expiryGraceMs, jobLifeMsMax, manifestsMax, segmentBytesMax } from '../../../limits.ts';
@@ -137,7 +137,18 @@ export function createAdmission(
   };
 
   const storeSlice = async (
-    { hash, expires, size, data, owner, object, manifest, job, urgency = 'new' }: SliceInsert,
+    {
+      hash,
+      expires,
+      size,
+      data,
+      owner,
+      object,
+      manifest,
+      job,
+      upload,
+      urgency = 'new',
+    }: SliceInsert,
     call: Call,
     isRepair: boolean,
   ): Promise<void> => {
@@ -153,7 +164,9 @@ export function createAdmission(
       throw new FaultError('refused', 'This tab does not store data for others.');
     const named: NamedManifest | undefined =
       manifest === undefined ? undefined : [await idOfManifest(digest, manifest), manifest];
-    checkRetention({ ...origin, expires }, named?.[0] ?? object);
+    // A repair sends the manifest last, and names its upload after the object.
+    const id = named?.[0] ?? object ?? (upload === undefined ? undefined : objectId(upload));
+    checkRetention({ ...origin, expires }, id);
     const bytes = bufferOf(call, data, segmentBytesMax);
     if (bytes.length !== size || (await leafHash(digest, bytes)) !== hash)
       throw new FaultError('malformed', 'The slice does not match its size or hash.');
