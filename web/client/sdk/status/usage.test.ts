@@ -25,6 +25,7 @@ import { listSandbox } from '../../../kernel/testing/list-app-sandbox.ts';
 import { hostTestApp } from '../testing/hosted-app.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { decodeEvent } from '../../../kernel/formats/signed-event.ts';
+import { clockJumpWaitMs } from '../../../kernel/limits.ts';
 
 const rates = {
   unit: 'credits',
@@ -174,6 +175,8 @@ test('statements outlive their jobs, including cancelled ones, without having be
   const later = new TestGroup({ seed: 'kept', script: () => 'hang' });
   await later.clock.advance(30 * 86_400_000);
   const back = await later.start('taker', { storage: () => submitter.storage });
+  await later.clock.advance(1_000);
+  later.clock.skip(clockJumpWaitMs);
   await later.clock.until(
     async () => (await later.summary(back, job)) === undefined,
     120_000,
