@@ -19,6 +19,7 @@ export const formats = new Map([
   [9, '2f1f28e9'],
   [10, '6634567b'],
   [11, 'ef48a945'],
+  [12, '8c116dcd'],
 ]);
 
 /** The first format that has each of these. */
@@ -35,6 +36,7 @@ export const since = {
   packs: 8,
   transientJobs: 9,
   releases: 11,
+  retention: 12,
 } as const;
 
 /** Longer than one segment. */
@@ -52,6 +54,8 @@ export interface Dump {
   /** `calls`: the number of items in its final statement. */
   readonly cancelled: { readonly id: string; readonly calls?: number };
   readonly deleted?: string;
+  /** The new expiry of the `unfinished` job, which then also holds `file`. */
+  readonly extendedTo?: number;
   /** Doubles the range [0, 20), of which it has computed the first half. */
   readonly unfinished: string;
   /** Paused, open jobs. Each has a result for its first item, 1, and a checkpoint of its second. */

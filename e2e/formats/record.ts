@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright';
 import { hexOf } from '../../web/kernel/lib/bytes/bytes.ts';
 import { recentJobsMax } from '../../web/kernel/limits.ts';
-import type { JobSpec } from '../../web/client/api/types.ts';
+import type { JobSpec, ObjectRef } from '../../web/client/api/types.ts';
 import { notesProgram } from '../../worker/engines/testing/line-programs.ts';
 import { appMembersOf, callApp } from '../harness/app-load.ts';
 import {
@@ -87,7 +87,8 @@ async function record(): Promise<Dump> {
       undefined,
       { polling: 200, timeout: 180_000 },
     );
-  const unfinished = await leaveUnfinished(page);
+  const unfinished = await leaveUnfinished(page, has('retention') ? { file } : {});
+  const extended = has('retention') && { extendedTo: await extend(page, unfinished) };
   await page.close();
   store?.child.kill();
   await store?.ended;
@@ -100,6 +101,7 @@ async function record(): Promise<Dump> {
     cancelled,
     unfinished,
     ...deleted,
+    ...extended,
     ...apps,
     ...checkpoints,
   };
@@ -250,9 +252,18 @@ async function callFromPython(page: Page): Promise<string> {
   return id;
 }
 
-async function leaveUnfinished(page: Page): Promise<string> {
+async function extend(page: Page, id: string): Promise<number> {
+  const until = recordedAt + 60 * 86_400_000;
+  await page.evaluate(([job, date]) => globalThis.lull.job(job)!.extend(date), [
+    id,
+    until,
+  ] as const);
+  return until;
+}
+
+async function leaveUnfinished(page: Page, stored: Record<string, ObjectRef>): Promise<string> {
   const id = await (has('packs')
-    ? submitWithPack(page)
+    ? submitWithPack(page, stored)
     : submitOpenRange(page, 'Unfinished', waitingCode(1), 10));
   await waitForCommitted(page, id, 10);
   await page.evaluate(async (of) => {
@@ -265,18 +276,18 @@ async function leaveUnfinished(page: Page): Promise<string> {
 }
 
 /** Looks up each item's double in a packed folder. */
-function submitWithPack(page: Page): Promise<string> {
-  return page.evaluate(async () => {
+function submitWithPack(page: Page, stored: Record<string, ObjectRef>): Promise<string> {
+  return page.evaluate(async (more) => {
     const files = Array.from({ length: 600 }, (_, n) => [`doubles/${n}`, `${2 * n}`] as const);
     const job = await globalThis.lull.submit({
       name: 'Unfinished',
       code: 'export default async (n, task) => Number(await task.text("doubles/" + n));',
       inputs: { range: [0, 10] },
-      shared: Object.fromEntries(files),
+      shared: { ...Object.fromEntries(files), ...more },
       open: true,
     });
     return job.id;
-  });
+  }, stored);
 }
 
 async function filesOf(folder: string): Promise<Record<string, Uint8Array>> {
