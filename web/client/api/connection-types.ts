@@ -35,3 +35,9 @@ export interface Net extends Lull {
   /** Ends the connection. Submitted jobs keep running; pending calls reject with code 'aborted'. */
   close(): void;
 }
+
+/** The jobs and files that no other peer stores yet. */
+export interface SoleCopyIds {
+  readonly jobs: readonly string[];
+  readonly files: readonly string[];
+}

@@ -1,7 +1,8 @@
 // A peer in Node keeps nothing after it exits, so closing waits for other peers to take its data.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '../sdk/remote/remote-net.ts';
-import { describeSoleCopies, type SoleCopyIds } from '../sdk/remote/sole-copies.ts';
+import type { SoleCopyIds } from '../api/connection-types.ts';
+import { describeSoleCopies } from '../sdk/remote/sole-copies.ts';
 
 export interface Handover {
   /** The unfinished jobs and the files that no other online peer has. */
