@@ -23,7 +23,8 @@ test.each([
   ['waits three days after a jump', [10, 40, 41, 42, 43], [10, 10, 10, 10, 43]],
   ['forgets a jump that is undone', [10, 40, 11, 12], [10, 10, 11, 12]],
   ['waits on if a jump is only partly undone', [10, 70, 40, 41], [10, 10, 10, 10]],
-  ['keeps up with a weekly visitor', [10, 17, 24, 31], [10, 10, 17, 24]],
+  ['keeps up with a weekly visitor', [10, 17, 24, 31, 38, 45], [10, 10, 10, 10, 17, 24]],
+  ['does not let one wrong date confirm another', [10, 375, 405, 11], [10, 10, 10, 11]],
   ['stands still without the site', [10, undefined, 11], [10, 10, 11]],
 ])('it %s', async (_, days, expected) => {
   expect(await timesOn(days)).toEqual(expected);

@@ -11,17 +11,28 @@ const saveEveryMs = 3_600_000;
 const historySchema = v.strictObject({
   last: v.number(),
   /** Those that are not trusted yet, the oldest first. */
-  jumps: v.array(v.strictObject({ from: v.number(), to: v.number() })),
+  jumps: v.array(v.strictObject({ from: v.number(), to: v.number(), waitedMs: v.number() })),
 });
 type History = v.InferOutput<typeof historySchema>;
 
-/** Setting the clock back undoes a jump. One within the grace period cannot expire anything early. */
-const withReading = ({ last, jumps }: History, reading: number): History => ({
-  last: reading,
-  jumps: [...jumps, { from: last, to: reading }]
-    .map(({ from, to }) => ({ from, to: Math.min(to, reading) }))
-    .filter(({ from, to }) => to - from > expiryGraceMs && reading < to + clockJumpWaitMs),
-});
+/**
+ * A step within the grace period is no jump. Setting the clock back undoes one, and a further jump
+ * counts as only one such step of its wait, because that date may be wrong too.
+ */
+function withReading({ last, jumps }: History, reading: number): History {
+  const stepMs = Math.max(0, Math.min(reading - last, expiryGraceMs));
+  const earlier = jumps.map(({ from, to, waitedMs }) => ({
+    from,
+    to: Math.min(to, reading),
+    waitedMs: waitedMs + stepMs,
+  }));
+  return {
+    last: reading,
+    jumps: [...earlier, { from: last, to: reading, waitedMs: 0 }].filter(
+      ({ from, to, waitedMs }) => to - from > expiryGraceMs && waitedMs < clockJumpWaitMs,
+    ),
+  };
+}
 
 export class ExpiryClock {
   #history: History | undefined;

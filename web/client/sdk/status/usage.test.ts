@@ -175,8 +175,10 @@ test('statements outlive their jobs, including cancelled ones, without having be
   const later = new TestGroup({ seed: 'kept', script: () => 'hang' });
   await later.clock.advance(30 * 86_400_000);
   const back = await later.start('taker', { storage: () => submitter.storage });
-  await later.clock.advance(1_000);
-  later.clock.skip(clockJumpWaitMs);
+  for (let waitedMs = 0; waitedMs < clockJumpWaitMs; waitedMs += 86_400_000) {
+    await later.clock.advance(61_000);
+    later.clock.skip(86_400_000);
+  }
   await later.clock.until(
     async () => (await later.summary(back, job)) === undefined,
     120_000,
