@@ -130,11 +130,15 @@ export class ReleaseStore {
       state,
     };
     if (isReleased(release)) return release;
+    // A lease must end after `at`, or it would say that all results have been received.
+    const setAt = change.evictableAt === undefined ? (before?.at ?? 0) : clock.wall();
+    const earliest = evictableAt !== null && evictableAt > setAt ? at + 1 : 0;
     const received = longestOf(union([...(before?.received ?? []), ...(change.received ?? [])]));
     return {
       ...release,
       ...(received.length > 0 && { received }),
-      ...(evictableAt !== null && state === 'kept' && { evictableAt }),
+      ...(evictableAt !== null &&
+        state === 'kept' && { evictableAt: Math.max(evictableAt, earliest) }),
     };
   }
 

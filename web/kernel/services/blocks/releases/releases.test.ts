@@ -15,6 +15,7 @@ import {
 } from '../../../testing/blocks-cluster.ts';
 import type { PutSettings } from '../write/slice-placer.ts';
 import type { ReleaseChange } from './release-store.ts';
+import { isEvictable } from '../../../protocol/objects/retention.ts';
 
 const KiB = 1024;
 const identityOf = ({ tab }: BlocksTab) => tab.bus.self.identity;
@@ -120,6 +121,17 @@ describe('a release', () => {
     expect(await heldBy(donor, ...objects)).toEqual([true, false, false]);
     expect((await world.manifest(ada, objects[2]!.id)).size).toBe(3);
     await expect(world.get(donor, objects[2]!.id)).rejects.toThrow('released by its owner');
+  });
+
+  test('does not turn a lease into a receipt, whatever the clock does', async () => {
+    const { clock, expires, ada, donor, release, knownTo } = await open();
+    await release(ada, nonce(1), { evictableAt: clock.wall() + 60_000 });
+    clock.skip(3_600_000);
+    await release(ada, nonce(1), { extendedTo: expires + day });
+    expect((await knownTo(donor)).map(isEvictable)).toEqual([false]);
+    clock.skip(-3_600_000);
+    await release(ada, nonce(1), { evictableAt: clock.wall() + 60_000 });
+    expect((await knownTo(donor)).map(isEvictable)).toEqual([false]);
   });
 
   test('reaches a returning store through donors that came later, but no visitor', async () => {
