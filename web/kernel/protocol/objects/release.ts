@@ -72,7 +72,7 @@ export type SignedRelease = v.InferOutput<typeof signedReleaseSchema>;
 export const releaseKey = (owner: IdentityId, subject: string): string => `${owner} ${subject}`;
 export const jobKey = ({ owner, nonce }: JobTag): string => releaseKey(owner, nonce);
 
-/** Of two releases of one subject, the higher counts. One that missed an extension cannot undo it. */
+/** Of two releases of one subject, the higher counts. */
 export const releaseVersion = ({ state, extendedTo = 0, at }: Release): number[] => [
   releaseStates.indexOf(state),
   extendedTo,

@@ -20,6 +20,11 @@ test.each<[string, RetentionFacts, string]>([
   ['a silent pool with calls left', { release: lapsed, itemCount: 3 }, 'keep'],
   ['a silent pool without', { release: lapsed, itemCount: 2 }, 'evictable received'],
   ['a file in use', { expires: day, denial: 'owner', heldUntil: now }, 'keep'],
+  [
+    'a deleted file that a stranger holds',
+    { release: release({ state: 'deleted' }), heldUntil: now },
+    'drop deleted',
+  ],
   ['a purged file in use', { denial: 'content', heldUntil: now }, 'drop denied'],
 ])('%s', (_, facts, expected) => {
   expect(Object.values(retentionOf(facts, now)).join(' ')).toBe(expected);

@@ -48,9 +48,9 @@ export function retentionOf(facts: RetentionFacts, time = 0): Retention {
   const { expires = Infinity, release, items, itemCount, isCancelled, heldUntil, denial } = facts;
   const hasPassed = (date: number) => date + expiryGraceMs <= time;
   if (denial === 'content') return drop('denied');
+  if (release?.state === 'deleted') return drop('deleted');
   if (heldUntil !== undefined && !hasPassed(heldUntil)) return keep;
   if (denial === 'owner') return drop('denied');
-  if (release?.state === 'deleted') return drop('deleted');
   if (hasPassed(expiryOf({ expires }, release))) return drop('expired');
   if (release?.state === 'discarded') return drop('discarded');
   if (release && items && hasReceived(release, items)) return drop('received');

@@ -16,13 +16,11 @@ export function createReleaseHandlers(
       update: async (change) => {
         await state.loaded;
         // It must supersede what another of the owner's machines has signed, whatever that one's clock.
-        const isExtension = change.extendedTo !== undefined;
-        if (change.evictableAt === null || change.state === 'cancelled' || isExtension)
-          await releaseSync.fetch(change.subject);
+        const isLasting = change.extendedTo !== undefined || (change.state ?? 'kept') !== 'kept';
+        if (isLasting || change.evictableAt === null) await releaseSync.fetch(change.subject);
         const { signed, applied } = await releases.issue(change);
         // A tab without a store may exit next, and its last release would be lost with it.
-        const mayBeLost =
-          (isExtension || (change.state ?? 'kept') !== 'kept') && own.store() === null;
+        const mayBeLost = isLasting && own.store() === null;
         const sending = mayBeLost ? releaseSync.deliver(signed) : releaseSync.push(signed);
         const [acknowledged] = await Promise.all([sending, applied]);
         return { acknowledged };
