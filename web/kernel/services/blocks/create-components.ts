@@ -81,6 +81,7 @@ export function createBlocksComponents(
     releaseSync.fetch(subject),
   );
   store.releases = reclaimer;
+  releases.table.isStoredHere = (release) => reclaimer.objectsOf(release).length > 0;
   const inventory = new InventoryTaker(context, store, members);
   const locations = new ObjectLocator(clock, context);
   const remoteReader = new RemoteGroupReader(platform, context, members, locations);

@@ -86,17 +86,21 @@ export class Reclaimer implements ReleasePolicy {
     return isEvictable(release) ? release!.at : undefined;
   }
 
+  /** The stored objects of a release's subject. */
+  objectsOf(release: Release): ObjectId[] {
+    if (!isHex64(release.subject)) return this.store.objectsOf(keyOf(release));
+    return [objectId(release.subject)].filter((id) => this.store.facts(id) !== undefined);
+  }
+
   /** A result's manifest stays until its job is deleted, because usage statements are made from it. */
   async apply(releases: readonly Release[]): Promise<void> {
     const { store } = this;
     const dropped: ObjectId[] = [];
     const emptied: ObjectId[] = [];
     for (const release of releases) {
-      const { subject, received } = release;
-      if (!isReleased(release) && received === undefined) continue;
-      for (const id of isHex64(subject) ? [objectId(subject)] : store.objectsOf(keyOf(release))) {
-        const facts = store.facts(id);
-        if (facts === undefined) continue;
+      if (!isReleased(release) && release.received === undefined) continue;
+      for (const id of this.objectsOf(release)) {
+        const facts = store.facts(id)!;
         const { verdict, reason } = this.retentionOf(facts, id);
         // A cancelled job is often corrected and submitted again.
         if (verdict !== 'drop' || (reason === 'discarded' && facts.type === codeType)) continue;

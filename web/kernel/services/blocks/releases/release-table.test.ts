@@ -55,3 +55,12 @@ test("a flood displaces neither its owner's deletions nor other owners' releases
       .toSorted(),
   ).toEqual(['a18', 'a19', 'aold', 'b18', 'b19', 'cold']);
 });
+
+test('a flood of identities does not displace the extension of stored data', () => {
+  const { release, signed } = entryOf('a', 'old', 0, 'kept');
+  const limits = { keptMax: 3, finalMax: 3, allMax: 3 };
+  const table = tableOf([{ release: { ...release, extendedTo: 1 }, signed }], limits);
+  table.isStoredHere = ({ owner }) => owner === 'a';
+  for (let n = 0; n < 10; n++) table.add(entryOf(`${n}`, 'new', 1, 'kept'));
+  expect([table.size, table.get('a old')?.extendedTo]).toEqual([3, 1]);
+});

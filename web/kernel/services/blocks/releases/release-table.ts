@@ -51,6 +51,11 @@ const versionOf = ({ release, signed }: ReleaseEntry): number[] => [
 /** A signature is as good as a hash of what it signs. */
 export const bucketOf = ({ signed }: ReleaseEntry): number => signed.signature[0] ?? 0;
 
+const isOlder = (a: Release, b: Release): boolean =>
+  a.at < b.at || (a.at === b.at && a.subject < b.subject);
+const oldestOf = (share: ReadonlySet<ReleaseEntry>): ReleaseEntry =>
+  [...share].reduce((a, b) => (isOlder(b.release, a.release) ? b : a));
+
 export class ReleaseTable {
   /** For each bucket, the XOR of its entries' hashes. */
   readonly digests = new Uint8Array(releaseBuckets * releaseDigestBytes);
@@ -60,6 +65,9 @@ export class ReleaseTable {
   readonly #shares = new Map<string, Set<ReleaseEntry>>();
   /** By their file. */
   readonly #holds = new Map<string, Set<Release>>();
+
+  /** Whether this tab stores data of the release's subject. */
+  isStoredHere: (release: Release) => boolean = () => false;
 
   constructor(private readonly limits = defaultLimits) {}
 
@@ -111,11 +119,12 @@ export class ReleaseTable {
       );
     this.#toggle(entry);
     if (share.size > (kindOf(release) === 'kept' ? keptMax : finalMax))
-      return this.#deleteOldest(share);
+      return this.#displace(oldestOf(share));
     if (this.size <= allMax) return undefined;
-    return this.#deleteOldest(
-      [...this.#shares.values()].reduce((a, b) => (b.size > a.size ? b : a)),
-    );
+    const oldest = oldestOf([...this.#shares.values()].reduce((a, b) => (b.size > a.size ? b : a)));
+    // Identities are free, so a flood of releases must not make data expire.
+    const keepsData = ['extension', 'hold'].includes(kindOf(oldest.release));
+    return this.#displace(keepsData && this.isStoredHere(oldest.release) ? entry : oldest);
   }
 
   delete(key: string): void {
@@ -130,12 +139,9 @@ export class ReleaseTable {
     this.#toggle(entry);
   }
 
-  #deleteOldest(share: ReadonlySet<ReleaseEntry>): ReleaseEntry {
-    const isOlder = (a: Release, b: Release) =>
-      a.at < b.at || (a.at === b.at && a.subject < b.subject);
-    const oldest = [...share].reduce((a, b) => (isOlder(b.release, a.release) ? b : a));
-    this.delete(keyOf(oldest.release));
-    return oldest;
+  #displace(entry: ReleaseEntry): ReleaseEntry {
+    this.delete(keyOf(entry.release));
+    return entry;
   }
 
   #toggle(entry: ReleaseEntry): void {
