@@ -78,7 +78,8 @@ export class Reclaimer implements ReleasePolicy {
 
   isStopped(job: JobTag): boolean {
     const { verdict, reason } = this.retentionOf({ job });
-    return verdict === 'drop' || reason === 'cancelled';
+    // Results, which name their items, still arrive after a cancel.
+    return verdict === 'drop' || (reason === 'cancelled' && job.items === undefined);
   }
 
   evictableSince(key: string): number | undefined {
