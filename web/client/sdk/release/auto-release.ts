@@ -6,7 +6,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
 import { releaseJob, retainJob, type ReleaseChange } from './releases.ts';
 
-/** A caller may die with its kernel, so its idle job is evictable unless this lease is renewed. */
+/** A caller may die with its kernel, so a full ledger may drop its idle job once this lease ends. */
 const leaseMs = 30 * 60_000;
 const renewEveryMs = 5 * 60_000;
 

@@ -99,6 +99,7 @@ export const releaseResources = {
       'local',
       v.strictObject({
         job: jobTagSchema,
+        itemCount: v.optional(natural),
         untagged: v.optional(v.array(v.strictObject({ id: objectIdSchema, by: identityIdSchema }))),
       }),
       empty,

@@ -77,7 +77,9 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       antiEntropy.dropJob(job.id);
       finder.historyChanged();
       shards.sweep();
-      if (cause === 'evicted') void blocksClient.evictJob(context, { job: jobTagOf(job.manifest) });
+      if (cause !== 'evicted') return;
+      const itemCount = 'fold' in job ? job.fold.items : undefined;
+      void blocksClient.evictJob(context, { job: jobTagOf(job.manifest), itemCount });
     },
   });
   const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>

@@ -66,11 +66,11 @@ export function createReleaseHandlers(
       },
     },
     jobs: {
-      delete: async ({ job, untagged }) => {
+      delete: async ({ job, itemCount, untagged }) => {
         await state.loaded;
         const release = table.get(jobKey(job));
         await (untagged === undefined
-          ? reclaimer.evict(release)
+          ? reclaimer.evict(release, itemCount)
           : reclaimer.dropUntagged(release, untagged));
         return {};
       },

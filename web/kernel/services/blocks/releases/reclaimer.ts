@@ -121,8 +121,10 @@ export class Reclaimer implements ReleasePolicy {
     return this.apply(this.table.entries().map(({ release }) => release));
   }
 
-  async evict(release: Release | undefined): Promise<void> {
-    if (release !== undefined && isEvictable(release))
+  /** Only the ledger knows `itemCount`, and so whether a silent caller has all of its results. */
+  async evict(release: Release | undefined, itemCount?: number): Promise<void> {
+    const { verdict } = retentionOf({ release, itemCount }, this.expiryClock.time());
+    if (release !== undefined && verdict !== 'keep')
       await this.store.dropObjects(this.store.objectsOf(keyOf(release)));
   }
 
