@@ -64,19 +64,20 @@ export class SpaceAllocator {
       urgency !== 'spare' ||
       payer.job === undefined ||
       this.policies.releases.evictableSince(jobKey(payer.job)) === undefined;
+    const { occupancy, quota } = this.index;
+    const fitsAfterEvictions = () => {
+      const staying = plus(occupancy.without(this.victimsFor(payer)), quota.reservedBytes);
+      if (urgency === 'new' || urgency === 'transient')
+        return hasHeadroom(urgency, allowedBytes, staying, plus(occupancy.committed(owner)));
+      // Others' received jobs are no reason to leave data without copies, while there is room.
+      const committed = plus(occupancy.committed(), quota.reservedBytes);
+      return (
+        hasHeadroom(urgency, allowedBytes, committed) && hasHeadroom('new', allowedBytes, staying)
+      );
+    };
     const fits =
       hasHeadroom(urgency, allowedBytes, plus({ bytes: usedBytes, objects })) ||
-      (mayEvict &&
-        (owner === this.index.identity ||
-          hasHeadroom(
-            urgency,
-            allowedBytes,
-            plus(
-              this.index.occupancy.without(this.victimsFor(payer)),
-              this.index.quota.reservedBytes,
-            ),
-            plus(this.index.occupancy.committed(owner)),
-          )));
+      (mayEvict && (owner === this.index.identity || fitsAfterEvictions()));
     if (fits) return success(undefined);
     return urgency === 'new'
       ? this.index.quota.reportFull(Math.max(bytes, allowedBytes - usedBytes + 1))
