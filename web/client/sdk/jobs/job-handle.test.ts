@@ -83,6 +83,7 @@ class World extends FakeResults {
       bus: () => bus,
       now: () => 0,
       wall: () => 0,
+      earliestWall: () => 0,
       runsCode,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
       changed: () => undefined,

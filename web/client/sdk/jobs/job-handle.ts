@@ -23,7 +23,7 @@ import { writeSetting, type Setting } from '../lib/write-setting.ts';
 import { inputsOf, listOf } from '../inputs/input-forms.ts';
 import { JobView } from './job-view.ts';
 import { renewalOf } from '../../../kernel/protocol/jobs/job-life.ts';
-import { extendJob } from '../release/job-expiry.ts';
+import { extendJob, renewJob } from '../release/job-expiry.ts';
 import { renewHolds } from '../release/file-holds.ts';
 import { findRelease } from '../release/releases.ts';
 import { isEvictable } from '../../../kernel/protocol/objects/retention.ts';
@@ -100,13 +100,15 @@ export class JobHandle extends JobView implements Job {
     const { isActive } = this.output.streams;
     if (isActive) this.autoRelease.renewLease();
     const { summary } = this.lifecycle;
-    if (!summary || hasEnded(this) || !(isActive || this.isAwaited || this.#isSubmittedHere))
-      return;
+    if (summary === undefined || hasEnded(this)) return;
+    // A program behind a port waits unseen. A gateway's forgotten jobs are paused or idle.
+    const hasWork = this.state !== 'paused' && summary.committed + summary.failed < summary.items;
+    if (!(isActive || this.isAwaited || (this.#isSubmittedHere && hasWork))) return;
     const until = renewalOf(summary, this.host.wall());
     if (until === undefined || this.host.now() < this.#renewAt) return;
     this.#renewAt = this.host.now() + renewalRetryMs;
     void this.#requireSubmitter()
-      .then(() => extendJob(this.host.bus(), summary, { extendedTo: until }))
+      .then(() => renewJob(this.host.bus(), summary, until, this.host.wall()))
       .catch(() => this.lifecycle.checkExpired());
   }
 

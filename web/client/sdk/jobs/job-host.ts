@@ -11,6 +11,8 @@ export interface JobHost {
   bus(): Bus;
   now(): number;
   wall(): number;
+  /** A time that both the machine and the site have reached. */
+  earliestWall(): number;
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */
   nextChange(ms: number, sooner?: Promise<void>): Promise<void>;
   /** Called whenever the job's snapshot may have changed. */

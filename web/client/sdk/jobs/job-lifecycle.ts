@@ -156,7 +156,7 @@ export class JobLifecycle {
 
   /** After a sleep, this tab's ledger keeps a job for longer than its donors have. */
   async checkExpired(): Promise<void> {
-    if (await hasExpired(this.host.bus(), this.#summary!, this.host.wall()))
+    if (await hasExpired(this.host.bus(), this.#summary!, this.host.earliestWall()))
       this.markRemoved(removalMessages.expired);
     // Its warning depends on the time alone.
     else this.notify();

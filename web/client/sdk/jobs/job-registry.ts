@@ -46,6 +46,7 @@ export class JobRegistry implements JobFeed {
       bus,
       now: () => host.clock.now(),
       wall: () => host.clock.wall(),
+      earliestWall: () => host.clock.earliestWall?.() ?? host.clock.wall(),
       runsCode: host.runsCode !== false,
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
       upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>

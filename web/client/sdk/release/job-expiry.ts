@@ -6,6 +6,10 @@ import { LullError } from '../errors.ts';
 import { renewHolds } from './file-holds.ts';
 import { findObjectManifest, releaseJob, type ReleaseChange } from './releases.ts';
 import { codeType } from '../../../kernel/protocol/objects/object-manifest.ts';
+import { jobExpiredReason } from '../../../kernel/protocol/objects/retention.ts';
+
+/** A later date is probably wrong, and stores would refuse the job's releases from then on. */
+const overdueMsMax = 30 * 86_400_000;
 
 /** '' unless the job `expiresSoon`. */
 export function expiryWarning(job: JobSummary, wallMs: number): string {
@@ -29,4 +33,20 @@ export async function extendJob(
     );
   await releaseJob(bus, job, change);
   await renewHolds(bus, job, Math.max(change.extendedTo, jobExpiry(job)));
+}
+
+/** Extends a job unasked, unless its data is gone already. @throws LullError */
+export async function renewJob(
+  bus: Bus,
+  job: JobSummary,
+  extendedTo: number,
+  wallMs: number,
+): Promise<void> {
+  const overdueMs = wallMs - jobExpiry(job);
+  if (
+    overdueMs > overdueMsMax ||
+    (overdueMs > 0 && !(await findObjectManifest(bus, job.manifest.code)))
+  )
+    throw new LullError('not-found', jobExpiredReason);
+  await extendJob(bus, job, { extendedTo });
 }

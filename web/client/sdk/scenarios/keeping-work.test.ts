@@ -187,6 +187,18 @@ describe('expiry', () => {
     expect(files.map(({ size }) => size)).toEqual([3, 1_500_000]);
   });
 
+  test('is not postponed to a wrong year, after which the job could not be deleted', async () => {
+    const { net, owner } = await oneDonor('year');
+    const job = await net.map(2, { open: true }, owner);
+    void job.done;
+    net.clock.skip(365 * day);
+    await net.clock.advance(5_000);
+    net.clock.skip(-365 * day);
+    expect(await readLater(net, job)).toEqual(tripled(2));
+    await net.settle(job.delete());
+    await expect(readLater(net, job)).rejects.toThrow('deleted');
+  });
+
   test.each([
     ['day by day', (net: TestNetwork) => passDays(net, 3)],
     ['at once', async (net: TestNetwork) => net.clock.skip(3 * day)],
