@@ -206,9 +206,7 @@ test('a browser whose clock is 20 days off shows a warning, and still donates an
     } as DateConstructor;
   });
   const page = await profile.tab(cluster.server.url);
-  await expect(
-    page.getByText('The clock of this machine is wrong: it is 20 days ahead.'),
-  ).toBeVisible();
+  await expect(page.getByText('This machine’s clock is 20 days ahead of the site’s')).toBeVisible();
   await waitForMembers(page, 2);
   for (const [donor, submitter] of [
     [right.page, page],

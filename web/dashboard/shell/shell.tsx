@@ -189,9 +189,9 @@ function ClockNotice() {
   const aheadMs = useSnapshot((snapshot) => snapshot.clockAheadMs);
   return aheadMs === 0 ? null : (
     <Notice tone="dusk">
-      The clock of this machine is wrong: it is {formatDurationLong(Math.abs(aheadMs))}{' '}
-      {aheadMs > 0 ? 'ahead' : 'behind'}. Lull uses the correct time instead. Fix the date and time
-      in your system settings, then reload this page.
+      This machine’s clock is {formatDurationLong(Math.abs(aheadMs))}{' '}
+      {aheadMs > 0 ? 'ahead of' : 'behind'} the site’s, which Lull uses. Check the date in your
+      system settings. If it is right, tell the site’s operator.
     </Notice>
   );
 }
