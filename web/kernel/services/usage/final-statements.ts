@@ -1,4 +1,4 @@
-// A cancel drops a job's events, so tabs can no longer converge on its statement by folding them.
+// Results may still arrive after a cancel, so tabs cannot settle a job's statement by folding them.
 // Instead the submitter signs the statement of what had reached it, and all tabs adopt that. It is
 // pushed once, and pulled by tabs that missed it. The same precedes a deletion, for the donors that
 // have made no statement of their own yet.

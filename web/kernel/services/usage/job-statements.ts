@@ -184,8 +184,8 @@ export class JobStatements {
       ...(await this.usageOf(id).statement(manifest, party, until, readsBundles)),
     };
     const stored = archived.entries.get(id);
-    // A cancel drops the events, and measurements leave with their holders. Neither may shrink the
-    // archived statement.
+    // Before format 12 a cancel dropped the events, and measurements leave with their holders.
+    // Neither may shrink the archived statement.
     if (stored !== undefined && (cancelled || stored.events === events)) {
       const more = callsIn(fresh) - callsIn(stored.statement);
       if (
