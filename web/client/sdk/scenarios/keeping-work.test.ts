@@ -23,7 +23,8 @@ async function script(net: TestNetwork, identityOf?: string) {
 async function readLater(net: TestNetwork, { id }: Job) {
   const reader = await script(net);
   const reading = reader.lull.find(id).then((job) => job.peek(0, job.progress.items));
-  const results = await net.settle(reading).finally(() => net.kill([reader]));
+  const results = await net.settle(reading);
+  await net.kill([reader]);
   return results.map((result) => ('value' in result ? result.value : result.error));
 }
 
