@@ -24,6 +24,8 @@ const serverRoutes = String.raw`^/(directory|peerjs|reports|health|metrics|engin
 const sources = '{web,worker,signaling,e2e}';
 /** Tests of the full suite that use only virtual time, and so can run in the background. */
 const simulations = 'web/{sim,kernel/integration}/**/*.test.ts';
+/** These run the built programs, which another version of Node would build again under them. */
+const built = ['e2e/specs/clients/*.full.test.ts', 'web/terminal/handlers/store.full.test.ts'];
 /** Unit tests that are slow, or need more than Node: `npm run test:full` runs them. */
 const fullSuite = [
   `${sources}/**/*.full.test.ts`,
@@ -105,7 +107,7 @@ export default defineConfig({
       {
         extends: true,
         root: '.',
-        test: { name: 'full', include: fullSuite, exclude: [...isolated, simulations] },
+        test: { name: 'full', include: fullSuite, exclude: [...isolated, ...built, simulations] },
       },
       {
         extends: true,
@@ -118,6 +120,7 @@ export default defineConfig({
           hookTimeout: 1_800_000,
         },
       },
+      { extends: true, root: '.', test: { name: 'built', include: built } },
       { extends: true, root: '.', test: { name: 'isolated', include: isolated, isolate: true } },
     ],
     reporters: ['default', './web/dev/runners/summary-reporter.ts'],

@@ -51,6 +51,7 @@ export const full = [
     name: 'fixtures',
     command: ['node', 'web/dev/runners/run.mjs', '--plain', 'e2e/tools/build-fixtures.ts'],
   },
+  { name: 'built', command: [...unitTests, '--project', 'built'] },
   { name: 'python', command: ['npm', 'run', 'test:python'] },
   { name: 'browser', command: [...playwright, '--project', 'together', '--workers', '2'] },
   {
