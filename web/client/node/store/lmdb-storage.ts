@@ -184,9 +184,13 @@ export class LmdbStorage implements Storage {
       return success(work());
     } catch (error) {
       if (isCorruption(error)) this.#damage ??= (error as Error).message;
+      const advice =
+        this.#damage === undefined
+          ? 'Check the disk space and the permissions of its folder.'
+          : 'It is damaged.';
       return failure(
         'storage',
-        `The store node's database failed: ${(error as Error).message}. Check the disk space and the permissions of its folder.`,
+        `The store node's database failed: ${(error as Error).message}. ${advice}`,
       );
     }
   }
