@@ -7,7 +7,7 @@ import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Release } from '../../../kernel/protocol/objects/release.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
-import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
+import type { IdentityId, JobId, ObjectId } from '../../../kernel/lib/ids.ts';
 import type { ObjectManifest } from '../../../kernel/protocol/objects/object-manifest.ts';
 
 type Update = RequestOf<typeof blocksContract, 'releases', 'update'>;
@@ -44,7 +44,10 @@ export async function findObjectManifest(
 }
 
 /** Also asks other stores, because this tab may have joined after the release. */
-export async function findReleases(bus: Bus, id: JobId | ObjectId): Promise<Release[]> {
+export async function findReleases(
+  bus: Bus,
+  id: JobId | ObjectId | IdentityId,
+): Promise<Release[]> {
   const reply = await blocksClient.findReleases(bus, { id });
   return reply.ok ? reply.value.body.releases : [];
 }

@@ -6,6 +6,7 @@ import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-ope
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { Job } from '../../api/types.ts';
+import { failure } from '../../../kernel/lib/outcome.ts';
 
 const day = 86_400_000;
 const code = 'export default (n) => 3 * n';
@@ -157,7 +158,11 @@ describe('expiry', () => {
     const until = net.clock.wall() + 5 * day;
     await net.settle(job.extend(until));
     expect([job.expiresAt, job.notes]).toEqual([until, []]);
-    await passDays(net, 4);
+    for (const days of [0, 4]) {
+      await passDays(net, days);
+      const [listed] = await net.settle((await script(net, owner.name)).lull.findJobs());
+      expect([listed!.expiresAt, listed!.state]).toEqual([until, 'done']);
+    }
     await restartDonor(net);
     await net.join('successor', true);
     await net.clock.advance(60_000);
@@ -249,4 +254,24 @@ test("shutting out a donor keeps others' results and files, unless its content i
   expect((await net.settle(net.tabs[0]!.lull.get(file))).size).toBe(3);
   await deny(2, 'content');
   expect(await readLater(net, job)).toEqual([]);
+});
+
+test('a waiting job starts although the store that has it can no longer write', async () => {
+  const net = await TestNetwork.open('read-only', { groups: 0, size: 24, script: tripleIn(10) });
+  await net.join('store', false, { profileRole: 'store' });
+  const { id } = await net.map(30, {}, await script(net));
+  await net.clock.advance(10_000);
+  await net.kill(net.tabs);
+  await net.join('replacement', false, { profileRole: 'store' });
+  await net.join('store', false, {
+    profileRole: 'store',
+    storage: (disk) => ({
+      ...disk,
+      write: async () => failure('storage', 'It is damaged.'),
+      estimate: async () => ({ ...(await disk.estimate()), refusesWrites: true }),
+    }),
+  });
+  await net.join('donor', true);
+  const job = await net.settle((await script(net)).lull.find(id));
+  expect(await net.settle(job.values())).toEqual(tripled(30));
 });

@@ -29,7 +29,7 @@ export const inventoryFilesMax = 5_000;
 
 const signedReleases = listOf(signedReleaseSchema, releasesPerMessageMax);
 export const releasesSchema = v.strictObject({ releases: v.array(releaseSchema) });
-/** The id or nonce of a job, or the id of a file. */
+/** The id or nonce of a job, the id of a file, or an identity whose extensions are wanted. */
 const byId = v.strictObject({ id: v.union([hashSchema, subjectSchema]) });
 
 /** `bytes` are what the stores hold together, with all copies. */

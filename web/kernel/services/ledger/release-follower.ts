@@ -11,6 +11,7 @@ import { isReleased } from '../../protocol/objects/retention.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { JobLog } from './storage/job-log.ts';
 import type { LedgerStore } from './storage/ledger-store.ts';
+import { singleFlight } from '../../lib/async/single-flight.ts';
 
 const lookupPolicy = { retryMs: 5_000, retryMsMax: 600_000, repeatMs: 60_000, keysMax: jobsMax };
 const concurrentLookupsMax = 8;
@@ -18,6 +19,7 @@ const searchMsMax = 3_000;
 
 export class ReleaseFollower {
   readonly #lookups: Reconciler<JobId>;
+  readonly #fetches = new Map<JobId, Promise<void>>();
   #isLoaded = false;
 
   constructor(
@@ -68,12 +70,14 @@ export class ReleaseFollower {
 
   /** Like `lookUp`, for any job. */
   async fetch(job: JobId): Promise<void> {
-    await this.#lookups.attempt(job, async () => {
-      const found = await blocksClient.findReleases(this.bus, { id: job });
-      const releases = found.ok ? found.value.body.releases : [];
-      await this.#apply(releases);
-      return releases.length > 0;
-    });
+    await singleFlight(this.#fetches, job, () =>
+      this.#lookups.attempt(job, async () => {
+        const found = await blocksClient.findReleases(this.bus, { id: job });
+        const releases = found.ok ? found.value.body.releases : [];
+        await this.#apply(releases);
+        return releases.length > 0;
+      }),
+    );
   }
 
   async #apply(releases: readonly Release[]): Promise<void> {

@@ -83,11 +83,11 @@ export class ReleaseTable {
     return [...this.#entries.values()];
   }
 
-  /** Those that name this job or file, by any owner. */
+  /** Those that name this job or file, by any owner. For an identity: its extensions. */
   about(id: string): ReleaseEntry[] {
-    return this.entries().filter(
-      ({ release }) => (release.job === id || release.subject === id) && !this.isSpent(release),
-    );
+    const matches = ({ job, subject, owner, extendedTo }: Release) =>
+      job === id || subject === id || (owner === id && extendedTo !== undefined);
+    return this.entries().filter(({ release }) => matches(release) && !this.isSpent(release));
   }
 
   holdsOn(file: string): Release[] {
