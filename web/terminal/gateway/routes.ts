@@ -38,7 +38,7 @@ export const routes: readonly GatewayRoute[] = [
   {
     method: 'get',
     path: '/sole-copies',
-    summary: 'Lists the unfinished jobs and the files that only the gateway has',
+    summary: 'Lists the jobs and files that only the gateway has',
     responses: json(object({ jobs: list(text()), files: list(text()) })),
     handle: ({ net }) => net.soleCopies(),
   },

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job } from '../../client/api/types.ts';
 import { LullError } from '../../client/sdk/errors.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { wasStopped } from '../../kernel/lib/jobs/terminal-states.ts';
 
 /** How long cancelling or pausing a job may take before the process exits anyway. */
 const finalCallMsMax = 5_000;
@@ -27,11 +27,11 @@ export const untilStarted = (job: Job): Promise<void> =>
   until(job, () => job.progress.committed > 0, job.ready);
 
 /**
- * Resolves when other peers store the job, or it has ended.
+ * Resolves when other peers store the job, or it was stopped.
  * @throws LullError if the connection is closed, or the job expires or is deleted
  */
 export async function untilClosable(job: Job, closed: Promise<void>): Promise<void> {
   const lost = closed.then(() => job.overview());
-  await until(job, () => job.closable || hasEnded(job), lost);
+  await until(job, () => job.closable || wasStopped(job) || job.activity.kind === 'removed', lost);
   if (job.activity.kind === 'removed') throw new LullError('not-found', job.reason);
 }

@@ -18,6 +18,7 @@ export class JobPoller {
   /** Whether `claimed` has been read since the queue was last polled. */
   #wasRead = false;
   #closable = false;
+  #isSubmittedHere = false;
   #isCheckingClosable = false;
   /** Whether the members have changed since the last replication check. */
   #closableIsStale = true;
@@ -35,7 +36,12 @@ export class JobPoller {
   }
 
   get closable(): boolean {
-    return this.#closable;
+    // The members who computed a job have its ledger. Other groups had only its shards.
+    return this.#closable || (this.#isDoneByOthers && this.job.summary?.sharding === undefined);
+  }
+
+  get #isDoneByOthers(): boolean {
+    return !this.host.runsCode && this.job.state === 'done';
   }
 
   /**
@@ -82,11 +88,14 @@ export class JobPoller {
    */
   async checkClosable(isSubmitting = false): Promise<boolean> {
     const summary = this.job.summary;
+    this.#isSubmittedHere ||= isSubmitting;
+    const isAtRisk =
+      !hasEnded(this.job) || (this.#isSubmittedHere && this.#isDoneByOthers && !this.closable);
     if (
       this.#isCheckingClosable ||
       (this.#closable && !this.#closableIsStale) ||
       summary === undefined ||
-      (!isSubmitting && (this.job.phase !== 'submitted' || hasEnded(this.job)))
+      (!isSubmitting && (this.job.phase !== 'submitted' || !isAtRisk))
     )
       return true;
     const bus = this.host.bus();

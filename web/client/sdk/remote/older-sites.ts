@@ -39,4 +39,6 @@ export const withLaterFields = (
   expiresAt: sent.createdAt + jobLifeMsDefault,
   activity: sent.activity ?? activityOf(sent.reason),
   ...sent,
+  // Nor does it check the copies of a finished job.
+  ...(sent.expiresAt === undefined && sent.state === 'done' && { closable: true }),
 });

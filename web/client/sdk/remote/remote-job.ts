@@ -84,6 +84,7 @@ export class RemoteJob extends JobResults implements Job {
   isEncoded = false;
   /** Whether the program has ever waited for the job's results or its end. */
   wasAwaited = false;
+  wasRead = false;
   /** Sees appended items before they are sent. */
   checkItems: ((items: unknown) => void) | undefined;
   readonly #listeners = new Listeners();
@@ -139,7 +140,7 @@ export class RemoteJob extends JobResults implements Job {
 
   stream({ order, encoded, ...others }: StreamOptions = {}): AsyncGenerator<Result, void> {
     noticeUnknown(others, optionNames.stream);
-    this.wasAwaited = true;
+    this.wasAwaited = this.wasRead = true;
     if (encoded) {
       // An older site has only input order.
       const asCompleted = order === 'completed' && this.host.calls.supports('encoded-completed');

@@ -22,13 +22,15 @@ export class SoleCopies {
   /** Whether any was meant for later, as opposed to something that the program has given up on. */
   get hasUnused(): boolean {
     return (
-      this.#soleJobs.some(({ wasAwaited }) => !wasAwaited) ||
+      this.#soleJobs.some(({ wasAwaited, state }) => !wasAwaited || state === 'done') ||
       [...this.#files.values()].some(({ isUsed }) => !isUsed)
     );
   }
 
   get #soleJobs(): RemoteJob[] {
-    return this.#jobs.filter((job) => !job.closable && !hasEnded(job));
+    const isUnread = (job: RemoteJob) =>
+      job.state === 'done' && !job.wasRead && job.activity.kind !== 'removed';
+    return this.#jobs.filter((job) => !job.closable && (!hasEnded(job) || isUnread(job)));
   }
 
   addJob(job: RemoteJob): void {

@@ -6,7 +6,11 @@ import { FakeOperatorClient, signedList } from '../../../kernel/testing/fake-ope
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import type { Job } from '../../api/types.ts';
-import { failure } from '../../../kernel/lib/outcome.ts';
+import { failure, FaultError } from '../../../kernel/lib/outcome.ts';
+import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
+import { ledgerService } from '../../../kernel/services/ledger/service.ts';
+import { createLull } from '../lull.ts';
+import { hostOf } from '../testing/lull-of.ts';
 
 const day = 86_400_000;
 const code = 'export default (n) => 3 * n';
@@ -274,4 +278,27 @@ test('a waiting job starts although the store that has it can no longer write', 
   await net.join('donor', true);
   const job = await net.settle((await script(net)).lull.find(id));
   expect(await net.settle(job.values())).toEqual(tripled(30));
+});
+
+test('a job that another group finishes at once is closable only when it outlasts its program', async () => {
+  const net = await TestNetwork.open('at once', { groups: 0, size: 1, script: tripleIn(10) });
+  const owner = await script(net);
+  const job = createLull({ ...hostOf(net, owner), runsCode: false }).map(code, [0, 1]);
+  await net.settle(job.ready);
+  // A donor's ledger takes the job's shards, but none of its own events until it has ended.
+  const services = new Map(serviceCatalogue).set('ledger', (context) => {
+    const ledger = ledgerService(context as never);
+    const { insert } = ledger.handlers.events;
+    const refusing: typeof insert = (request, call) => {
+      if (!call.local && job.state !== 'done') throw new FaultError('overloaded', 'Not yet.');
+      return insert(request, call);
+    };
+    Object.assign(ledger.handlers.events, { insert: refusing });
+    return ledger as never;
+  });
+  await net.join('donor', true, { services });
+  await net.settle(job.done);
+  await net.eventually(() => job.closable, 30_000);
+  await net.kill([owner]);
+  expect(await readLater(net, job)).toEqual(tripled(2));
 });

@@ -4,7 +4,7 @@ import { findStoreNodes } from '../../find-store-nodes.ts';
 import { isShardable } from '../../formats/job-rules.ts';
 import { anySucceeds } from '../../lib/async/any-succeeds.ts';
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
-import type { JobId, ObjectId } from '../../lib/ids.ts';
+import type { GroupId, JobId, ObjectId } from '../../lib/ids.ts';
 import { unwrap } from '../../lib/outcome.ts';
 import { jobsMax } from '../../limits.ts';
 import type { DurabilityStatus, Subject } from '../../protocol/contracts/durability.ts';
@@ -14,6 +14,7 @@ import type { Member } from '../../protocol/contracts/membership.ts';
 import type { ScopedBus } from '../../service.ts';
 import type { Targets } from './targets.ts';
 import type { UploadQueue } from './upload-queue.ts';
+import { standbysMax } from '../../protocol/jobs/shard.ts';
 
 /** How long a job that needs a standby waits for one, before copies in this group count. */
 const standbyWaitMs = 10_000;
@@ -58,7 +59,7 @@ export class UploadPolicy {
   }
 
   async #copyJob(
-    { id: job, away, manifest }: JobSummary,
+    { id: job, away, manifest, state }: JobSummary,
     inputs: readonly ObjectId[],
     waitsForStandby: boolean,
   ): Promise<DurabilityStatus> {
@@ -79,13 +80,26 @@ export class UploadPolicy {
     const isPending = archiving.length > 0 || stores.length > 0 || hasNeighbours;
     if (away || (isShardable(manifest) && hasFewStores && hasNeighbours)) {
       const homes = await ledgerClient.syncReplicas(bus, { job });
-      const group = await targets.copyToAnyOf(homes.ok ? homes.value.body.groups : [], inputs);
+      const standbys = homes.ok ? homes.value.body.groups : [];
+      // Other groups may finish a job before it has standbys, and then it never gets any.
+      const holders =
+        standbys.length === 0 && state === 'done' ? await this.#sendLedger(job) : standbys;
+      const group = await targets.copyToAnyOf(holders, inputs);
       if (group !== undefined) return { level: 'remote', group };
       if (waitsForStandby) return { level: 'local', isPending };
     }
     return (await this.#isJobReplicated(job, inputs))
       ? { level: 'replicated' }
       : { level: 'local', isPending };
+  }
+
+  /** Returns the neighbours that have taken it. */
+  async #sendLedger(job: JobId): Promise<GroupId[]> {
+    const groups = (await this.targets.storingNeighbours()).slice(0, standbysMax);
+    const replies = await Promise.all(
+      groups.map((group) => ledgerClient.syncWithGroup(this.bus, { job, group })),
+    );
+    return groups.filter((_, at) => replies[at]!.ok);
   }
 
   async #isJobReplicated(job: JobId, inputs: readonly ObjectId[]): Promise<boolean> {
