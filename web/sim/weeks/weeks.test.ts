@@ -13,7 +13,7 @@ const plans = isSoak
       { ...oneGroup, days: 28 },
       { donors: 7, groupSize: 4, days: 8 },
     ]
-  : [{ ...oneGroup, days: 5 }];
+  : [{ ...oneGroup, days: 7 }];
 
 test.each(plans)(
   '$days days on $donors donors lose nothing, and their cost levels off within a month',

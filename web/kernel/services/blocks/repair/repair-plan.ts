@@ -27,6 +27,8 @@ export interface RepairSubject {
   readonly urgency?: Urgency | undefined;
   /** Its job may be dropped to make room, so it is copied only into free space. */
   readonly isEvictable?: boolean;
+  /** Then its last copy is repaired anyway, or others' jobs would displace it as donors change. */
+  readonly hasModestOwner?: boolean;
 }
 
 /** The group as this tab sees it. */
@@ -122,13 +124,12 @@ export function planRepair(
     context.ownStore === null ? stores.length : rendezvousRank(facts.id, context.ownStore, stores);
 
   const targetK = targetKOf(facts, current, identities, context);
-  const urgency =
-    facts.isEvictable === true
-      ? 'spare'
-      : (facts.urgency ?? (spare < current ? 'repair' : 'spare'));
+  const isEndangered = spare < current;
+  const needsFreeSpace = facts.isEvictable === true && !(isEndangered && facts.hasModestOwner);
+  const urgency = needsFreeSpace ? 'spare' : (facts.urgency ?? (isEndangered ? 'repair' : 'spare'));
   const missingUnder = (k: number) => {
     const members = context.members.filter((member) =>
-      offersRoom(member, urgency, (facts.size ?? 0) / k, facts.isEvictable),
+      offersRoom(member, urgency, (facts.size ?? 0) / k, needsFreeSpace),
     );
     return missingSlotsOf(facts, k, holdings, present, { ...context, members }, identities);
   };

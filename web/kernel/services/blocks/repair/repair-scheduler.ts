@@ -333,7 +333,12 @@ export class RepairScheduler {
     const urgency =
       this.#short.has(id) || facts.urgency === 'transient' ? facts.urgency : undefined;
     return planRepair(
-      { ...facts, urgency, isEvictable: this.store.isEvictable(id) },
+      {
+        ...facts,
+        urgency,
+        isEvictable: this.store.isEvictable(id),
+        hasModestOwner: this.store.hasModestOwner(id),
+      },
       this.holdings.of(facts.id),
       this.#context,
     );

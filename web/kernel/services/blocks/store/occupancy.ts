@@ -21,6 +21,7 @@ export const ownerOf = ({ job, by }: Payer): IdentityId => job?.owner ?? by;
 
 export class Occupancy {
   readonly #accounts = new Map<string, Account>();
+  readonly #bytesByOwner = new Map<IdentityId, number>();
   /** By a slice's hash or an object's id. */
   readonly #charges = new Map<string, Amount & { readonly account: Account }>();
 
@@ -39,7 +40,7 @@ export class Occupancy {
       charges: 0,
     };
     this.#accounts.set(key, account);
-    account.bytes += bytes;
+    this.#addBytes(account, bytes);
     account.objects += objects;
     account.charges++;
     this.#charges.set(entry, { account, bytes, objects });
@@ -50,9 +51,20 @@ export class Occupancy {
     if (charge === undefined) return;
     this.#charges.delete(entry);
     const { account, bytes, objects } = charge;
-    account.bytes -= bytes;
+    this.#addBytes(account, -bytes);
     account.objects -= objects;
     if (--account.charges === 0) this.#accounts.delete(account.key);
+  }
+
+  bytesOf(owner: IdentityId): number {
+    return this.#bytesByOwner.get(owner) ?? 0;
+  }
+
+  #addBytes(account: Account, bytes: number): void {
+    account.bytes += bytes;
+    const total = this.bytesOf(account.owner) + bytes;
+    if (total > 0) this.#bytesByOwner.set(account.owner, total);
+    else this.#bytesByOwner.delete(account.owner);
   }
 
   belongsToEvictableJob(entry: string): boolean {
@@ -62,10 +74,11 @@ export class Occupancy {
 
   /** The accounts that would make room for `payer`, in order. */
   victimsFor(payer: Payer, capacity: Amount): Account[] {
-    const spared = payer.job && jobKey(payer.job);
+    // A copy of an evictable job is no new work, for which its owner's other jobs would go.
+    const spared = payer.job && this.#isEvictable(jobKey(payer.job)) ? payer.job.owner : undefined;
     const occupants = Array.from(this.#accounts.values(), (account) => {
       const { key, owner, bytes, objects } = account;
-      const since = key === spared ? undefined : this.evictableSince(key);
+      const since = owner === spared ? undefined : this.evictableSince(key);
       const share = Math.max(bytes / capacity.bytes, objects / capacity.objects);
       return { account, owner, share, since: since ?? 0, isEvictable: since !== undefined };
     });

@@ -38,6 +38,8 @@ export const slicesMax = 200_000;
  * requested again.
  */
 export const cacheBytesMax = 64 * 1024 * 1024;
+/** An owner with less of a store is unlikely to be over a fair share of any other. */
+const modestShare = 1 / 16;
 const released = failure('refused', 'The data has been released by its owner.');
 
 /** A manifest and the id that is its hash. */
@@ -96,6 +98,12 @@ export class SliceStore {
   /** Whether this slice or object would make room for new data. */
   isEvictable = (entry: string): boolean =>
     this.#occupancy.belongsToEvictableJob(entry) || this.#orphans.isAbandoned(entry);
+
+  hasModestOwner(id: ObjectId): boolean {
+    const owner = this.facts(id)?.job?.owner;
+    const bytesMax = modestShare * this.#quota.usage().allowedBytes;
+    return owner !== undefined && this.#occupancy.bytesOf(owner) <= bytesMax;
+  }
 
   retentionOf = (id: ObjectId): Retention => this.releases.retentionOf(this.facts(id) ?? {}, id);
   /** The keys of the jobs that would make room for this payer, in order. */
