@@ -12,7 +12,7 @@ import { inputsWithCells, resultsTable } from '../../data/text/csv/results-table
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
-import { splitEffects } from './python-effects.ts';
+import { splitEffects } from '../../data/values/python/calls.ts';
 
 /** The limit of the read-ahead buffer. */
 const charsMax = 4 * 1024 * 1024;

@@ -1,15 +1,8 @@
-// Reads what Python items report about files (web/python/lull/_calls/effects.py, _files/notices.py).
+// Reads what Python items report about files (web/python/lull/_files/notices.py).
 import { existsSync } from 'node:fs';
 
 const missingNotice =
   'Lull: donors see only the files in shared= or --shared. The code looked for ';
-
-export function splitEffects(result: unknown): readonly [value: unknown, effects?: unknown] {
-  const pair = (result as { readonly 'lull:effects'?: unknown } | null | undefined)?.[
-    'lull:effects'
-  ];
-  return Array.isArray(pair) ? [pair[0], pair[1]] : [result];
-}
 
 /** False for a notice about a file that is missing on this machine too. */
 export function appliesHere(line: string): boolean {

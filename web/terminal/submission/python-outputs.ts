@@ -4,7 +4,7 @@ import type { Result } from '../../client/api/types.ts';
 import type { CommandContext } from '../command-context.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { InputFiles } from '../input/input-files.ts';
-import { splitEffects } from '../output/python-effects.ts';
+import { splitEffects } from '../../data/values/python/calls.ts';
 import { OutputError } from '../output/stdout-writer.ts';
 import {
   LocalPython,

@@ -1,0 +1,32 @@
+// Shows the items of a Python pool's job as the script made them: `analyse(7)`, and its value.
+import { callsOf, splitEffects, type PythonCall } from '../values/python/calls.ts';
+import { formatInline } from './format.ts';
+
+/** Undefined for an item that is not a call. A chunk lists its calls, as far as `max` allows. */
+export function describeCall(item: unknown, max = 90): string | undefined {
+  const calls = callsOf(item)?.slice(0, max);
+  return calls && formatInline(calls.map((call) => spell(call, max)).join(', '), max);
+}
+
+/** What the function returned, without its printed output and files. */
+export function returnedValue(item: unknown, result: unknown): unknown {
+  const [value] = splitEffects(result);
+  // A chunk returns a list, even if it has only one call.
+  const isChunkOfOne = callsOf(item)?.length === 1 && (item as unknown[])[2] === null;
+  return isChunkOfOne && Array.isArray(value) && value.length === 1 ? value[0] : value;
+}
+
+function spell({ name, args, keywords }: PythonCall, max: number): string {
+  const given = [
+    ...args.slice(0, max).map(literal),
+    ...keywords.slice(0, max).map(([key, value]) => `${formatInline(key)}=${literal(value)}`),
+  ];
+  return `${name}(${given.join(', ')})`;
+}
+
+function literal(value: unknown): string {
+  if (value === null) return 'None';
+  if (typeof value === 'boolean') return value ? 'True' : 'False';
+  if (typeof value === 'bigint') return String(value);
+  return typeof value === 'string' ? JSON.stringify(value.slice(0, 200)) : formatInline(value);
+}
