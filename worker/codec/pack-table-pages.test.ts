@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../web/data/values/wasi/command-line-parser.ts';
 import { unpack } from '../../web/kernel/lib/bytes/packed-list.ts';
 import { cellsOf, decodeItem, type TableRow } from '../../web/data/values/table-row-codec.ts';
-import { resultsTable } from '../../web/data/text/csv/results-table.ts';
+import { shownInputOf } from '../../web/data/text/csv/input-fields.ts';
+import { resultsCsv } from '../../web/data/text/csv/results-csv.ts';
 import { commandInputOf } from '../engines/command-input.ts';
 import { inputOf } from '../item/item-value-codec.ts';
 import { packTable, type PackedTable } from './pack-table-pages.ts';
@@ -108,10 +109,11 @@ test('a generated table matches csv-parse or is reported as ambiguous, and is wr
       }
       const items = itemsOf(packed, 3);
       const csv = [
-        ...resultsTable(
-          items,
-          items.map((value) => ({ value })),
-          undefined,
+        ...resultsCsv(
+          items.map((value, index) => ({
+            input: shownInputOf(value),
+            result: { index, value, by: [], tookMs: 0 },
+          })),
           { formulaGuard: false },
         ),
       ].join('');

@@ -103,9 +103,9 @@ test('a new user maps 10 000 lines and downloads a CSV with the keyboard alone',
   const csv = await readFile((await (await downloading).path())!, 'utf8');
   const rows = csv.trimEnd().split('\r\n');
   expect(rows).toHaveLength(10_001);
-  expect(rows[0]).toBe('index,letters,twice,error,by,took_ms');
-  expect(rows[2]).toMatch(/^1,6,line 1line 1,,/);
-  expect(rows[8]).toMatch(/^7,16,"line 7, ""quoted""line 7, ""quoted""",,/);
+  expect(rows[0]).toBe('index,item,letters,twice,error,by,took_ms');
+  expect(rows[2]).toMatch(/^1,line 1,6,line 1line 1,,/);
+  expect(rows[8]).toMatch(/^7,"line 7, ""quoted""",16,"line 7, ""quoted""line 7, ""quoted""",,/);
 
   // The keyboard also scrolls the table, to its last row.
   await tabTo(page, /^Rows of results$/);

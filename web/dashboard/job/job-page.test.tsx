@@ -209,6 +209,24 @@ test('results are sorted, inspected, paged through and plotted', async () => {
   expect(await card.download('Save triple plot as SVG')).toContain('>mixed<');
 });
 
+test('a sweep’s parameters are beside its results in the table, the download and the plot', async () => {
+  const net = await openGroup('sweep', { script: (index) => ({ ms: 20, value: { r0: index } }) });
+  const items = [3, 1, 2].map((beta) => ({ beta, gamma: 4 }));
+  const job = await net.map(0, { inputs: { items } });
+  await net.settle(job.done);
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  const card = page.part('region', 'Results');
+  await card.click('beta');
+  const table = await card.find('table');
+  await card.eventually(() => expect(rowsOf(table).map((row) => row[1])).toEqual(['3', '2', '1']));
+  expect(await page.download('Download CSV')).toMatch(
+    /^index,beta,gamma,r0,error,by,took_ms\r\n0,3,4,0,,/,
+  );
+  await card.click('Plot', 'tab');
+  await card.click('gamma', 'checkbox');
+  await card.field('r0, gamma by item: 3 points');
+});
+
 test('a finished job shows how it was run, and is saved, shared and cloned', async () => {
   // The submitter's sandbox runs only the reduce step.
   const net = await openGroup('finished', {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Job } from '../../client/api/types.ts';
-import { unknownInput } from '../../data/text/csv/paired-rows.ts';
+import { unknownInput } from '../../data/text/csv/missing-result.ts';
 import { ItemReport } from './item-report.ts';
 import { FormattedResultStream, type ResultFormat } from './formatted-result-stream.ts';
 

@@ -6,9 +6,9 @@ import { RangeSet, type Span } from '../../kernel/lib/collections/range-map.ts';
 import { LullError } from '../../client/sdk/errors.ts';
 import type { Job, Result } from '../../client/api/types.ts';
 import type { CsvOptions } from '../../data/text/csv/write-csv.ts';
-import { pairedRows, unknownInput } from '../../data/text/csv/paired-rows.ts';
+import { pairedRows } from '../../data/text/csv/paired-rows.ts';
 import { plainJsonReplacer } from '../../data/text/json/plain-json.ts';
-import { inputsWithCells, resultsTable } from '../../data/text/csv/results-table.ts';
+import { resultsCsv } from '../../data/text/csv/results-csv.ts';
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { OutputFormat } from '../commands/output-flags.ts';
 import { toLineWithAttachments } from './attachments.ts';
@@ -180,12 +180,9 @@ export class FormattedResultStream {
     if (this.form === 'csv') {
       for (const { value } of results.filter((result) => 'value' in result))
         await readFiles(filesIn(value));
-      const { rows, outcomes } = await pairedRows(results, async (from, max) => {
-        const inputs = await inputsWithCells(job, from, max);
-        if (inputs.includes(unknownInput)) this.#omissions.add(inputLost);
-        return inputs;
-      });
-      for (const line of resultsTable(rows, outcomes, this.options.columns, this.options)) {
+      const { rows, lacksInputs } = await pairedRows(job, results);
+      if (lacksInputs) this.#omissions.add(inputLost);
+      for (const line of resultsCsv(rows, this.options)) {
         // Unix tools would treat the CR as part of the last cell.
         this.#push(line.replace(/\r\n$/, '\n'));
         if (this.#unread.chars >= charsMax) await this.#publish();

@@ -8,7 +8,7 @@ import type { JobId } from '../../../kernel/lib/ids.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { JobInput, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { unknownInput } from '../../../data/text/csv/paired-rows.ts';
+import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { fetchObjectManifest, fetchSegment } from '../storage/put-get-objects.ts';
 
 const shownBytesMax = 64 * 1024;

@@ -2,14 +2,10 @@
 import type { Job, Result } from '../../../client/api/types.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { pairedRows } from '../../../data/text/csv/paired-rows.ts';
-import { inputsWithCells, resultsTable } from '../../../data/text/csv/results-table.ts';
-import {
-  csvChunks,
-  fileNameOf,
-  jsonChunks,
-  ndjsonChunks,
-} from '../../downloads/serialize-results.ts';
+import { resultsCsv } from '../../../data/text/csv/results-csv.ts';
+import { fileNameOf, jsonChunks, ndjsonChunks } from '../../downloads/serialize-results.ts';
 import { checksFile, logsFile, logText, zippedFiles } from '../../downloads/zip-entries.ts';
+import { layoutOf } from './table-layout.ts';
 import { save } from '../../downloads/save-blob.ts';
 import { plural } from '../../../data/text/format.ts';
 import { finishedResults } from '../../../client/api/finished-results.ts';
@@ -27,21 +23,9 @@ export async function downloadLogs(job: Job): Promise<void> {
   save(new Blob(chunks, { type: 'text/plain' }), fileNameOf(job.name, 'log'));
 }
 
-async function tableChunks(
-  job: Job,
-  results: readonly Result[],
-  columns: readonly string[],
-): Promise<Iterable<string>> {
-  const { rows, outcomes } = await pairedRows(results, (from, max) =>
-    inputsWithCells(job, from, max),
-  );
-  return resultsTable(rows, outcomes, columns);
-}
-
 /**
  * Saves the finished results. With `reduce` (for the user's own jobs), the JSON includes the value
- * of the reduce step, which runs in this tab. `columns` are those of the input table; a CSV lists
- * them first.
+ * of the reduce step, which runs in this tab. `columns` are those of the input table.
  */
 export async function downloadResults(
   job: Job,
@@ -81,9 +65,12 @@ async function saveResults(
 ): Promise<void> {
   switch (kind) {
     case 'csv': {
-      const chunks =
-        columns === undefined ? csvChunks(results) : await tableChunks(job, results, columns);
-      return save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(job.name, 'csv'));
+      const { rows, lacksInputs } = await pairedRows(job, results);
+      const chunks = resultsCsv(rows, layoutOf(columns));
+      save(new Blob([...chunks], { type: 'text/csv' }), fileNameOf(job.name, 'csv'));
+      if (lacksInputs)
+        throw new Error('The download has the results, but lacks inputs that no online peer has.');
+      return;
     }
     case 'ndjson':
       return save(

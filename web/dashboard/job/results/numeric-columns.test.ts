@@ -53,7 +53,7 @@ describe('numeric columns', () => {
       [ok(0, { size: 7 }), ok(1, { size: 5 }), ok(2, 'none')],
       [{ dose: 3 }, { dose: 1 }, { dose: 2 }],
     );
-    const [x, [size, took]] = columns.points('dose', ['size', tookKey]);
+    const [x, [size, took]] = columns.points(columns.keys[0]!, ['size', tookKey]);
     expect([...x]).toEqual([1, 2, 3]);
     expect([...size!]).toEqual([5, Number.NaN, 7]);
     expect([...took!]).toEqual([1, 1, 1]);
@@ -77,6 +77,7 @@ describe('loading results into columns', () => {
     let reads = 0;
     const loader = new ColumnLoader(
       {
+        inputs: async () => [],
         peek: (from, max) => {
           reads++;
           return Promise.resolve(Array.from({ length: max }, (_, i) => ok(from + i, from + i)));
@@ -105,6 +106,7 @@ describe('loading results into columns', () => {
     let last: LoadedColumns | undefined;
     const loader = new ColumnLoader(
       {
+        inputs: async () => [],
         peek: (from, max) =>
           Promise.resolve(
             Array.from({ length: max }, (_, i) => ok(from + i, 1)).filter(
@@ -126,5 +128,6 @@ describe('loading results into columns', () => {
 it('plots a computed column by default, not an echoed input column', () => {
   const columns = new NumericColumns();
   columns.add([{ index: 0, value: { id: 7, peak: 3 }, by: [], tookMs: 1 }], [{ id: 7, dose: 2 }]);
-  expect(columns.firstComputed).toBe('peak');
+  expect(columns.keys.map((key) => columns.nameOf(key))).toEqual(['id', 'dose', 'peak']);
+  expect(columns.computedKeys).toEqual(['peak']);
 });

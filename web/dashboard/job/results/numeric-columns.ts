@@ -1,10 +1,16 @@
 // Stores the numbers in results as typed columns, for plots, histograms and sorting. The values
 // themselves are not retained.
 import type { Result } from '../../../client/api/types.ts';
-import { isRow } from '../../../data/text/csv/results-table.ts';
+import { itemField, shownInputOf } from '../../../data/text/csv/input-fields.ts';
+import {
+  ResultColumns,
+  type ResultColumn,
+  type TableLayout,
+} from '../../../data/text/csv/result-columns.ts';
 
 /** The maximum number of results. Each takes about 40 bytes, plus 8 per column. */
 export const columnRowsMax = 200_000;
+/** Of the inputs, and again of the values. */
 const keysMax = 16;
 /**
  * Keys of the built-in columns, item index and duration. The leading space keeps them apart from
@@ -12,6 +18,17 @@ const keysMax = 16;
  */
 export const itemKey = ' item';
 export const tookKey = ' took';
+const inputKeyOf = (field: string) => ` input ${field}`;
+
+export const keyOfColumn = ({ source, key }: ResultColumn): string =>
+  source === 'input' ? inputKeyOf(key) : key;
+
+const labels = new Map([
+  ['', 'the result'],
+  [inputKeyOf(itemField), 'the input'],
+  [itemKey, 'item'],
+  [tookKey, 'time taken, ms'],
+]);
 
 /** The numbers in a value, by key. A plain number has the key ''. */
 export function numbersIn(value: unknown): readonly (readonly [key: string, value: number])[] {
@@ -35,45 +52,58 @@ export function numbersIn(value: unknown): readonly (readonly [key: string, valu
 
 export class NumericColumns {
   size = 0;
-  /** The first column that is in a result but not in its input: the default to plot. */
-  firstComputed: string | undefined;
   readonly #index = new Uint32Array(columnRowsMax);
   readonly #took = new Float32Array(columnRowsMax);
-  readonly #by = new Map<string, Float64Array>();
+  readonly #inputs = new Map<string, Float64Array>();
+  readonly #values = new Map<string, Float64Array>();
+  readonly #table: ResultColumns;
+  /** The table's names, by key. */
+  #names = new Map<string, string>();
 
-  /** Adds new results, and their inputs if those should be plottable. Returns how many fitted. */
-  add(results: readonly Result[], inputs: readonly unknown[] = []): number {
-    let taken = 0;
-    for (const [i, result] of results.entries()) {
-      if (this.size >= columnRowsMax) break;
-      const row = this.size++;
-      taken++;
-      this.#index[row] = result.index;
-      this.#took[row] = result.tookMs;
-      if ('error' in result) continue;
-      // The result's numbers come last, so they win if the input has the same key.
-      const inputNumbers = isRow(inputs[i]) ? numbersIn(inputs[i]) : [];
-      for (const [key, value] of [...inputNumbers, ...numbersIn(result.value)]) {
-        let column = this.#by.get(key);
-        if (column === undefined) {
-          if (this.#by.size >= keysMax) continue;
-          column = new Float64Array(columnRowsMax).fill(Number.NaN);
-          this.#by.set(key, column);
-          if (!inputNumbers.some(([name]) => name === key)) this.firstComputed ??= key;
-        }
-        column[row] = value;
-      }
-    }
-    return taken;
+  constructor(layout?: TableLayout) {
+    this.#table = new ResultColumns(layout);
   }
 
-  /** The keys of the value columns, in order of appearance. */
+  /** Adds new results with their inputs. Returns how many fitted. */
+  add(results: readonly Result[], inputs: readonly unknown[] = []): number {
+    const taken = results.slice(0, columnRowsMax - this.size);
+    for (const [i, result] of taken.entries()) {
+      const row = this.size++;
+      const input = shownInputOf(inputs[i]);
+      this.#table.add({ input, result });
+      this.#index[row] = result.index;
+      this.#took[row] = result.tookMs;
+      for (const [field, value] of numbersIn(input.fields))
+        store(this.#inputs, inputKeyOf(field), row, value);
+      if ('value' in result)
+        for (const [key, value] of numbersIn(result.value)) store(this.#values, key, row, value);
+    }
+    const columns = this.#table.list().filter(({ source }) => source !== 'meta');
+    this.#names = new Map(columns.map((column) => [keyOfColumn(column), column.name]));
+    return taken.length;
+  }
+
+  /** The keys of the input columns, then of the computed ones. */
   get keys(): readonly string[] {
-    return [...this.#by.keys()];
+    return [
+      ...[...this.#inputs.keys()].filter((key) => this.#names.has(key)),
+      ...this.computedKeys,
+    ];
+  }
+
+  /** Without those that only repeat an input column. */
+  get computedKeys(): readonly string[] {
+    return [...this.#values.keys()].filter(
+      (key) => this.#names.has(key) || !this.#names.has(inputKeyOf(key)),
+    );
+  }
+
+  nameOf(key: string): string {
+    return labels.get(key) ?? this.#names.get(key) ?? key;
   }
 
   has(key: string): boolean {
-    return key === tookKey || key === itemKey || this.#by.has(key);
+    return key === tookKey || key === itemKey || this.#inputs.has(key) || this.#values.has(key);
   }
 
   index(): Uint32Array {
@@ -84,7 +114,8 @@ export class NumericColumns {
   column(key: string): Uint32Array | Float32Array | Float64Array {
     if (key === itemKey) return this.index();
     if (key === tookKey) return this.#took.subarray(0, this.size);
-    return this.#by.get(key)?.subarray(0, this.size) ?? new Float64Array(0);
+    const column = this.#inputs.get(key) ?? this.#values.get(key);
+    return column?.subarray(0, this.size) ?? new Float64Array(0);
   }
 
   /** Item indices sorted by a column. Items without a number come last in both directions. */
@@ -113,4 +144,11 @@ export class NumericColumns {
     const taken = (values: ArrayLike<number>) => Float64Array.from(rows, (row) => values[row]!);
     return [taken(over), ys.map((y) => taken(this.column(y)))];
   }
+}
+
+function store(columns: Map<string, Float64Array>, key: string, row: number, value: number): void {
+  if (!columns.has(key) && columns.size < keysMax)
+    columns.set(key, new Float64Array(columnRowsMax).fill(Number.NaN));
+  const column = columns.get(key);
+  if (column !== undefined) column[row] = value;
 }

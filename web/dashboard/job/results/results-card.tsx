@@ -11,6 +11,7 @@ import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
+import { layoutOf } from './table-layout.ts';
 import { useColumns, type LoadedColumns } from './use-columns.ts';
 
 const tabs = ['Table', 'Plot', 'Histogram', 'JSON'] as const;
@@ -21,9 +22,9 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const [tab, setTab] = useState<Tab>('Table');
   const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
   const spans = overview?.spans ?? null;
-  const overTable = useJobSummary(job.id)?.manifest.columns !== undefined;
+  const layout = layoutOf(useJobSummary(job.id)?.manifest.columns);
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
-  const loaded = useColumns(job, spans, needsColumns, overTable);
+  const loaded = useColumns(job, spans, needsColumns, layout);
   const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);
   const { columns, version } = loaded;
   const order = useMemo(
@@ -59,7 +60,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
               rows={rows}
               order={order}
               sorting={sorting}
-              keys={columns.keys}
+              layout={layout}
               onSort={setSorting}
             />
           </>

@@ -20,8 +20,6 @@ const height = 320;
 /** From this many points on, a plot by item index is drawn as a line. */
 const pointsMax = 3_000;
 
-const nameOfKey = (key: string) =>
-  key === '' ? 'the result' : key === tookKey ? 'time taken, ms' : key === itemKey ? 'item' : key;
 const formatValue = (value: number) => formatSignificant(value, 4);
 
 export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
@@ -32,16 +30,13 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
   const ys =
     available.length > 0
       ? available
-      : [
-          [columns.firstComputed, ...keys].find((key) => key !== undefined && key !== over) ??
-            tookKey,
-        ];
+      : [[...columns.computedKeys, ...keys].find((key) => key !== over) ?? tookKey];
   const stamp = ys.join('\n');
   const drawn = useMemo(() => {
     const [x, values] = columns.points(over, ys);
     const kind = over === itemKey && x.length >= pointsMax ? 'line' : 'points';
     const series = values.map((y, i): PlotSeries => ({
-      name: nameOfKey(ys[i]!),
+      name: columns.nameOf(ys[i]!),
       y,
       colour: colourOf(i),
       kind,
@@ -49,7 +44,7 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
     return { x, series, isEmpty: !values.some((y) => y.some((value) => Number.isFinite(value))) };
     // oxlint-disable-next-line react/exhaustive-deps -- `version` and `stamp` signal changes of the columns and `ys`
   }, [columns, version, over, stamp]);
-  const [xLabel, yLabel] = [nameOfKey(over), ys.length === 1 ? nameOfKey(ys[0]!) : ''];
+  const [xLabel, yLabel] = [columns.nameOf(over), ys.length === 1 ? columns.nameOf(ys[0]!) : ''];
   const toggle = (key: string) =>
     choose(
       ys.includes(key)
@@ -70,7 +65,7 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
                 onChange={() => toggle(key)}
               />
               <i className={ys.includes(key) ? `line${colourOf(ys.indexOf(key))}` : undefined} />
-              {nameOfKey(key)}
+              {columns.nameOf(key)}
             </label>
           ))}
         </fieldset>
@@ -79,7 +74,7 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
           <select value={over} onChange={(event) => setOver(event.target.value)}>
             {[itemKey, ...keys].map((key) => (
               <option key={key} value={key}>
-                {nameOfKey(key)}
+                {columns.nameOf(key)}
               </option>
             ))}
           </select>
@@ -93,7 +88,7 @@ export function ResultsPlot({ columns, version, reading, name }: PlotProps) {
         <EmptyPlot reading={reading} />
       ) : (
         <Plot
-          label={`${ys.map(nameOfKey).join(', ')} by ${xLabel}: ${plural(drawn.x.length, 'point')}`}
+          label={`${ys.map((key) => columns.nameOf(key)).join(', ')} by ${xLabel}: ${plural(drawn.x.length, 'point')}`}
           x={drawn.x}
           series={drawn.series}
           xLabel={xLabel}
@@ -109,7 +104,7 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
   const [chosen, choose] = useState<string | null>(null);
   const keys = [...columns.keys, tookKey];
   const key =
-    chosen !== null && keys.includes(chosen) ? chosen : (columns.firstComputed ?? keys[0]!);
+    chosen !== null && keys.includes(chosen) ? chosen : (columns.computedKeys[0] ?? keys[0]!);
   const { figures, bins, x, series } = useMemo(() => {
     const values = columns.column(key);
     const found = histogramOf(values);
@@ -127,7 +122,7 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
     };
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
   }, [columns, version, key]);
-  const labels = { xLabel: nameOfKey(key), yLabel: 'items', zero: true };
+  const labels = { xLabel: columns.nameOf(key), yLabel: 'items', zero: true };
   const formatStatistic = (value: number) =>
     key === tookKey ? duration(value) : formatValue(value);
   return (
@@ -138,7 +133,7 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
           <select value={key} onChange={(event) => choose(event.target.value)}>
             {keys.map((each) => (
               <option key={each} value={each}>
-                {nameOfKey(each)}
+                {columns.nameOf(each)}
               </option>
             ))}
           </select>
@@ -158,7 +153,7 @@ export function ResultsHistogram({ columns, version, reading, name }: PlotProps)
         <EmptyPlot reading={reading} />
       ) : (
         <Plot
-          label={`Histogram of ${nameOfKey(key)}, in ${plural(bins.length, 'bin')}`}
+          label={`Histogram of ${columns.nameOf(key)}, in ${plural(bins.length, 'bin')}`}
           x={x}
           series={series}
           {...labels}

@@ -1,34 +1,31 @@
-import {
-  Fragment,
-  useEffect,
-  useMemo,
-  useReducer,
-  useRef,
-  useState,
-  type CSSProperties,
-} from 'react';
+import { useEffect, useReducer, useRef, useState, type CSSProperties } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
 import { useSnapshot } from '../../shell/deps.ts';
-import { isRow } from '../../../data/text/csv/results-table.ts';
+import { itemField } from '../../../data/text/csv/input-fields.ts';
+import {
+  cellsAsWritten,
+  type ResultColumn,
+  type TableLayout,
+} from '../../../data/text/csv/result-columns.ts';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
 import { count, duration, formatMultiline, formatInline } from '../../../data/text/format.ts';
 import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
-import { tookKey } from './numeric-columns.ts';
+import { keyOfColumn, tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
 import { usePager } from '../../components/pager.tsx';
 import { ImageValue } from './image-value.tsx';
 import { RowCache } from './row-cache.ts';
-import type { ResultRow } from './result-row.ts';
-import { plainShape, type TableShape } from './infer-table-columns.ts';
+import { tableRowOf, type ResultRow } from './result-row.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 
 /** Browsers limit an element's height to about 30 million pixels, so longer tables are paged. */
 const rowsPerPage = 200_000;
 const rowPx = 36;
 const rowPhonePx = 76;
+/** A table with more columns than fit at this width scrolls sideways. */
+const columnPxMin = 96;
 /** Browser clocks are coarse; this avoids showing a duration of zero. */
 const shownMsMin = 0.1;
 
@@ -56,18 +53,18 @@ export function ResultsTable({
   rows,
   order,
   sorting,
-  keys,
+  layout,
   onSort,
 }: {
   job: Job;
   rows: DecidedRows;
   order: Uint32Array | null;
   sorting: Sorting;
-  keys: readonly string[];
+  layout: TableLayout;
   onSort: (sorting: Sorting) => void;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const cache = useMemo(() => new RowCache(job), [job]);
+  const [cache] = useState(() => new RowCache(job, layout));
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   const [open, setOpen] = useState<number | null>(null);
   const phone = usePhone();
@@ -115,7 +112,9 @@ export function ResultsTable({
     const by = sorting.key === key;
     return (
       <span
+        key={key}
         role="columnheader"
+        title={label}
         className={className}
         aria-sort={by ? (sorting.descending ? 'descending' : 'ascending') : 'none'}
       >
@@ -130,15 +129,17 @@ export function ResultsTable({
       </span>
     );
   };
-  const valueKey =
-    sorting.key !== null && sorting.key !== tookKey ? sorting.key : (keys[0] ?? null);
-  const shape = phone ? plainShape : cache.shape;
-  const inputColumns =
-    shape.inputColumns === 'none'
-      ? []
-      : shape.inputColumns === 'whole'
-        ? ['Input']
-        : shape.inputColumns;
+  const { columns } = cache;
+  const fetched = indices.flatMap((item) => cache.get(item) ?? []).map(tableRowOf);
+  const columnHead = (column: ResultColumn) =>
+    sorting.key === keyOfColumn(column) ||
+    fetched.some((row) => typeof column.cellOf(row) === 'number') ? (
+      head(labelOf(column), keyOfColumn(column))
+    ) : (
+      <span key={keyOfColumn(column)} role="columnheader" title={labelOf(column)}>
+        {labelOf(column)}
+      </span>
+    );
   return (
     <div>
       <div
@@ -146,30 +147,13 @@ export function ResultsTable({
         role="table"
         aria-label="Results"
         aria-rowcount={total + 1}
-        style={{ '--columns': gridColumnsOf(inputColumns.length, shape) } as CSSProperties}
+        style={gridOf(columns)}
       >
         <div role="rowgroup">
           <div role="row" className="rows-head" aria-rowindex={1}>
             {head('#', null, 'row-index')}
-            {inputColumns.map((name) => (
-              <span key={name} role="columnheader">
-                {name}
-              </span>
-            ))}
-            {shape.result !== null ? (
-              shape.result.map((name) =>
-                shape.numbers.includes(name) ? (
-                  <Fragment key={name}>{head(name, name)}</Fragment>
-                ) : (
-                  <span key={name} role="columnheader">
-                    {name}
-                  </span>
-                ),
-              )
-            ) : valueKey === null ? (
-              <span role="columnheader">Result</span>
-            ) : (
-              head(valueKey === '' ? 'Result' : `Result, by ${valueKey}`, valueKey)
+            {(phone ? columns.filter(({ source }) => source === 'value').slice(0, 1) : columns).map(
+              columnHead,
             )}
             <span role="columnheader" className="row-by">
               By
@@ -213,7 +197,7 @@ export function ResultsTable({
                       …
                     </span>
                   ) : (
-                    <Cells row={row} own={own} shape={shape} />
+                    <Cells row={row} own={own} columns={phone ? null : columns} />
                   )}
                 </div>
               );
@@ -248,9 +232,19 @@ function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
   );
 }
 
-/** The last two columns, donor and duration, are narrow. */
-const gridColumnsOf = (inputColumns: number, { result }: TableShape) =>
-  `64px ${inputColumns === 0 ? '' : `repeat(${inputColumns}, minmax(0, ${inputColumns > 1 ? 1 : 0.8}fr)) `}${result === null ? 'minmax(0, 1.4fr)' : `repeat(${result.length}, minmax(0, 1fr))`} 150px 72px`;
+const labelOf = ({ source, key, name }: ResultColumn) =>
+  source === 'value' && key === ''
+    ? 'Result'
+    : source === 'input' && key === itemField
+      ? 'Input'
+      : name;
+
+/** The index, the donor and the duration have fixed widths. */
+const gridOf = (columns: readonly ResultColumn[]) =>
+  ({
+    '--columns': `64px repeat(${columns.length}, minmax(0, 1fr)) 150px 72px`,
+    '--width': `${322 + columns.length * columnPxMin}px`,
+  }) as CSSProperties;
 
 /** Rounds numbers to six digits for comparison; the item's detail view shows them in full. */
 const cellText = (value: unknown) =>
@@ -260,69 +254,48 @@ const cellText = (value: unknown) =>
       ? ''
       : formatInline(value, 120);
 
+/** Without `columns`, as on a phone, the input and the result have one cell each. */
 function Cells({
-  row: { result, input },
+  row,
   own,
-  shape,
+  columns,
 }: {
   row: ResultRow;
   own: string | undefined;
-  shape: TableShape;
+  columns: readonly ResultColumn[] | null;
 }) {
-  const failed = 'error' in result;
-  const shownInput = failed ? (result.error.input ?? input) : input;
-  const inputs =
-    shape.inputColumns === 'none'
-      ? []
-      : shape.inputColumns === 'whole'
-        ? [shownInput]
-        : valuesOf(shownInput, shape.inputColumns);
-  const numbers = new Map(
-    cellsOf(input)?.flatMap(({ column, value, text }) =>
-      typeof value === 'number' ? [[column, text] as const] : [],
-    ),
+  const shown = tableRowOf(row);
+  const { result } = shown;
+  const cells = (source: ResultColumn['source']) =>
+    columns &&
+    cellsAsWritten(
+      columns.filter((column) => column.source === source),
+      shown,
+    );
+  const inputs = cells('input') ?? [row.input];
+  const values = cells('value') ?? ['value' in result ? result.value : undefined];
+  const cell = (className: string) => (value: unknown, i: number) => (
+    <span key={i} role="cell" className={className} title={formatInline(value, 1_000)}>
+      {cellText(value)}
+    </span>
   );
-  const written =
-    typeof shape.inputColumns === 'string'
-      ? []
-      : shape.inputColumns.map((column) => numbers.get(column));
-  const values = failed || shape.result === null ? null : valuesOf(result.value, shape.result);
   return (
     <>
-      {inputs.map((each, i) => (
-        <span
-          key={i}
-          role="cell"
-          className="value mute"
-          title={written[i] ?? formatInline(each, 1_000)}
-        >
-          {written[i] ?? cellText(each)}
-        </span>
-      ))}
-      {values === null ? (
+      {inputs.map(cell('value mute'))}
+      {'error' in result ? (
         <span
           role="cell"
-          className={failed ? 'value wrong' : 'value'}
-          {...(shape.result !== null && {
-            style: { gridColumn: `span ${shape.result.length}` },
-            'aria-colspan': shape.result.length,
+          className="value wrong"
+          {...(values.length > 1 && {
+            style: { gridColumn: `span ${values.length}` },
+            'aria-colspan': values.length,
           })}
-          title={
-            failed
-              ? result.error.message.slice(0, 1_000)
-              : formatInline(resultSummaryOf(result.value), 1_000)
-          }
+          title={result.error.message.slice(0, 1_000)}
         >
-          {failed
-            ? `failed: ${formatInline(result.error.message, 120)}`
-            : formatInline(resultSummaryOf(result.value), 120)}
+          failed: {formatInline(result.error.message, 120)}
         </span>
       ) : (
-        values.map((each, i) => (
-          <span key={i} role="cell" className="value" title={formatInline(each, 1_000)}>
-            {cellText(each)}
-          </span>
-        ))
+        values.map(cell('value'))
       )}
       <span role="cell" className="row-by">
         {result.by.slice(0, 1).map((identity) => (
@@ -336,9 +309,6 @@ function Cells({
     </>
   );
 }
-
-const valuesOf = (record: unknown, keys: readonly string[]): unknown[] =>
-  keys.map((key) => (isRow(record) && Object.hasOwn(record, key) ? record[key] : undefined));
 
 /** The input, result and logs of one item. */
 function Detail({

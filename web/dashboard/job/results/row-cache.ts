@@ -2,8 +2,12 @@
 // visible.
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { Job, Result } from '../../../client/api/types.ts';
-import { plainShape, tableShape, type TableShape } from './infer-table-columns.ts';
-import type { ResultRow } from './result-row.ts';
+import {
+  ResultColumns,
+  type ResultColumn,
+  type TableLayout,
+} from '../../../data/text/csv/result-columns.ts';
+import { tableRowOf, type ResultRow } from './result-row.ts';
 
 const fetchMax = 64;
 /**
@@ -16,20 +20,25 @@ export class RowCache {
   readonly #rows = new Map<number, ResultRow>();
   readonly #requestedAt = new Map<number, number>();
   readonly #listeners = new Set<() => void>();
-  #shape: TableShape | undefined;
+  readonly #table: ResultColumns;
   #visible: readonly number[] = [];
   #busy = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(private readonly job: Pick<Job, 'peek' | 'inputs'>) {}
+  constructor(
+    private readonly job: Pick<Job, 'peek' | 'inputs'>,
+    layout?: TableLayout,
+  ) {
+    this.#table = new ResultColumns(layout);
+  }
 
   get(index: number): ResultRow | undefined {
     return this.#rows.get(index);
   }
 
-  /** Fixed by the first results, so that columns do not move. */
-  get shape(): TableShape {
-    return this.#shape ?? plainShape;
+  /** The input and value columns of the rows fetched so far. */
+  get columns(): ResultColumn[] {
+    return this.#table.list().filter(({ source }) => source !== 'meta');
   }
 
   subscribe(listener: () => void): () => void {
@@ -80,9 +89,6 @@ export class RowCache {
         ]);
         for (const result of results)
           this.#put(result.index, { result, input: inputs[result.index - first] });
-        this.#shape ??= tableShape(
-          results.map(({ index }) => [index, this.#rows.get(index)!] as const),
-        );
         if (results.length > 0) this.#changed();
       }
     } finally {
@@ -94,6 +100,7 @@ export class RowCache {
 
   #put(index: number, row: ResultRow): void {
     this.#rows.set(index, row);
+    this.#table.add(tableRowOf(row));
     evictOldest(this.#rows, 4_000);
   }
 

@@ -1,5 +1,7 @@
 import { useEffect, useState } from 'react';
 import type { Job, Span } from '../../../client/api/types.ts';
+import type { TableLayout } from '../../../data/text/csv/result-columns.ts';
+import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
 import { NumericColumns, columnRowsMax } from './numeric-columns.ts';
 import { decidedRanges } from '../../../client/api/decided-ranges.ts';
 import { countItems, subtract, union } from '../../../kernel/lib/collections/range-list.ts';
@@ -22,7 +24,8 @@ export interface LoadedColumns {
 
 /** Loads decided results into columns, page by page, while enabled. */
 export class ColumnLoader {
-  #columns = new NumericColumns();
+  #columns: NumericColumns;
+  #hasNumericInputs: boolean | undefined;
   #seen: readonly Range[] = [];
   #spans: readonly Span[] = [];
   #enabled = false;
@@ -31,10 +34,12 @@ export class ColumnLoader {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
-    /** With `inputs` if the inputs are table rows, which can be plotted with the results. */
-    private readonly job: Pick<Job, 'peek'> & Partial<Pick<Job, 'inputs'>>,
+    private readonly job: Pick<Job, 'peek' | 'inputs'>,
     private readonly changed: (loaded: LoadedColumns) => void,
-  ) {}
+    private readonly layout?: TableLayout,
+  ) {
+    this.#columns = new NumericColumns(layout);
+  }
 
   update(spans: readonly Span[], enabled: boolean): void {
     this.#spans = spans;
@@ -45,7 +50,7 @@ export class ColumnLoader {
     }
     // Fewer decided items than were loaded: some are being recomputed.
     if (countItems(decidedRanges(spans)) < countItems(this.#seen)) {
-      this.#columns = new NumericColumns();
+      this.#columns = new NumericColumns(this.layout);
       this.#seen = [];
     }
     void this.#load();
@@ -67,6 +72,14 @@ export class ColumnLoader {
       : subtract(union(decidedRanges(this.#spans)), this.#seen)[0];
   }
 
+  /** Files and text may be large, and have nothing to plot. */
+  async #inputs(first: number, end: number): Promise<unknown[]> {
+    this.#hasNumericInputs ??= (await this.job.inputs(first, 1)).some(
+      (input) => typeof input !== 'string' && !isFile(input) && !(input instanceof Uint8Array),
+    );
+    return this.#hasNumericInputs ? this.job.inputs(first, end - first) : [];
+  }
+
   async #load(): Promise<void> {
     if (this.#busy) return;
     this.#busy = true;
@@ -81,7 +94,7 @@ export class ColumnLoader {
         const [first, end] = [next[0], Math.min(next[1], next[0] + perRead)];
         const [results, inputs] = await Promise.all([
           this.job.peek(first, end - first),
-          this.job.inputs?.(first, end - first).catch(() => []) ?? [],
+          this.#inputs(first, end).catch(() => []),
         ]);
         // Unavailable results are retried later.
         if (results.length === 0) break;
@@ -111,14 +124,12 @@ export class ColumnLoader {
   }
 }
 
-/**
- * Loads the decided results into columns while `enabled`. `overTable` includes the input's columns.
- */
+/** Loads the decided results and their inputs into columns while `enabled`. */
 export function useColumns(
   job: Job,
   spans: readonly Span[] | null,
   enabled: boolean,
-  overTable: boolean,
+  layout: TableLayout,
 ): LoadedColumns {
   const [loaded, setLoaded] = useState<LoadedColumns>(() => ({
     columns: new NumericColumns(),
@@ -126,16 +137,7 @@ export function useColumns(
     all: false,
     full: false,
   }));
-  const [loader] = useState(
-    () =>
-      new ColumnLoader(
-        {
-          peek: (from, max) => job.peek(from, max),
-          ...(overTable && { inputs: (from, max) => job.inputs(from, max) }),
-        },
-        setLoaded,
-      ),
-  );
+  const [loader] = useState(() => new ColumnLoader(job, setLoaded, layout));
   useEffect(() => {
     loader.update(spans ?? [], enabled && spans !== null);
     return () => loader.update(spans ?? [], false);

@@ -1,47 +1,58 @@
 // Pairs results with their inputs by index. A job that is running, or has ended early, has gaps in
 // its results.
-import { missingResult } from './missing-result.ts';
-import { isRow } from './results-table.ts';
-
-/** What `job.inputs()` returns for an input that no member holds, as after a cancel. */
-export const unknownInput = '(the input can no longer be fetched)';
+import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
+import type { TableCell } from '../../values/table-cell.ts';
+import { cellsOf, rowOf } from '../../values/table-row-codec.ts';
+import { isRow, shownInputOf } from './input-fields.ts';
+import { unknownInput } from './missing-result.ts';
+import type { TableResult, TableRow } from './result-columns.ts';
 
 /** The most inputs that the SDK returns per call. */
-const pageItems = 2_000;
+const pageItemsMax = 2_000;
+/** Inputs may be large files, so the size of each page follows from the one before. */
+const pageBytes = 16 * 1024 * 1024;
 
-type MissingResult = ReturnType<typeof missingResult>;
-
-/**
- * The lines of a results table in input order: `outcomes[i]` belongs to `rows[i]`. Items without a
- * result are omitted, unless some input cannot be shown in cells. Then they get a placeholder, so
- * that line i is item i.
- */
-export async function pairedRows<R extends { readonly index: number }>(
-  results: readonly R[],
-  inputs: (from: number, max: number) => Promise<readonly unknown[]>,
-): Promise<{ rows: unknown[]; outcomes: (R | MissingResult)[] }> {
-  const outcomes = results.toSorted((a, b) => a.index - b.index);
-  const end = (outcomes.at(-1)?.index ?? -1) + 1;
-  const rows: unknown[] = [];
-  let page = { first: -pageItems, items: [] as readonly unknown[] };
-  for (const { index } of outcomes) {
-    if (index >= page.first + pageItems)
-      page = { first: index, items: await inputs(index, Math.min(pageItems, end - index)) };
-    rows.push(rowOf(page.items[index - page.first]));
-  }
-  if (rows.every((row) => isRow(row))) return { rows, outcomes };
-  const padded = {
-    rows: Array.from({ length: end }),
-    outcomes: Array.from({ length: end }, (_, index): R | MissingResult => missingResult(index)),
-  };
-  for (const [at, outcome] of outcomes.entries()) {
-    padded.rows[outcome.index] = rows[at];
-    padded.outcomes[outcome.index] = outcome;
-  }
-  return padded;
+export interface InputSource {
+  inputs(from: number, max: number): Promise<unknown[]>;
+  /** The SDK of an older site lacks it. */
+  cells?(from: number, max: number): Promise<(readonly TableCell[] | null)[]>;
 }
 
-function rowOf(item: unknown): unknown {
-  if (item === unknownInput) return undefined;
-  return typeof item === 'object' ? item : { item };
+/** The rows in input order, and whether some input could not be fetched. */
+export async function pairedRows(
+  job: InputSource,
+  results: readonly TableResult[],
+): Promise<{ rows: TableRow[]; lacksInputs: boolean }> {
+  const sorted = results.toSorted((a, b) => a.index - b.index);
+  const end = (sorted.at(-1)?.index ?? -1) + 1;
+  const rows: TableRow[] = [];
+  let lacksInputs = false;
+  let [first, pageItems] = [0, 1];
+  let page: readonly unknown[] = [];
+  for (const result of sorted) {
+    if (result.index >= first + page.length) {
+      first = result.index;
+      page = await inputsWithCells(job, first, Math.min(pageItems, end - first));
+      const fitting = Math.ceil((page.length * pageBytes) / estimateBytes(page));
+      pageItems = Math.min(Math.max(fitting, 1), pageItemsMax);
+    }
+    const input = page[result.index - first];
+    lacksInputs ||= input === unknownInput;
+    rows.push({ input: shownInputOf(input), result });
+  }
+  return { rows, lacksInputs };
+}
+
+/** Table rows lose their cells, and so their spelling, on the way through a port. */
+async function inputsWithCells(job: InputSource, from: number, max: number): Promise<unknown[]> {
+  const inputs = await job.inputs(from, max);
+  if (!inputs.some((item) => isRow(item) && cellsOf(item) === undefined)) return inputs;
+  const cells = await job.cells?.(from, max).catch(unlessUnsupported);
+  return inputs.map((item, i) => (cells?.[i] ? rowOf(cells[i]) : item));
+}
+
+/** An older site does not support `cells`. */
+function unlessUnsupported(error: unknown): undefined {
+  if ((error as { code?: string }).code !== 'not-built') throw error;
+  return undefined;
 }

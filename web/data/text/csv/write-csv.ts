@@ -7,28 +7,21 @@ import { plainJsonReplacer } from '../json/plain-json.ts';
 /** With more keys than this, an object is written to one cell as JSON. */
 const columnsMax = 64;
 
-/**
- * The union of the values' keys, in order of appearance, if every value is a plain object. Null if
- * a single column serves better.
- */
-export function csvColumnsOf(values: readonly unknown[]): string[] | null {
-  const columns = new Set<string>();
-  for (const value of values) {
-    if (
-      typeof value !== 'object' ||
-      value === null ||
-      Array.isArray(value) ||
-      bytesIn(value) !== undefined ||
-      isFile(value) ||
-      value instanceof Map ||
-      value instanceof Set ||
-      value instanceof Date
-    )
-      return null;
-    for (const key of Object.keys(value)) columns.add(key);
-    if (columns.size > columnsMax) return null;
-  }
-  return columns.size === 0 ? null : [...columns];
+/** Adds the value's keys to `columns`. Null if a single column serves better. */
+export function csvColumnsOf(value: unknown, columns: Set<string>): Set<string> | null {
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    Array.isArray(value) ||
+    bytesIn(value) !== undefined ||
+    isFile(value) ||
+    value instanceof Map ||
+    value instanceof Set ||
+    value instanceof Date
+  )
+    return null;
+  for (const key of Object.keys(value)) columns.add(key);
+  return columns.size > columnsMax ? null : columns;
 }
 
 export interface CsvOptions {
