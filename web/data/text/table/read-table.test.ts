@@ -305,6 +305,7 @@ describe('lists, versions and addresses', () => {
     'a\tb\n2.125\t1,2\n1.250\t3,4',
     'a,b\n2.125,"1,2"\n1.250,"3"\n3.500,control',
     'a,b\nx,"1,2"\ny,"3,10"',
+    'a,b\nv,"2,2"\nw,2\nx,3\ny,"2,4"\nz,0',
     '"a";"b"\n2,125;"1.2"\n1,375;"1.3"',
   ])('do not settle the decimal sign: %j', (text) => {
     expect(readText(text).questions).toMatchObject([{ option: 'decimal' }]);
@@ -323,6 +324,8 @@ describe('lists, versions and addresses', () => {
 });
 
 it.each([
+  ['a,b\nx,2\ny,3\nz,"2,5"', { a: 'z', b: 2.5 }, '"2,5" is read as 2.5'],
+  ['a,b,c\nx,1,2,3,4', { a: 'x', b: 1, c: 2, column_4: 3, column_5: 4 }, 'have 5 fields'],
   ['a;b\nx;1,2', { a: 'x', b: 1.2 }, '"1,2" is read as 1.2'],
   ['a;b\nx;7,2', { a: 'x', b: 7.2 }, '"7,2" is read as 7.2'],
   ['# a,b\n1.0e+00,nan\n2.0e+00,3', { a: 2, b: 3 }, 'the first column is "a"'],

@@ -67,6 +67,7 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
   const renamed = positions.filter(
     ({ name, at }) => (headings[at] ?? '') !== '' && headings[at] !== name,
   );
+  const unnamed = header === 0 ? [] : positions.filter(({ at }) => at >= headings.length);
   const declared = new Map(Object.entries(options.types ?? {}));
   const quotesMarkText =
     grid.typed ||
@@ -132,6 +133,12 @@ export function readTable(opened: OpenedTable, options: TableOptions): Table {
             `The header is one field short, so the first column is read as row names: ${excerpt(columns[0]!.name)}.`,
           ]
         : []),
+      ...unnamed
+        .slice(0, 1)
+        .map(
+          ({ name }) =>
+            `The rows have ${positions.at(-1)!.at + 1} fields, but the header has only ${headings.length}. The others are named from ${excerpt(name)} on: check that the names fit their columns.`,
+        ),
       ...renamed.map(
         ({ name, at }) =>
           `Column ${at + 1} is renamed to ${excerpt(name)}: the name ${excerpt(headings[at]!)} is taken.`,

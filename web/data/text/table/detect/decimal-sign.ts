@@ -3,7 +3,13 @@
 import { isMissingValue, isNumeric, parseCellNumber, type DecimalSign } from '../parse-number.ts';
 import type { Separator } from '../separators.ts';
 import type { ColumnPosition } from './header.ts';
-import { areAddresses, areLists, mayBePairs, provesSign } from './number-lookalikes.ts';
+import {
+  areAddresses,
+  areLists,
+  mayBePairs,
+  mayBeRareLists,
+  provesSign,
+} from './number-lookalikes.ts';
 import { excerpt } from '../note-format.ts';
 import type { TableBody } from './column-types.ts';
 import type { TableQuestion } from '../table-question.ts';
@@ -100,7 +106,8 @@ function evidenceIn(
     return undefined;
 
   const example = { cell, name, row: row + 1, numbers };
-  if (separator !== ';' && mayBePairs(numbers)) return { ...example, kind: 'pairs' };
+  if ((separator !== ';' && mayBePairs(numbers)) || (separator === ',' && mayBeRareLists(numbers)))
+    return { ...example, kind: 'pairs' };
   const [sign, second] = (['.', ','] as const).filter((candidate) =>
     numbers.every((each) => parseCellNumber(each, candidate) !== undefined),
   );

@@ -24,6 +24,16 @@ export const mayBePairs = (cells: readonly string[]): boolean =>
   cells.every((cell) => /^\d+(?:,[1-9]\d*)?$/.test(cell) && ascends(cell)) &&
   cells.some((cell) => /^[1-9],[^5]$/.test(cell));
 
+/** Such as 2,2 among whole numbers. Few measurements are mostly whole, unless they go by halves. */
+export function mayBeRareLists(cells: readonly string[]): boolean {
+  const lists = cells.filter((cell) => cell.includes(','));
+  return (
+    cells.every((cell) => /^\d+(?:,[1-9]\d?)?$/.test(cell) && !provesSign(cell)) &&
+    lists.length * 2 <= cells.length &&
+    lists.some((cell) => !cell.endsWith(',5'))
+  );
+}
+
 /** Such as 3,05, 0,25, -1,5 or 1.234,5, which are unlikely as a list or a version. */
 export const provesSign = (cell: string): boolean =>
   /[.,]0\d$|^0[.,]\d\d|\..*,|,.*\.|([.,])\d{3}\1|^-.*[.,]\d\d?$|[.,]\d{5}|[.,]\d+e/i.test(cell);
