@@ -1,8 +1,9 @@
+import type { ReactNode } from 'react';
 import { count, plural } from '../../data/text/format.ts';
 
 /**
  * A filter input that shows how many of `all` entries match. `noun` names one entry; `more` follows
- * the count.
+ * the count. `children` are further filters.
  */
 export function FilterField({
   value,
@@ -12,6 +13,7 @@ export function FilterField({
   all,
   noun,
   more = '',
+  children,
 }: {
   value: string;
   change: (value: string) => void;
@@ -20,18 +22,22 @@ export function FilterField({
   all: number;
   noun: string;
   more?: string;
+  children?: ReactNode;
 }) {
   return (
     <div className="between">
-      <label className="pick sm">
-        Filter{' '}
-        <input
-          type="text"
-          value={value}
-          placeholder={placeholder}
-          onChange={(event) => change(event.target.value)}
-        />
-      </label>
+      <div className="filters">
+        <label className="pick sm">
+          Filter{' '}
+          <input
+            type="text"
+            value={value}
+            placeholder={placeholder}
+            onChange={(event) => change(event.target.value)}
+          />
+        </label>
+        {children}
+      </div>
       <span className="mute sm" aria-live="polite">
         {found === all ? plural(all, noun) : `${count(found)} of ${plural(all, noun)}`}
         {more}

@@ -19,12 +19,23 @@ import { hasWorkersOf, displayStateOf } from '../components/display-state.ts';
 import { usePager } from '../components/pager.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { joinedMembers } from '../snapshot-store.ts';
-import { sortJobs, filterJobsByName } from './sort-and-filter.ts';
+import {
+  filterJobsByName,
+  nextSorting,
+  sortJobs,
+  sortJobsBy,
+  sortKeys,
+  stateFilters,
+  type JobSorting,
+  type StateFilter,
+} from './sort-and-filter.ts';
 
 const pageRows = 25;
+/** A shorter list is taken in at a glance. */
+const filteredRowsMin = 8;
 
 /**
- * A paged table of jobs, active ones first, with a name filter if there are many. `from` adds a
+ * A sortable, paged table of jobs, active ones first, with filters if there are many. `from` adds a
  * submitter column. Without it the jobs are the user's own, and can be deleted.
  */
 export function JobTable({
@@ -37,14 +48,18 @@ export function JobTable({
   stored?: StorageUse['jobs'] | undefined;
 }) {
   const [filter, setFilter] = useState('');
-
+  const [state, setState] = useState<StateFilter>('all');
+  const [sorting, setSorting] = useState<JobSorting | null>(null);
   const now = useWallClock();
-  const found = useMemo(() => sortJobs(filterJobsByName(jobs, filter)), [jobs, filter]);
+  const found = useMemo(() => {
+    const matching = sortJobs(filterJobsByName(jobs, filter).filter(stateFilters[state]));
+    return sorting === null ? matching : sortJobsBy(matching, sorting, stored);
+  }, [jobs, filter, state, sorting, stored]);
   const { first, end, pager, turn } = usePager(found.length, pageRows);
   const selection = useSelection(found);
   return (
     <div className="stack">
-      {jobs.length > pageRows || filter !== '' ? (
+      {jobs.length >= filteredRowsMin || filter !== '' || state !== 'all' ? (
         <FilterField
           value={filter}
           change={(value) => {
@@ -55,7 +70,22 @@ export function JobTable({
           found={found.length}
           all={jobs.length}
           noun="job"
-        />
+        >
+          <label className="pick sm">
+            Show{' '}
+            <select
+              value={state}
+              onChange={(event) => {
+                setState(event.target.value as StateFilter);
+                turn(0);
+              }}
+            >
+              {Object.keys(stateFilters).map((name) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </label>
+        </FilterField>
       ) : null}
       {from ? null : <Toolbar jobs={found} selection={selection} stored={stored} />}
       <div className="scroll">
@@ -71,6 +101,14 @@ export function JobTable({
               ['Submitted', 'wide'],
               ...(from ? [] : [['Stored', 'num wide'] as const]),
             ]}
+            sorting={{
+              labels: Object.keys(sortKeys),
+              by: sorting,
+              onSort: (label) => {
+                setSorting(nextSorting(sorting, label));
+                turn(0);
+              },
+            }}
           />
           <tbody>
             {found.length === 0 ? (

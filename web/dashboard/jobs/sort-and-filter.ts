@@ -1,5 +1,6 @@
 // Sorts and filters the list of jobs. Pure.
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 
 const rankOf: Record<JobSummary['state'], number> = {
   running: 0,
@@ -33,4 +34,53 @@ export function filterJobsByName(
   return jobs.filter(({ manifest: { name } }) =>
     words.every((word) => name.toLowerCase().includes(word)),
   );
+}
+
+/** A finished job with some failed items is both done and failed. */
+export const stateFilters = {
+  all: () => true,
+  active: (job) => !hasEnded(job) && job.state !== 'paused',
+  paused: ({ state }) => state === 'paused',
+  done: ({ state }) => state === 'done',
+  'with failures': ({ state, failed }) => state === 'failed' || failed > 0,
+  cancelled: ({ state }) => state === 'cancelled',
+} as const satisfies Record<string, (job: JobSummary) => boolean>;
+export type StateFilter = keyof typeof stateFilters;
+
+type SortKey = (job: JobSummary, storedBytes: number) => number | string;
+
+/** By the label of the column. */
+export const sortKeys: Readonly<Record<string, SortKey>> = {
+  Job: ({ manifest }) => manifest.name,
+  State: ({ state }) => state,
+  Items: ({ items }) => items,
+  Time: ({ endedAt, manifest }) => (endedAt === null ? 0 : endedAt - manifest.createdAt),
+  Submitted: ({ manifest }) => manifest.createdAt,
+  Stored: (_, storedBytes) => storedBytes,
+};
+
+export interface JobSorting {
+  readonly label: string;
+  readonly descending: boolean;
+}
+
+/** A click on a column sorts by it, a second reverses that, and a third restores the usual order. */
+export function nextSorting(current: JobSorting | null, label: string): JobSorting | null {
+  const descending = label !== 'Job' && label !== 'State';
+  if (current?.label !== label) return { label, descending };
+  return current.descending === descending ? { label, descending: !descending } : null;
+}
+
+/** Jobs with equal keys keep their order. */
+export function sortJobsBy(
+  jobs: readonly JobSummary[],
+  { label, descending }: JobSorting,
+  stored: Readonly<Record<string, number>> = {},
+): JobSummary[] {
+  const keyOf = (job: JobSummary) => sortKeys[label]!(job, stored[job.id] ?? 0);
+  const collator = new Intl.Collator(undefined, { numeric: true });
+  return jobs.toSorted((a, b) => {
+    const [x, y] = descending ? [keyOf(b), keyOf(a)] : [keyOf(a), keyOf(b)];
+    return typeof x === 'number' ? x - Number(y) : collator.compare(x, String(y));
+  });
 }
