@@ -64,8 +64,11 @@ test('a job is paused, resumed and given a priority', async () => {
   const net = await openGroup('controls');
   const job = await net.map(1_000);
   const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  const pause = await page.find('button', 'Pause');
   await page.click('Pause');
   await page.part('status').shows('paused');
+  // Another element would not have the focus.
+  expect(await page.find('button', 'Resume')).toBe(pause);
   expect(job.state).toBe('paused');
   await page.click('Resume');
   await page.part('status').shows('running');

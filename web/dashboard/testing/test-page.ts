@@ -144,6 +144,7 @@ export class TestPage {
     const target = await this.eventually(() => {
       const found = this.#byRole(role, name);
       expect(found).not.toHaveProperty('disabled', true);
+      expect(found.getAttribute('aria-disabled')).not.toBe('true');
       return found;
     });
     fireEvent.click(target);

@@ -20,6 +20,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   const nothing = committed + failed === 0;
   const open = mine && !hasEnded(job);
   const isSubmitted = job.state !== 'uploading';
+  const isPaused = job.state === 'paused';
   const columns = manifest?.columns;
   const [transfer, setTransfer] = useState('');
   const [isDeleting, setDeleting] = useState(false);
@@ -30,24 +31,16 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
   return (
     <div className="job-actions">
       <div className="actions">
-        {open && job.state !== 'paused' ? (
+        {open && !(isPaused && job.activity.kind === 'suspended') ? (
+          // One button that is never `disabled` while it works, so that it keeps the focus.
           <button
             type="button"
             className="btn ghost"
-            disabled={busy || !isSubmitted}
-            onClick={() => run(() => job.pause())}
+            disabled={!isSubmitted}
+            aria-disabled={busy}
+            onClick={() => busy || run(() => (isPaused ? job.resume() : job.pause()))}
           >
-            Pause
-          </button>
-        ) : null}
-        {open && job.state === 'paused' && job.activity.kind !== 'suspended' ? (
-          <button
-            type="button"
-            className="btn ghost"
-            disabled={busy}
-            onClick={() => run(() => job.resume())}
-          >
-            Resume
+            {isPaused ? 'Resume' : 'Pause'}
           </button>
         ) : null}
         {open ? (
