@@ -116,8 +116,10 @@ export function NewJobPage() {
           <ArgumentsAndReduceFields draft={draft} wrong={wrong} onChange={change} />
         </CodeCard>
         <div className="new-job-side">
-          <div className="card stack">
+          <div className="card input-card">
             <InputField draft={draft} error={wrong('Input')} onChange={change} />
+          </div>
+          <div className="card stack">
             <PurposeField draft={draft} wrong={wrong} onChange={change} />
             <Checkbox
               label="Keep open"
