@@ -42,7 +42,7 @@ class Uploads {
     'blocks objects get': () => ({
       manifest: {
         size: this.segments.reduce((sum, one) => sum + one.length, 0),
-        segments: this.segments,
+        segments: this.segments.map(({ length }) => ({ size: length })),
       },
     }),
     'blocks segments get': ({ segment }: { segment: number }) =>

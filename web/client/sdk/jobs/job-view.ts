@@ -10,11 +10,7 @@ import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-se
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
-import {
-  readItemInput,
-  type ValueDecoder,
-  type InputPageCache,
-} from '../inputs/read-item-input.ts';
+import { readItemInputs, type ValueDecoder } from '../inputs/read-item-input.ts';
 import { Listeners } from '../lib/listeners.ts';
 import { fetchObjectText } from '../storage/put-get-objects.ts';
 import { overviewOf } from '../status/overview.ts';
@@ -229,14 +225,8 @@ export abstract class JobView extends JobResults {
   async #inputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
     checkItemRange(from, max);
     const { id, items, manifest } = await this.lifecycle.loaded();
-    const indices = Array.from(
-      { length: Math.max(0, Math.min(items, from + max) - from) },
-      (_, i) => from + i,
-    );
-    const pages: InputPageCache = new Map();
-    return Promise.all(
-      indices.map((index) => readItemInput(this.host.bus(), id, manifest, index, pages, decode)),
-    );
+    const end = Math.max(from, Math.min(items, from + max));
+    return readItemInputs(this.host.bus(), id, manifest, [from, end], decode);
   }
 
   async cells(from: number, max: number): Promise<(readonly TableCell[] | null)[]> {

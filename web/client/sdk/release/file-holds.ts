@@ -1,11 +1,10 @@
 // Keeps the stored files that a job uses for as long as the job (rule 12).
-import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { forEachConcurrently } from '../../../kernel/lib/async/for-each-concurrently.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Bus } from '../../../kernel/service.ts';
-import { valueOf } from '../errors.ts';
+import { batchesOf } from '../inputs/stored-inputs.ts';
 import { findObjectManifest, updateRelease } from './releases.ts';
 
 const concurrentHoldsMax = 8;
@@ -29,19 +28,12 @@ export async function renewHolds(bus: Bus, job: JobSummary, expires: number): Pr
 /** The job's code, shared files, and inputs other than lists. @throws LullError */
 export async function possibleFilesOf(bus: Bus, job: JobSummary): Promise<Set<ObjectId>> {
   const { manifest, items } = job;
-  const inputs = [manifest.input];
-  for (let from = manifest.input.items; from < items;) {
-    const reply = await ledgerClient.listBatches(bus, { job: job.id, from, end: items });
-    const { batches } = valueOf(reply, 'The ledger did not respond').body;
-    inputs.push(...batches.map(({ input }) => input));
-    const last = batches.at(-1);
-    from = last === undefined ? items : last.first + last.input.items;
-  }
+  const batches = await batchesOf(bus, job.id, manifest, [0, items]);
   return new Set([
     manifest.code,
     manifest.reduce ?? manifest.code,
     ...sharedFilesOf(manifest).map(({ object }) => object),
-    ...inputs.flatMap((input) =>
+    ...batches.flatMap(({ input }) =>
       input.kind === 'lines' || input.kind === 'chunks' ? [input.object] : [],
     ),
   ]);

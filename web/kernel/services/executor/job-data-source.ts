@@ -18,7 +18,7 @@ import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { WeightedLruCache } from './lru-cache.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { SegmentReader } from './input-spans.ts';
+import type { SegmentReader } from '../../formats/input-spans.ts';
 import type { SharedObject } from './shared-file-reader.ts';
 
 const cachedJobsMax = 16;

@@ -5,7 +5,7 @@ import type { Clock } from '../../platform.ts';
 import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { SegmentReader } from './input-spans.ts';
+import type { SegmentReader } from '../../formats/input-spans.ts';
 import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';
 
 export interface RunDeps {

@@ -17,7 +17,7 @@ import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
-import { batchSpans, type BatchSpan } from './input-spans.ts';
+import { batchSpans, type BatchSpan } from '../../formats/input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
 import type { RunDeps } from './run-deps.ts';
 import { RunningSpan } from './running-span.ts';

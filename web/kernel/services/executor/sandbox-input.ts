@@ -9,7 +9,7 @@ import {
 } from '../../protocol/jobs/job-manifest.ts';
 import { preloadedModulesOf } from '../../protocol/jobs/validate-layer-modules.ts';
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
-import type { InputSpan } from './input-spans.ts';
+import type { InputSpan } from '../../formats/input-spans.ts';
 import type { RunDeps } from './run-deps.ts';
 import type { LoadableJob } from './sandbox-pool.ts';
 import { codeCacheKeyOf } from './sharing-keys.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FaultError } from '../../lib/outcome.ts';
-import { pack } from '../../lib/bytes/packed-list.ts';
-import type { JobInput } from '../../protocol/jobs/job-manifest.ts';
-import { eventId, objectId } from '../../lib/ids.ts';
+import { FaultError } from '../lib/outcome.ts';
+import { pack } from '../lib/bytes/packed-list.ts';
+import type { JobInput } from '../protocol/jobs/job-manifest.ts';
+import { eventId, objectId } from '../lib/ids.ts';
 import {
   inputSpans,
   batchSpans,

@@ -1,15 +1,15 @@
 // Turns a range of items into the spans of bytes that a sandbox receives. Fetches only the segments
 // that hold the range, and retains only one span and a few segments.
-import { concatBytes } from '../../lib/bytes/bytes.ts';
-import { readPage } from '../../lib/jobs/input-pages.ts';
-import { FaultError } from '../../lib/outcome.ts';
-import type { Packed } from '../../lib/bytes/packed-list.ts';
-import { segmentBytes, segmentBytesMax } from '../../limits.ts';
-import type { EventId } from '../../lib/ids.ts';
-import type { InputBatch, JobInput } from '../../protocol/jobs/job-manifest.ts';
-import { spanItemsMax } from '../../protocol/sandbox/frame-messages.ts';
-import type { SandboxInputs } from '../../protocol/sandbox/sandbox-types.ts';
-import type { Range } from '../../protocol/schemas.ts';
+import { concatBytes } from '../lib/bytes/bytes.ts';
+import { readPage } from '../lib/jobs/input-pages.ts';
+import { FaultError } from '../lib/outcome.ts';
+import type { Packed } from '../lib/bytes/packed-list.ts';
+import { segmentBytes, segmentBytesMax } from '../limits.ts';
+import type { EventId } from '../lib/ids.ts';
+import type { InputBatch, JobInput } from '../protocol/jobs/job-manifest.ts';
+import { spanItemsMax } from '../protocol/sandbox/frame-messages.ts';
+import type { SandboxInputs } from '../protocol/sandbox/sandbox-types.ts';
+import type { Range } from '../protocol/schemas.ts';
 
 export const spanBytesMax = 4 * 1024 * 1024;
 const pagesAheadMax = 8;

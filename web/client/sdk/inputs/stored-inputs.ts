@@ -1,0 +1,78 @@
+// Reads the items of a job's input as they are stored, with the code that donors use.
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { batchSpans, type SegmentReader } from '../../../kernel/formats/input-spans.ts';
+import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
+import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
+import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
+import type { InputBatch, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import type { Bus } from '../../../kernel/service.ts';
+import { valueOf } from '../errors.ts';
+import { fetchObjectManifest, fetchSegment } from '../storage/put-get-objects.ts';
+
+/** An item of a list is still encoded. */
+export type StoredItem = { readonly index: number } & (
+  | { readonly encoded: Uint8Array }
+  | { readonly value: number | string | Uint8Array }
+);
+
+/** A chunk or a line may continue in the next segment. */
+const cachedSegmentsMax = 2;
+
+/** The batches that touch the range, in order. @throws LullError */
+export async function batchesOf(
+  bus: Bus,
+  job: JobId,
+  manifest: JobManifest,
+  [first, end]: Range,
+): Promise<InputBatch[]> {
+  if (manifest.open !== true) return [{ batch: null, first: 0, input: manifest.input }];
+  const found: InputBatch[] = [];
+  for (let from = first; from < end;) {
+    const reply = await ledgerClient.listBatches(bus, { job, from, end });
+    const { batches } = valueOf(reply, 'The ledger did not respond').body;
+    found.push(...batches);
+    const last = batches.at(-1);
+    from = last === undefined ? end : last.first + last.input.items;
+  }
+  return found;
+}
+
+/** The batch's items in these ranges, which ascend. @throws LullError, FaultError */
+export async function* storedItems(
+  bus: Bus,
+  batch: InputBatch,
+  ranges: readonly Range[],
+): AsyncGenerator<StoredItem, void> {
+  // A range has no object, and never uses its reader.
+  const reader = segmentReader(bus, (batch.input as { object: ObjectId }).object);
+  const decoder = new TextDecoder();
+  for (const range of ranges)
+    for await (const { first, end, offset, inputs } of batchSpans([batch], range, () => reader))
+      for (let index = first; index < end; index++) {
+        if (inputs.kind === 'range') {
+          yield { index, value: index + offset };
+          continue;
+        }
+        const { bytes } = slicePacked(inputs, index - first, index - first + 1);
+        yield inputs.encoding === 'value'
+          ? { index, encoded: bytes }
+          : { index, value: inputs.encoding === 'text' ? decoder.decode(bytes) : bytes };
+      }
+}
+
+function segmentReader(bus: Bus, object: ObjectId): SegmentReader {
+  const cached = new Map<number, Promise<Uint8Array>>();
+  let sizes: Promise<number[]> | undefined;
+  return {
+    segment(index) {
+      const segment = cached.get(index) ?? fetchSegment(bus, object, index);
+      evictOldest(cached.set(index, segment), cachedSegmentsMax);
+      return segment;
+    },
+    sizes: () =>
+      (sizes ??= fetchObjectManifest(bus, object).then(({ segments }) =>
+        segments.map(({ size }) => size),
+      )),
+  };
+}
