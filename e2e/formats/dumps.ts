@@ -37,6 +37,7 @@ export const since = {
   transientJobs: 9,
   releases: 11,
   retention: 12,
+  raisedCalls: 13,
 } as const;
 
 /** Longer than one segment. */

@@ -233,9 +233,10 @@ async function callFromPython(page: Page): Promise<string> {
   ];
   // Without one, the calls would be released.
   const expiry = await page.evaluate(() => new Date(Date.now() + 14 * 86_400_000).toISOString());
+  const raises = has('raisedCalls') ? '\n    pool.submit(pow, 0, -1).exception()' : '';
   await shell.write({
     identity: hexOf(seed),
-    'calls.py': `import lull\nwith lull.Executor(name="Calls", expiresAt="${expiry}") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))`,
+    'calls.py': `import lull\nwith lull.Executor(name="Calls", expiresAt="${expiry}") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))${raises}`,
   });
   const env = { LULL_IDENTITY: join(shell.folder, 'identity') };
   const gateway = shell.start(lull('gateway'), env);

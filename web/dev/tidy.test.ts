@@ -514,12 +514,12 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 12,
+  version: 13,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '8148116348f1db5d',
+    directory: '43cd40fc415e685e',
     executor: '08c6481e18f33418',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
@@ -534,7 +534,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: 'af060bca15cece00',
+    signed: 'db572f2f4a92127a',
     usage: '10470af9394ff89e',
   },
 };

@@ -2,7 +2,7 @@
 // changing those changes the protocol.
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
-export const wireVersion = 12;
+export const wireVersion = 13;
 export const wireVersionMin = 12;
 export const manifestVersion = 4;
 /**

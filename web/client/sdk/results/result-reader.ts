@@ -7,11 +7,13 @@ import { RangeMap } from '../../../kernel/lib/collections/range-map.ts';
 import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
 import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
-import { decodeValue } from '../../../data/values/decode-value.ts';
+import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
-import { acceptedSpansMax } from '../../../kernel/protocol/jobs/ledger-event.ts';
+import { acceptedEvents } from './accepted-events.ts';
+import { exceptionIn, RaisedCallRecorder, recordedFailure } from './raised-calls.ts';
+import type { PythonException } from '../../../data/values/python/calls.ts';
 import { isAudited, type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -51,6 +53,7 @@ export class ResultReader {
    * accept, different outcomes for one item.
    */
   readonly #showing = new RangeMap<DecidedSpan>();
+  readonly #raisedCalls = new RaisedCallRecorder((index) => this.#input(index));
   #activeReads = 0;
 
   constructor(
@@ -171,7 +174,7 @@ export class ResultReader {
         invalid,
         missing,
         end = range[1],
-      } = await this.#fetchAll(shown, decode, bytesMax);
+      } = await this.#fetchAll(shown, which, decode, bytesMax);
       await this.#accept(taken);
       for (const span of shown) if (span.range[0] < end) this.#showing.delete(...span.range);
       if (which === 'final') await this.onRead?.(unreadable);
@@ -190,7 +193,12 @@ export class ResultReader {
   }
 
   /** `end` is present if the read stopped at `bytesMax`. */
-  async #fetchAll(shown: readonly DecidedSpan[], decode: ValueDecoder, bytesMax: number) {
+  async #fetchAll(
+    shown: readonly DecidedSpan[],
+    which: 'all' | 'final',
+    decode: ValueDecoder,
+    bytesMax: number,
+  ) {
     const results: Result[] = [];
     const taken: DecidedSpan[] = [];
     const unreadable: DecidedSpan[] = [];
@@ -209,6 +217,16 @@ export class ResultReader {
       try {
         blob = await this.#blobFor(span);
       } catch (error) {
+        if (which === 'all' && span.raised) {
+          for (let index = span.range[0]; index < span.range[1]; index++)
+            results.push({
+              index,
+              error: recordedFailure(span.raised),
+              by: donorsOf(span),
+              tookMs: 0,
+            });
+          continue;
+        }
         missing = messageOf(error);
         unreadable.push(span);
         continue;
@@ -218,24 +236,33 @@ export class ResultReader {
       if (missing === null && blob && span.range[1] >= blob.first + blob.values.ends.length)
         this.#blobs.release(span.result);
       for (let index = span.range[0]; index < span.range[1]; index++) {
-        const result =
-          blob === undefined ? undefined : await this.#result(blob, index, span, decode);
+        const exception = blob && exceptionIn(this.manifest, blob, index);
+        const result = blob && (await this.#result(blob, index, span, decode, exception));
         results.push(result ?? (await this.#unreadable(index, span)));
         if (result === undefined) {
           invalid.push({ ...span, range: [index, index + 1] });
           continue;
         }
-        const last = taken.at(-1);
-        if (
-          last?.event === span.event &&
-          last.accepted === span.accepted &&
-          last.range[1] === index
-        )
-          last.range = [last.range[0], index + 1];
-        else taken.push({ ...span, range: [index, index + 1] });
+        const item: DecidedSpan = { ...span, range: [index, index + 1] };
+        extend(taken, exception && !span.raised ? await this.#asRaised(item, exception) : item);
       }
     }
     return { results, taken, unreadable, invalid, missing };
+  }
+
+  /** It needs an acceptance of its own, even within a delivery that is accepted already. */
+  async #asRaised(item: DecidedSpan, exception: PythonException): Promise<DecidedSpan> {
+    if (!this.#accepts) return item;
+    return {
+      ...item,
+      ...(item.shard && { shard: { ...item.shard, range: item.range } }),
+      accepted: false,
+      raised: await this.#raisedCalls.record(item.range[0], exception),
+    };
+  }
+
+  #input(index: number): Promise<unknown> {
+    return readItemInput(this.bus(), this.job, this.manifest, index);
   }
 
   /** Returns `spans`, substituting any that a concurrent read is already returning. */
@@ -256,16 +283,20 @@ export class ResultReader {
     index: number,
     span: DecidedSpan,
     decode: typeof decodeValue,
+    exception: PythonException | undefined,
   ): Promise<Result | undefined> {
     const at = index - blob.first;
     if (at < 0 || at >= blob.values.ends.length) return undefined;
     const origin = { by: donorsOf(span), ...checkOf(span) };
     // The time was sent as a 32-bit float, so further digits would be noise.
     const tookMs = Math.round(1_000 * amountOf(blob.tookMs[at]!)) / 1_000;
-    const error = blob.errors.find((entry) => entry.index === index);
+    // Python rebuilds the exception from the value.
+    const error =
+      blob.errors.find((entry) => entry.index === index) ??
+      (decode === decodeForPython ? undefined : exception);
     const lines = blob.logs.filter((entry) => entry.index === index).map(({ text }) => text);
     const logs = lines.length === 0 ? {} : { logs: lines };
-    if (span.outcome === 'failed' || error !== undefined) {
+    if (hasNoValues(span) || error !== undefined) {
       const nondeterministic = {
         name: 'UnsteadyResult',
         message: 'The item returns a different result on each run.',
@@ -280,7 +311,7 @@ export class ResultReader {
           name,
           message,
           stack,
-          input: await readItemInput(this.bus(), this.job, this.manifest, index),
+          input: await this.#input(index),
         },
         ...origin,
         tookMs,
@@ -324,7 +355,7 @@ export class ResultReader {
           continue;
         // The hash does not cover errors, so one could be slipped in beside the agreed values.
         if (
-          span.outcome === 'failed' ||
+          hasNoValues(span) ||
           !blob!.errors.some(({ index }) => index >= span.range[0] && index < span.range[1])
         )
           return blob;
@@ -343,7 +374,7 @@ export class ResultReader {
         name: 'UnreadableResult',
         message,
         stack: '',
-        input: await readItemInput(this.bus(), this.job, this.manifest, index),
+        input: await this.#input(index),
       },
       by: donorsOf(span),
       tookMs: 0,
@@ -362,14 +393,14 @@ export class ResultReader {
     return checked.provisional || (checked.how !== 'agreed' && !this.hasEnded());
   }
 
-  /**
-   * Only the submitter accepts results. A refusal is harmless: the fold is unchanged, and the next
-   * read retries.
-   */
+  /** Only the submitter does. In an audited job, accepting a result says that it has passed. */
+  get #accepts(): boolean {
+    return this.bus().self.identity === this.manifest.submitter && !isAudited(this.manifest);
+  }
+
+  /** A refusal is harmless: the fold is unchanged, and the next read retries. */
   async #accept(spans: readonly DecidedSpan[]): Promise<void> {
-    const bus = this.bus();
-    // In an audited job, accepting a result says that it has passed.
-    if (bus.self.identity !== this.manifest.submitter || isAudited(this.manifest)) return;
+    if (!this.#accepts) return;
     // A delivery is accepted as a whole, or a large job would fill its root ledger.
     const coalesced = new Map(
       spans.map((span) => ({ ...span, ...span.shard })).map((span) => [acceptanceKey(span), span]),
@@ -378,22 +409,31 @@ export class ResultReader {
       (span) =>
         !span.accepted && !this.#mayChange(span) && !this.#accepting.has(acceptanceKey(span)),
     );
-    for (let at = 0; at < fresh.length; at += acceptedSpansMax) {
-      const some = fresh.slice(at, at + acceptedSpansMax);
-      for (const span of some) this.#accepting.add(acceptanceKey(span));
-      const body = {
-        kind: 'accepted' as const,
-        spans: some.map(({ range, event, checked, shard }) => ({
-          range,
-          event,
-          ...(checked?.nondeterministic && !shard && { unsteady: true as const }),
-        })),
-      };
-      const outcome = await ledgerClient.createEvent(bus, { job: this.job, body });
-      if (!outcome.ok) for (const span of some) this.#accepting.delete(acceptanceKey(span));
+    for (const body of acceptedEvents(fresh)) {
+      const keys = body.spans.map(acceptanceKey);
+      for (const key of keys) this.#accepting.add(key);
+      const outcome = await ledgerClient.createEvent(this.bus(), { job: this.job, body });
+      if (!outcome.ok) for (const key of keys) this.#accepting.delete(key);
     }
   }
 }
+
+/** Appends an item, to the last span if one acceptance can cover both. */
+function extend(spans: DecidedSpan[], item: DecidedSpan): void {
+  const last = spans.at(-1);
+  const joins =
+    last?.event === item.event &&
+    last.accepted === item.accepted &&
+    last.range[1] === item.range[0] &&
+    last.raised?.name === item.raised?.name &&
+    !last.raised?.details &&
+    !item.raised?.details;
+  if (!joins) return void spans.push(item);
+  last.range = [last.range[0], item.range[1]];
+  if (last.raised && last.shard) last.shard = { ...last.shard, range: last.range };
+}
+
+const hasNoValues = ({ outcome, raised }: DecidedSpan) => outcome === 'failed' && !raised;
 
 function checkOf({ checked, accepted }: DecidedSpan): Pick<Result, 'checked'> {
   if (checked === undefined) return {};
@@ -408,4 +448,5 @@ const donorsOf = ({ by, checked }: DecidedSpan) => [
   ...(checked?.others.map((other) => other.by) ?? []),
 ];
 const amountOf = (ms: number) => (Number.isFinite(ms) && ms > 0 ? ms : 0);
-const acceptanceKey = (span: DecidedSpan) => `${span.event}/${span.range[0]}-${span.range[1]}`;
+const acceptanceKey = ({ event, range, raised }: Pick<DecidedSpan, 'event' | 'range' | 'raised'>) =>
+  `${event}/${range[0]}-${range[1]}${raised ? '/raised' : ''}`;

@@ -4,7 +4,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { union, type RangeList } from '../../../kernel/lib/collections/range-list.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
+import type { DecidedSpan, JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Findings } from '../../../kernel/protocol/jobs/votes.ts';
 import { queueClient } from '../../../kernel/clients/queue.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
@@ -28,8 +28,17 @@ export async function leasedRanges(bus: Bus, summary: JobSummary | undefined): P
   return reply.ok ? union(reply.value.body.leases.flatMap(({ needed }) => needed)) : [];
 }
 
-const stateOf = (outcome: 'ok' | 'failed'): Span['state'] =>
-  outcome === 'ok' ? 'committed' : 'failed';
+const toSpan = ({
+  range,
+  outcome,
+  by,
+  shard,
+}: Pick<DecidedSpan, 'range' | 'outcome' | 'by' | 'shard'>): Span => ({
+  range,
+  state: outcome === 'ok' ? 'committed' : 'failed',
+  // A delivery is signed by the coordinator, who did not compute it.
+  by: shard ? '' : by,
+});
 
 export async function overviewOf(
   bus: Bus,
@@ -44,14 +53,11 @@ export async function overviewOf(
     reply,
     'The ledger did not respond',
   ).body;
+  const inRoot = await reader.spans(0, items);
+  // Only the root ledger knows which calls have raised.
   const decided = overlaySpans(
-    authors.map(({ range, outcome, by }) => ({ range, state: stateOf(outcome), by })),
-    // A delivery is signed by the coordinator, who did not compute it.
-    (await reader.spans(0, items)).map(({ range, outcome, by, shard }) => ({
-      range,
-      state: stateOf(outcome),
-      by: shard ? '' : by,
-    })),
+    inRoot.filter(({ raised }) => raised).map(toSpan),
+    overlaySpans(authors.map(toSpan), inRoot.map(toSpan)),
   );
   const records = valueOf(await queueClient.listRecords(bus, { job }), 'The queue did not respond')
     .body.records;

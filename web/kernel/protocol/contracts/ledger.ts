@@ -17,6 +17,7 @@ import {
   clockSchema,
   eventBodySchema,
   signedEventSchema,
+  raisedCallSchema,
 } from '../jobs/ledger-event.ts';
 import { layerSchema, layersMax } from '../jobs/layers.ts';
 import { inputBatchSchema, jobManifestSchema, signedJobSchema } from '../jobs/job-manifest.ts';
@@ -168,6 +169,8 @@ const decidedSpanSchema = v.strictObject({
   actor: peerIdSchema,
   tookMs: amount,
   accepted: v.boolean(),
+  /** The items are calls that raised. They count as failed, but their results are values. */
+  raised: v.optional(raisedCallSchema),
   /**
    * The delivery that the span belongs to. The submitter accepts this event and range. With
    * `problem`, the bundle could not be read.

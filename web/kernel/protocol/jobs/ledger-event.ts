@@ -56,6 +56,21 @@ export const sealsNamedMax = 16;
 
 export const comparatorErrorCharsMax = 300;
 
+export const raisedCharsMax = { name: 100, call: 200, message: 500, stack: 4_000 } as const;
+
+/** The exception that a Python call has returned to its caller. */
+export const raisedCallSchema = v.strictObject({
+  name: text(raisedCharsMax.name),
+  details: v.optional(
+    v.strictObject({
+      call: text(raisedCharsMax.call),
+      message: text(raisedCharsMax.message),
+      stack: text(raisedCharsMax.stack),
+    }),
+  ),
+});
+export type RaisedCall = v.InferOutput<typeof raisedCallSchema>;
+
 export const aboutPart = { batch: v.optional(eventIdSchema), range: rangeSchema, round: natural };
 
 /**
@@ -205,8 +220,8 @@ export const eventBodySchema = v.variant('kind', [
     preempted: v.optional(v.literal(true)),
   }),
   /**
-   * The submitter has accepted these results, so they never change again. `unsteady`: as failures,
-   * whatever the event says.
+   * The submitter has accepted these results, so they never change again. `unsteady` and
+   * `raised`: as failures, whatever the event says.
    */
   v.strictObject({
     kind: v.literal('accepted'),
@@ -215,6 +230,7 @@ export const eventBodySchema = v.variant('kind', [
         range: rangeSchema,
         event: eventIdSchema,
         unsteady: v.optional(v.literal(true)),
+        raised: v.optional(raisedCallSchema),
       }),
       acceptedSpansMax,
     ),

@@ -1,6 +1,7 @@
 """An exception as the result of a call.
 
-As a failed item it would lose its type, and run again on other donors.
+As a failed item it would lose its type, and run again on other donors. The gateway's SDK counts it
+as failed (web/client/sdk/results/raised-calls.ts).
 """
 
 from __future__ import annotations

@@ -4,6 +4,7 @@ import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import { subtract, union } from '../../../lib/collections/range-list.ts';
 import { RangeMap, RangeSet, type Entry } from '../../../lib/collections/range-map.ts';
 import type { InputBatch } from '../../../protocol/jobs/job-manifest.ts';
+import type { RaisedCall } from '../../../protocol/jobs/ledger-event.ts';
 import type { Range } from '../../../protocol/schemas.ts';
 import {
   redecided,
@@ -27,6 +28,7 @@ export interface AcceptedSpan {
   readonly range: Range;
   /** Accepted as failures, because donors could not agree. */
   readonly unsteady?: true | undefined;
+  readonly raised?: RaisedCall | undefined;
 }
 
 /** What all batches of a job share. */
@@ -57,6 +59,7 @@ export interface DecidedRun {
   readonly row: number;
   readonly outcome: 'ok' | 'failed';
   readonly accepted: boolean;
+  readonly raised?: RaisedCall | undefined;
 }
 
 export class BatchFold {
@@ -163,7 +166,8 @@ export class BatchFold {
         yield { first, end, row: value % rowsMax, outcome: 'ok', accepted: value >= rowsMax };
       } else if (value.decision !== null) {
         const { event, outcome, accepted } = value.decision;
-        yield { first, end, row: this.deps.table.rowOf(event)!, outcome, accepted };
+        const raised = value.accepted?.raised;
+        yield { first, end, row: this.deps.table.rowOf(event)!, outcome, accepted, raised };
       }
     }
   }
@@ -231,18 +235,18 @@ export class BatchFold {
   #accept(
     id: EventId,
     event: ComputedEvent,
-    { by, range: within, unsteady }: AcceptedSpan,
+    { by, range: within, unsteady, raised }: AcceptedSpan,
     changes: ChangeCollector,
   ): void {
     const { round } = event.body;
     const candidate: CellCandidate = { id, identity: event.identity };
     const failureQuorum = this.deps.failureQuorum();
     for (const { first, end, ok } of outcomesOf(event.body, within)) {
-      const outcome = ok && !unsteady ? 'ok' : 'failed';
+      const outcome = ok && !unsteady && !raised ? 'ok' : 'failed';
       this.#update([first, end], changes, (cell) =>
         (cell?.round ?? 0) !== round
           ? cell
-          : withAccepted(cell, { by, outcome, candidate }, failureQuorum),
+          : withAccepted(cell, { by, outcome, candidate, raised }, failureQuorum),
       );
     }
   }

@@ -5,6 +5,7 @@
 // Results of other rounds do not affect it.
 import type { EventId, IdentityId } from '../../../lib/ids.ts';
 import { itemAttemptsMax, itemAttemptsOfAnyMax } from '../../../limits.ts';
+import type { RaisedCall } from '../../../protocol/jobs/ledger-event.ts';
 
 /** A computed event, as a cell sees it. */
 export interface CellCandidate {
@@ -17,6 +18,7 @@ export interface CellAcceptance {
   readonly by: EventId;
   readonly outcome: 'ok' | 'failed';
   readonly candidate: CellCandidate;
+  readonly raised?: RaisedCall | undefined;
 }
 
 export interface CellDecision {
@@ -41,7 +43,7 @@ export interface ItemCell {
    * Each identity's failure with the smallest id; at most `failedDonorsMax`, in ascending order.
    */
   readonly failed: readonly CellCandidate[];
-  /** The acceptance with the smallest event id. */
+  /** The first acceptance in the order of `earlier`. */
   readonly accepted: CellAcceptance | null;
   readonly decision: CellDecision | null;
 }
@@ -146,11 +148,14 @@ function decide(
 }
 
 /**
- * One accepted event may name two results for the same item. Then the smaller one counts, so that
- * the order of arrival decides nothing.
+ * A call is marked as raised after its part or delivery was accepted, so that mark comes first. One
+ * accepted event may name two results for the same item. Then the smaller one counts, so that the
+ * order of arrival decides nothing.
  */
-const earlier = (a: CellAcceptance, b: CellAcceptance) =>
-  a.by === b.by ? a.candidate.id < b.candidate.id : a.by < b.by;
+function earlier(a: CellAcceptance, b: CellAcceptance): boolean {
+  if (!a.raised !== !b.raised) return a.raised !== undefined;
+  return a.by === b.by ? a.candidate.id < b.candidate.id : a.by < b.by;
+}
 
 function firstOfEach(
   candidates: readonly CellCandidate[],

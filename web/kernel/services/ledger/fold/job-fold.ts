@@ -306,6 +306,7 @@ export class JobFold {
           actor,
           tookMs: body.tookMs,
           accepted: run.accepted,
+          ...(run.raised && { raised: run.raised }),
           ...(body.shard && {
             shard: {
               event: this.table.idAt(run.row),
@@ -644,6 +645,11 @@ const decidedOf = (batches: readonly BatchFold[]): RangeSet =>
   rangeSetOf(batches.flatMap((batch) => [...batch.decided.spans()]));
 
 const sameDecision = (a: DecidedRun, b: DecidedRun) =>
-  a.row === b.row && a.outcome === b.outcome && a.accepted === b.accepted;
+  a.row === b.row &&
+  a.outcome === b.outcome &&
+  a.accepted === b.accepted &&
+  a.raised?.name === b.raised?.name &&
+  !a.raised?.details &&
+  !b.raised?.details;
 const sameList = (a: readonly string[], b: readonly string[]) =>
   a.length === b.length && a.every((value, i) => value === b[i]);

@@ -174,7 +174,7 @@ export class BundleReader {
 }
 
 function partsOf(span: DecidedSpan, bundle: Outcome<VerifiedBundle>, end: number): DecidedSpan[] {
-  const { range, outcome, accepted } = span;
+  const { range, outcome, accepted, raised } = span;
   const shard = span.shard!;
   if (!bundle.ok)
     return [
@@ -186,13 +186,16 @@ function partsOf(span: DecidedSpan, bundle: Outcome<VerifiedBundle>, end: number
   const parts = decidedSpansIn(bundle.value.log, [[range[0], Math.min(range[1], end)]]);
   if (span.checked?.nondeterministic)
     return parts.map((part) => ({ ...part, outcome, accepted, shard, checked: span.checked }));
-  if (parts.some((part) => part.outcome !== outcome))
+  // For the shard, a call that raised has succeeded.
+  if (!raised && parts.some((part) => part.outcome !== outcome))
     return [{ ...span, shard: { ...shard, problem: 'invalid' } }];
   // A shard's votes are final, but audits happen in the root ledger.
   const provisional = span.checked?.provisional ?? false;
   return parts.map((part) => ({
     ...part,
+    outcome,
     accepted,
+    ...(raised && { raised }),
     shard,
     ...(part.checked && { checked: { ...part.checked, provisional } }),
   }));
