@@ -18,6 +18,7 @@ from types import FrameType
 from typing import Any, Callable
 
 from lull._calls.effects import SKIPPED, WORKSPACE_FILE
+from lull._calls.use_chain import UseChain
 from lull._modules import is_installed
 from lull._revision import REVISION
 from lull._values.registry import Reduced
@@ -47,7 +48,7 @@ from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += ["skip_items", "watch_time_zone"]
+__all__ += ["skip_items", "track_uses", "watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -91,6 +92,12 @@ def pickle_results() -> None:
 def skip_items(flags: str) -> None:
     """Those whose results the client has from an earlier run."""
     _loader.skipped = zlib.decompress(base64.b64decode(flags))
+
+
+def track_uses(is_checked: bool) -> None:
+    """Older clients would refuse results that report them."""
+    if _call_files is not None:
+        _call_files.use_chain = UseChain(is_checked)
 
 
 def call_runner(

@@ -13,9 +13,11 @@ import sys
 import tempfile
 import types
 import weakref
+from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._calls.effects import NO_EFFECTS, PATH_CHARS_MAX, Effects
+from lull._calls.use_chain import UseChain
 from lull._files.paths import is_within
 from lull_worker.memory_maps import replace_mmap, save_mappings
 from lull_worker.notices import log_once
@@ -31,6 +33,7 @@ _EXECUTABLE_NOTICE = "Lull: outputs are never executable. Call os.chmod in your 
 class CallFiles:
     def __init__(self, journal: Any) -> None:
         self._journal, self._take_entries = journal, journal.take
+        self.use_chain: UseChain | None = None
         self.configure([], reports_reads=False)
         os.makedirs(_SCRATCH, exist_ok=True)
         os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
@@ -83,6 +86,11 @@ class CallFiles:
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
                 log_once(_EMPTY_FOLDER_NOTICE)
+        if self.use_chain is not None:
+            created = {path for path, *_ in entries["changes"]}
+            absent = [path for path in missing if os.path.realpath(path) not in created]
+            uses = {"read": entries["read"], "listed": entries["listed"], "missing": absent}
+            self.use_chain.add(self._uses_in_outputs(uses))
         return Effects(
             written=written,
             missing=self._reported(missing),
@@ -98,6 +106,12 @@ class CallFiles:
             left_behind=self._reported(left_behind),
             removed=self._reported(removed),
         )
+
+    def _uses_in_outputs(self, uses: dict[str, list[str]]) -> Iterator[str]:
+        for kind, paths in uses.items():
+            real = (os.path.realpath(path) for path in paths if path)
+            for path in self._reported([p for p in real if self._output_of(p) is not None]):
+                yield f"{kind}:{path}"[:PATH_CHARS_MAX]
 
     def _ignore_own_lookups(self) -> None:
         """Python searches the working folder for modules, their versions and their sources."""

@@ -43,6 +43,8 @@ class EffectRecorder:
 
     def end_call(self, value: Any) -> Any:
         earlier, own = self._of_initializer, self._take()
+        if self._files is not None and self._files.use_chain is not None:
+            own = own._replace(uses=self._files.use_chain.take_link())
         if earlier == own == NO_EFFECTS:
             return value
         # A file that the initializer lacked may spoil every call.

@@ -17,7 +17,9 @@ from open_gateway import encoded, sent
 import lull
 from lull._calls.effects import WITH_EFFECTS
 from lull._calls.report import RAISED
+from lull._files.file_session import FileSession
 from lull._resume import saved_results, suggestion
+from lull._resume.file_state import FileState
 from lull._resume.journal import Journal
 from lull._shipping.local_packages import _make_wheel
 from lull._shipping.unseeded import is_unseeded
@@ -245,18 +247,70 @@ def test_outputs_are_restored_and_appends_are_not_repeated(donor, rerun, folder,
         assert [file.read_text() for file in sorted(folder.glob("out/*"))] == ["a", "line\n"]
 
 
-@pytest.mark.parametrize("name, use", [("a", {"read": ["out/a"]}), ("b", {"listed": ["out"]})])
-def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, name, use):
+@pytest.mark.parametrize("name, kind, path", [("a", "read", "out/a"), ("b", "listed", "out")])
+def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, name, kind, path):
     def stages(name, content):
         restart()
         with lull.Executor(resume="saved", shared=["out"], outputs=["out"]) as pool:
             donor.effects = {"written": [(0, name, content, False)]}
             first = pool.submit(lambda _: 1, content).result()
-            donor.effects = use
+            donor.effects = {kind: [path], "uses": ["", f"{kind}:{path}"]}
             return first, pool.submit(lambda: 2).result()
 
     (folder / "out").mkdir()
     assert [stages("a", b"1"), stages("a", b"1"), stages(name, b"2")] == [(1, 2), (1, 2), (3, 4)]
+
+
+def test_a_file_that_a_lost_call_has_cached_still_counts(open_gateway, pyodide, rerun, script):
+    work = script(
+        """
+        import functools, pathlib
+        @functools.cache
+        def state():
+            return pathlib.Path("out/state").read_text()
+        def work(_):
+            seen = state()
+            pathlib.Path("out/state").write_text("written")
+            return seen
+        """,
+        {"out/state": "first"},
+    ).work
+    # The first result, which reports the read, never arrives.
+    open_gateway.donor = lambda **span: [pyodide(**span), pyodide(**span)][1]
+    assert rerun(work, shared=["out"], outputs=["out"]) == ["first"]
+    pathlib.Path("out/state").write_text("second")
+    assert rerun(work, shared=["out"], outputs=["out"]) == ["second"]
+
+
+def test_calls_that_use_their_outputs_are_reused_after_a_failed_one(open_gateway, script):
+    work = script(
+        """
+        import os, pathlib
+        def work(n):
+            if not os.path.exists(f"out/{n}.result"):
+                share = 1 / int(pathlib.Path(f"out/{n}").read_text())
+                pathlib.Path(f"out/{n}.result").write_text(str(share))
+            return os.urandom(8)
+        """,
+        {f"out/{n}": str(n) for n in range(3)},
+    ).work
+    options = {"shared": ["out"], "outputs": ["out"], "return_exceptions": True}
+    failure, *first = with_map(work, range(3), **options)
+    restart()
+    assert isinstance(failure, lull.ItemError)
+    assert with_map(work, range(3), **options)[1:] == first
+
+
+@pytest.mark.parametrize(
+    "options", [{"shared": {"model": "out/a"}}, {"shared": ["out"], "redundancy": 2}]
+)
+def test_an_output_whose_reads_go_unreported_counts_as_an_input(folder, options):
+    def digest(content):
+        (folder / "out/a").write_text(content)
+        return FileState(FileSession({**options, "outputs": ["out"]}).workspace).digest
+
+    (folder / "out").mkdir()
+    assert digest("1") != digest("22")
 
 
 def test_donors_neither_see_nor_write_the_folder(open_gateway, donor, rerun, folder):

@@ -196,7 +196,7 @@ class Dispatcher:
         if self._saved and call.key:
             self._saved.observe(call.key, effects)
             if error is None and self._files.effects.accepts(effects, call.workspace):
-                self._saved.save(call.key, job_id, line)
+                self._saved.save(call.key, job_id, line, effects)
         self._settle(activity, call, value, error, effects)
 
     def _replay(self, activity: Activity, saved: SavedResults, batch: list[Call]) -> Iterator[Call]:

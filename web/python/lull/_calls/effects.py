@@ -32,6 +32,8 @@ class Effects(NamedTuple):
     removed: Sequence[str] = ()
     outputs: Sequence[str] = ()
     """Their last names, in a job that another process may collect."""
+    uses: Sequence[str] = ()
+    """With `resume=`, a link of the interpreter's `UseChain`."""
 
 
 NO_EFFECTS = Effects()
@@ -63,7 +65,8 @@ def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     require_type(stdout, bytes)
     lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]
     written = sum(_written_bytes(file) for file in require_sequence(files))
-    if max(lengths, default=0) > PATH_CHARS_MAX or written > encoded_bytes:
+    saved = written + sum(map(len, effects.uses))
+    if max(lengths, default=0) > PATH_CHARS_MAX or saved > encoded_bytes:
         raise ValueError("Its list of files is malformed.")
     return effects
 

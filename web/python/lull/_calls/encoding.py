@@ -92,6 +92,8 @@ class CallSettings(NamedTuple):
             code += '__import__("lull_worker").refuse_programs()\n'
         if self.trusts_donors:
             code += PICKLING_CODE
+        if self.is_stable:
+            code += self.files.use_tracking_code()
         settings = self.files.recorder_settings()
         recorder = f'__import__("lull_worker").record_effects(**{settings!a})'
         return f"{code}_effects = {None if settings is None else recorder}\n"

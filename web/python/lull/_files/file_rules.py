@@ -18,3 +18,4 @@ class FileRules:
         self.is_strict = bool(options.get("strict", has_outputs))
         """A call sees the files as a local process would, or fails."""
         self.needs_layout = has_outputs or self.mirrors or self.is_strict
+        self.is_checked = options.get("redundancy", 1) != 1

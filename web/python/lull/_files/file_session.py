@@ -14,13 +14,13 @@ from lull._calls.effects import Effects
 from lull._files.file_effects import FileEffects, is_outdated
 from lull._files.file_rules import FileRules
 from lull._files.workspace import Workspace
+from lull._revision import revision_check
 
 
 class FileSession:
     def __init__(self, options: dict[str, Any]) -> None:
         self.rules = rules = FileRules(options)
         self.is_strict = rules.is_strict
-        self._is_checked = options.get("redundancy", 1) != 1
         self.workspace = Workspace(options.get("shared", ()), options.get("outputs", ()), rules)
         self.effects = FileEffects()
         self._needs_scan = False
@@ -58,7 +58,13 @@ class FileSession:
 
     def recorder_settings(self) -> dict[str, Any] | None:
         # Output such as an object's address would make the donors of a checked job disagree.
-        if self._is_checked and not self.rules.needs_layout:
+        if self.rules.is_checked and not self.rules.needs_layout:
             return None
         # So would what a call reads, which depends on its interpreter's caches.
-        return {**self.workspace.layout, "reports_reads": self.is_strict and not self._is_checked}
+        reports_reads = self.is_strict and not self.rules.is_checked
+        return {**self.workspace.layout, "reports_reads": reports_reads}
+
+    def use_tracking_code(self) -> str:
+        """For a job with `resume=`."""
+        call = f'__import__("lull_worker").track_uses({self.rules.is_checked})\n'
+        return revision_check(8) + call if self.workspace.outputs else ""

@@ -50,6 +50,8 @@ class Workspace:
         """By the real path of each shared file."""
         self.real_paths: dict[str, str] = {}
         """By name."""
+        self.names_in_outputs: set[str] = set()
+        """Of the files that donors find in an output, and not under another path."""
         for name, source in self._roots.items():
             self._add(name, source)
         tops = (*self._places.values(), *self._given_outputs)
@@ -108,6 +110,9 @@ class Workspace:
         for name, file in expand_folders({root: source}, self.rules.hidden_default).items():
             if not isinstance(file, bytes):
                 self.real_paths[name] = self.resolve(file)
+                is_placed = root in self._places or self._is_in_place(name, file)
+                if is_placed and any(is_within(str(file), top) for top in self._given_outputs):
+                    self.names_in_outputs.add(name)
                 try:
                     self.versions[self.real_paths[name]] = _version_of(file)
                 except FileNotFoundError:

@@ -12,13 +12,15 @@ import os
 from typing import Any
 
 from lull._calls.effects import Effects
+from lull._calls.use_chain import CHAIN_START, link_digest
 from lull._files.paths import is_safe_to_look_up, is_within
 from lull._files.workspace import Workspace
 from lull._resume.journal import Journal
 from lull._resume.keys import content_digest, digest_of
 
 _FOLDER_ENTRY = "folder"
-_USES_PREFIX = "uses:"
+_WRITES_PREFIX = "uses:"
+_LINK_PREFIX = "link:"
 
 
 @functools.lru_cache(2**17)
@@ -44,8 +46,9 @@ class FileState:
         """False once donors may have got other contents."""
         fixed = {}
         for name, source in workspace.files.items():
-            path = workspace.real_paths.get(name)
-            if path is not None and workspace.is_output(path):
+            # The donors of a checked job do not report what their interpreters have cached.
+            if name in workspace.names_in_outputs and not workspace.rules.is_checked:
+                path = workspace.real_paths[name]
                 other_names = self.in_outputs.get(path)
                 self.in_outputs[path] = digest_of(other_names, name, _shared_digest(source))
             else:
@@ -61,61 +64,44 @@ class FileState:
 
 
 class FileUses:
-    """What all calls of each context have done in the outputs.
-
-    One call's own reads would not do: it may use what an earlier one has cached in its interpreter.
-    """
+    """What calls have written in the outputs, and what their interpreters have used there."""
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
-        self._paths: dict[tuple[str, str], set[str]] = collections.defaultdict(set)
+        self._written_by: dict[str, set[str]] = collections.defaultdict(set)
         self.written: set[str] = set()
         """By the calls of any context."""
-        for key in journal.keys(_USES_PREFIX):
+        for key in journal.keys(_WRITES_PREFIX):
             if record := journal.get(key):
-                self._add(*record)
+                self._add(record[0], record[1]["written"])
 
     def record(self, context: str, effects: Effects, workspace: Workspace) -> None:
-        def in_outputs(paths: Any) -> set[str]:
-            resolved = (workspace.resolve(path) for path in paths if is_safe_to_look_up(path))
-            return set(filter(workspace.is_output, resolved))
-
+        link_key = _LINK_PREFIX + link_digest(effects.uses)
+        if len(effects.uses) > 1 and self._journal.get(link_key) is None:
+            self._journal.put(link_key, list(effects.uses))
         written = {
             os.path.normpath(os.path.join(workspace.outputs[output], below))
             for output, below, *_ in effects.written
         }
-        uses = {
-            "written": written,
-            "read": in_outputs(effects.read),
-            "listed": in_outputs(effects.listed),
-            "missing": in_outputs(effects.missing) - written,
-        }
-        new = {kind: sorted(paths - self._paths[context, kind]) for kind, paths in uses.items()}
-        if any(new.values()):
-            self._journal.put(_USES_PREFIX + digest_of(context, new), [context, new])
+        if new := sorted(written - self._written_by[context]):
+            self._journal.put(_WRITES_PREFIX + digest_of(context, new), [context, {"written": new}])
             self._add(context, new)
 
-    def count(self, context: str) -> int:
-        """Saved with each result, to reveal a record of uses that was lost."""
-        return sum(len(self._paths[context, kind]) for kind in ("read", "listed", "missing"))
-
-    def tolerates(self, context: str, before: dict[str, str], now: dict[str, str]) -> bool:
-        """Whether all that differs was written by calls, and is nothing that this context used."""
-        written, read, listed, missing = (
-            self._paths[context, kind] for kind in ("written", "read", "listed", "missing")
-        )
-        for path, entry in before.items() ^ now.items():
-            if path in missing or os.path.dirname(path) in listed:
-                return False
-            if path in before and path in read:
-                return False
-            if entry != _FOLDER_ENTRY and path not in (written if path in before else self.written):
-                return False
-        return True
+    def compare(self, context: str, before: dict[str, str], now: FileState) -> OutputChanges | None:
+        """None unless all files that differ were written by calls."""
+        conflicts = set()
+        for path, entry in before.items() ^ now.in_outputs.items():
+            written = self._written_by[context] if path in before else self.written
+            if entry != _FOLDER_ENTRY and path not in written:
+                return None
+            conflicts |= {("missing", path), ("listed", os.path.dirname(path))}
+            if path in before:
+                conflicts.add(("read", path))
+        return OutputChanges(conflicts, self._journal, now.workspace)
 
     def for_replay(self, context: str, effects: Effects, workspace: Workspace) -> Effects:
         """What a call found missing or empty may hold its context's own outputs by now."""
-        written = self._paths[context, "written"]
+        written = self._written_by[context]
 
         def others(paths: Any, is_own: Any) -> list[str]:
             return [p for p in paths if is_safe_to_look_up(p) and not is_own(workspace.resolve(p))]
@@ -125,7 +111,33 @@ class FileUses:
             listed=others(effects.listed, lambda top: any(is_within(p, top) for p in written)),
         )
 
-    def _add(self, context: str, uses: dict[str, list[str]]) -> None:
-        self.written.update(uses["written"])
-        for kind, paths in uses.items():
-            self._paths[context, kind].update(paths)
+    def _add(self, context: str, paths: list[str]) -> None:
+        self.written.update(paths)
+        self._written_by[context].update(paths)
+
+
+class OutputChanges:
+    """How the outputs differ from an earlier state, as the uses that would now go differently."""
+
+    def __init__(
+        self, conflicts: set[tuple[str, str]], journal: Journal, workspace: Workspace
+    ) -> None:
+        self._conflicts, self._journal, self._workspace = conflicts, journal, workspace
+        self._verdicts = {CHAIN_START: False}
+
+    def affect(self, head: str) -> bool:
+        """Whether the chain of uses that ends in `head` has a conflict, or a gap."""
+        walked = []
+        while head not in self._verdicts:
+            link = self._journal.get(_LINK_PREFIX + head)
+            if link is None or any(map(self._is_conflict, link[1:])):
+                self._verdicts[head] = True
+            else:
+                walked.append(head)
+                head = link[0]
+        self._verdicts.update(dict.fromkeys(walked, self._verdicts[head]))
+        return self._verdicts[head]
+
+    def _is_conflict(self, use: str) -> bool:
+        kind, _, path = use.partition(":")
+        return is_safe_to_look_up(path) and (kind, self._workspace.resolve(path)) in self._conflicts

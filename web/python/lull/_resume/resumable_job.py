@@ -11,7 +11,7 @@ import zlib
 from collections.abc import Iterator
 from typing import Any
 
-from lull._calls.effects import Effects
+from lull._calls.effects import NO_EFFECTS, Effects
 from lull._display import Display
 from lull._errors import LullError
 from lull._files.file_rules import FileRules
@@ -40,6 +40,8 @@ class ResumableJob(Job):
         spec, bundle, outputs, trusts_donors = prepare_function(
             function, inputs, options, is_stable=True
         )
+        if outputs:
+            spec["code"] += f"\n{outputs.session.use_tracking_code()}"
         super().__init__("", gateway, inputs.items, inputs.labelled, bundle, outputs, trusts_donors)
         self._saved, self._spec = saved, spec
         self._files = saved.file_state(outputs.session.workspace if outputs else workspace)
@@ -146,7 +148,7 @@ class ResumableJob(Job):
     def _save(self, line: dict[str, Any]) -> bool:
         if "error" in line:
             return False
-        key = self._keys[line["index"]]
+        key, effects = self._keys[line["index"]], NO_EFFECTS
         if self.outputs is not None:
             try:
                 _, effects = self._result_decoder.result(line.get("value"))
@@ -155,7 +157,7 @@ class ResumableJob(Job):
             self._saved.observe(key, effects)
             if not self.outputs.session.effects.accepts(effects, key.files.workspace):
                 return False
-        return self._saved.save(key, self.id, line)
+        return self._saved.save(key, self.id, line, effects)
 
     def _deliver(self, index: int, display: Display) -> Any:
         line = {**(self._arrived[index] or self._saved.reload(self._keys[index])), "index": index}

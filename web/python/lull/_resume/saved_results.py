@@ -11,11 +11,12 @@ import threading
 from typing import Any, NamedTuple
 
 from lull._calls.effects import Effects
+from lull._calls.use_chain import link_digest
 from lull._errors import LullError, notify
 from lull._files.file_effects import FileEffects
 from lull._files.output_journal import OutputJournal
 from lull._files.workspace import Workspace
-from lull._resume.file_state import FileState, FileUses
+from lull._resume.file_state import FileState, FileUses, OutputChanges
 from lull._resume.journal import Journal
 from lull._resume.keys import digest_of
 
@@ -70,7 +71,7 @@ class SavedResults:
         self._folder, self.journal = folder, folder.journal
         self._numbered: list[tuple[str, int]] = []
         self._files: FileState | None = None
-        self._verdicts: dict[tuple[str, str, str], bool] = {}
+        self._changes: dict[tuple[str, str, str], OutputChanges | None] = {}
 
     def identify(self, *parts: Any) -> str:
         """Numbers equal calls, because each may draw its own random numbers."""
@@ -109,7 +110,7 @@ class SavedResults:
     def load(self, key: ResultKey) -> tuple[str, dict[str, Any]] | None:
         """The id of the job that computed it, and its line of the result stream."""
         record = self.journal.get(key.text)
-        if record is None or not self._holds(key, record["listing"], record["uses"]):
+        if record is None or not self._holds(key, record["listing"], record.get("chain")):
             return None
         if not self._folder.has_resumed:
             self._folder.has_resumed = True
@@ -129,7 +130,7 @@ class SavedResults:
         with self._folder.lock, contextlib.suppress(ValueError, LookupError):
             self._folder.uses.record(key.context, effects, key.files.workspace)
 
-    def save(self, key: ResultKey, job: str, line: dict[str, Any]) -> bool:
+    def save(self, key: ResultKey, job: str, line: dict[str, Any], effects: Effects) -> bool:
         """Precedes writing its files, which a replay can then complete."""
         files, journal = key.files, self.journal
         if not files.is_exact or line.get("checked") == "pending":
@@ -137,8 +138,8 @@ class SavedResults:
         if files.listing_key not in journal:
             journal.put(files.listing_key, files.in_outputs)
         kept = {name: line[name] for name in ("index", "value", "logs") if name in line}
-        uses = self._folder.uses.count(key.context)
-        record = {"job": job, "line": kept, "listing": files.listing_key, "uses": uses}
+        chain = link_digest(effects.uses)
+        record = {"job": job, "line": kept, "listing": files.listing_key, "chain": chain}
         try:
             return journal.put(key.text, record)
         except RecursionError:
@@ -164,15 +165,14 @@ class SavedResults:
             begin_append = functools.partial(appends.begin_append, key.text)
             files.apply(effects, key.files.workspace, subject, begin_append)
 
-    def _holds(self, key: ResultKey, listing_key: str, uses: int) -> bool:
+    def _holds(self, key: ResultKey, listing_key: str, chain: str | None) -> bool:
         if listing_key == key.files.listing_key:
             return True
-        if self._folder.uses.count(key.context) < uses:
-            return False
         case = key.context, listing_key, key.files.listing_key
-        if case not in self._verdicts:
-            before, now = self.journal.get(listing_key), key.files.in_outputs
-            with self._folder.lock:
-                tolerates = self._folder.uses.tolerates
-                self._verdicts[case] = before is not None and tolerates(key.context, before, now)
-        return self._verdicts[case]
+        with self._folder.lock:
+            if case not in self._changes:
+                before, compare = self.journal.get(listing_key), self._folder.uses.compare
+                changes = None if before is None else compare(key.context, before, key.files)
+                self._changes[case] = changes
+            changes = self._changes[case]
+            return changes is not None and chain is not None and not changes.affect(chain)
