@@ -36,6 +36,7 @@ test.each([
   ['an owner is cut down to a fair share', 'b10 b15 b45 A30', 'b10 b15'],
   ['what must stay counts towards that share', 'B60 b5 A35', 'b5'],
   ['a modest owner loses nothing', 'b25 C25 D25 A25', ''],
+  ['owners of almost nothing do not shrink that share', 'b25 c1 d1 e1 f32 f10 A30', 'f32'],
   ['a newcomer gets room among modest owners', 'b20 c20 d1 E59', 'b20 c20'],
 ])('for claimant a, %s', (_, jobs, expected) => {
   const occupants = jobs.split(' ').map((name) => ({

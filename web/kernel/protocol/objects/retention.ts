@@ -88,23 +88,25 @@ export interface Occupant {
 
 /**
  * The occupants of a full store that make room for the claimant: its own, and then those of each
- * owner who holds over a fair share. Both keep their given order.
+ * owner who holds over a fair share. Both keep their given order. If the store is not full yet,
+ * the claimant is taken to fill its `freeShare`.
  */
 export function evictionOrder<T extends Occupant>(
   occupants: readonly T[],
   claimant?: IdentityId,
+  freeShare = 0,
 ): T[] {
   const held = new Map<IdentityId | undefined, number>();
   for (const { owner, share } of occupants) held.set(owner, (held.get(owner) ?? 0) + share);
   const candidates = occupants.filter((occupant) => occupant.isEvictable);
   const others = candidates.filter(({ owner }) => owner !== claimant);
-  const rivals = new Set(others.map(({ owner }) => owner)).size + 1;
+  const rivals = Array.from(new Set(others.map(({ owner }) => owner)), (owner) => held.get(owner)!);
   const contested = others.reduce((sum, { share }) => sum + share, 0);
-  // An equal share of the store. Where other data leaves less, rivals share what there is with a
-  // claimant that has under half as much, or a newcomer would get nothing.
+  // Where other data leaves less than the store, rivals share what there is with a claimant that has
+  // under half as much, or a newcomer would get nothing.
   const fairShare = Math.min(
-    1 / rivals,
-    Math.max(contested / rivals, 2 * (held.get(claimant) ?? 0)),
+    maxMinShare(1, rivals),
+    Math.max(maxMinShare(contested, rivals), 2 * ((held.get(claimant) ?? 0) + freeShare)),
   );
   const order = candidates.filter(({ owner }) => owner === claimant);
   for (const occupant of others) {
@@ -114,4 +116,15 @@ export function evictionOrder<T extends Occupant>(
     order.push(occupant);
   }
   return order;
+}
+
+/** What one more party gets of `total` under max-min fairness: small demands leave it their rest. */
+function maxMinShare(total: number, demands: readonly number[]): number {
+  let [rest, parties] = [total, demands.length + 1];
+  for (const demand of demands.toSorted((a, b) => a - b)) {
+    if (demand > rest / parties) break;
+    rest -= demand;
+    parties--;
+  }
+  return rest / parties;
 }
