@@ -131,11 +131,13 @@ export class WeeksRun {
     clock.skip(-offsetMs);
   }
 
-  /** Somebody who stores little and never returns loses nothing to the others' work. */
+  /** Somebody who stores less than a fair share and never returns loses nothing to the others' work. */
   async #tryOut({ lull }: Tab): Promise<void> {
     const net = this.#net;
     const cancels = this.days.length % 2 === 0;
-    this.#current = { number: this.#names++, bytes: smallBytes };
+    // One at a time takes a tenth of a store.
+    const bytes = this.days.length % 14 === 0 ? 2 * largeBytes : smallBytes;
+    this.#current = { number: this.#names++, bytes };
     const job = lull.map('export default (n) => n', { range: [0, 2] }, { open: cancels });
     await net.eventually(() => job.progress.committed === 2);
     await net.settle<unknown>(cancels ? job.cancel() : job.values());

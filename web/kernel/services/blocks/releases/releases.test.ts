@@ -207,6 +207,7 @@ describe('a full store', () => {
     const received = await store(ada, bytesOf(600 * KiB), { job: jobOf(ada, 1) });
     const unread = await store(ada, bytesOf(KiB), { job: jobOf(ada, 2) });
     const next = await world.add('next', { storageMiB: 1 });
+    await store(next, bytesOf(400 * KiB, 'own'));
     await release(ada, nonce(1), { evictableAt: 0 });
     const request = { ids: [received.id, unread.id], groups: [] };
     unwrap(
@@ -217,6 +218,33 @@ describe('a full store', () => {
       ),
     );
     expect(await heldBy(next, received, unread)).toEqual([false, true]);
+  });
+
+  test.each([
+    ["another owner's", 'bob'],
+    ["its owner's older", 'ada'],
+  ] as const)('takes over a cancelled job in place of %s excess', async (_, hog) => {
+    const { world, clock, ada, donor, store, release, heldBy, ...others } = await open();
+    const owner = { ada, ...others }[hog];
+    const setDonating = (donating: boolean) => {
+      donor.donating = donating;
+      donor.publishState();
+      world.view();
+    };
+    const received = [];
+    for (let n = 0; n < 7; n++) {
+      received.push(await store(donor, bytesOf(125 * KiB, `${n}`), { job: jobOf(owner, n) }));
+      await release(owner, nonce(n), { evictableAt: 0 });
+      await clock.advance(1_000);
+    }
+    setDonating(false);
+    const result = await store(ada, bytesOf(200 * KiB), { job: jobOf(ada, 9, [0, 1]) });
+    await release(ada, nonce(9), { state: 'cancelled' });
+    setDonating(true);
+    const request = { ids: [result.id], groups: [] };
+    const options = { peer: donor.tab.bus.self.peer };
+    await clock.finish(ada.tab.bus.ask(blocksContract, 'backups', 'create', request, options));
+    expect(await heldBy(donor, result, received[0]!, received[6]!)).toEqual([true, false, true]);
   });
 
   test('leaves half for the results of calls, and keeps nothing of a refused upload', async () => {

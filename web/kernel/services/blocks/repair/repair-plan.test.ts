@@ -56,6 +56,26 @@ const seenBy = (
 const peersOf = (plan: ReturnType<typeof planRepair>) =>
   plan.job?.placements.map(({ to }) => to.peer) ?? [];
 
+it.each([
+  [1, true, 90, true],
+  [1, false, 90, false],
+  [1, false, 70, true],
+  [2, true, 70, false],
+])(
+  'an evictable job with %i copies, within its share: %s, gets another in a store at %i %%: %s',
+  (copies, isWithinShare, usedMiB, expected) => {
+    const [last, members] = [member(3), group(2).slice(0, copies)];
+    const storage = { keeps: true, allowedMiB: 100, usedMiB, evictableMiB: usedMiB };
+    members.push({ ...last, offer: { ...last.offer!, storage } });
+    const plan = planRepair(
+      { ...small, isWithinShare: () => isWithinShare },
+      Array.from({ length: copies }, (_, i) => holds(members, i + 1, 1, 0)),
+      seenBy(1, members),
+    );
+    expect(peersOf(plan).includes(last.peer)).toBe(expected);
+  },
+);
+
 describe('lazy repair', () => {
   const members = group(20);
   const planFor = (k: number, held: number, context: Partial<RepairContext> = {}) =>

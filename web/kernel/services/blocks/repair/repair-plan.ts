@@ -25,10 +25,8 @@ export interface RepairSubject {
   readonly size?: number;
   /** Present while it still lacks its first copies. */
   readonly urgency?: Urgency | undefined;
-  /** Its job may be dropped to make room, so it is copied only into free space. */
-  readonly isEvictable?: boolean;
-  /** Then its last copy is repaired anyway, or others' jobs would displace it as donors change. */
-  readonly hasModestOwner?: boolean;
+  /** Present if its job is evictable: whether a full store of this size would keep that. */
+  readonly isWithinShare?: ((allowedMiB: number) => boolean) | undefined;
 }
 
 /** The group as this tab sees it. */
@@ -125,11 +123,16 @@ export function planRepair(
 
   const targetK = targetKOf(facts, current, identities, context);
   const isEndangered = spare < current;
-  const needsFreeSpace = facts.isEvictable === true && !(isEndangered && facts.hasModestOwner);
-  const urgency = needsFreeSpace ? 'spare' : (facts.urgency ?? (isEndangered ? 'repair' : 'spare'));
+  const { isWithinShare } = facts;
+  const urgency =
+    (isWithinShare ? undefined : facts.urgency) ?? (isEndangered ? 'repair' : 'spare');
+  // One evictable job displaces another only to survive, and only within its owner's fair share.
+  const needsFreeSpace = ({ offer }: Member) =>
+    isWithinShare !== undefined &&
+    !(isEndangered && offer && isWithinShare(offer.storage.allowedMiB));
   const missingUnder = (k: number) => {
     const members = context.members.filter((member) =>
-      offersRoom(member, urgency, (facts.size ?? 0) / k, needsFreeSpace),
+      offersRoom(member, urgency, (facts.size ?? 0) / k, needsFreeSpace(member)),
     );
     return missingSlotsOf(facts, k, holdings, present, { ...context, members }, identities);
   };
@@ -160,12 +163,12 @@ export function offersRoom(
   { offer }: Member,
   urgency: Urgency,
   bytes: number,
-  isEvictable = false,
+  needsFreeSpace = false,
 ): boolean {
   if (offer === null || urgency === 'new') return true;
   const { usedMiB, evictableMiB = 0, allowedMiB } = offer.storage;
   // Offers are rounded.
-  const takenMiB = usedMiB + 0.5 - (isEvictable ? 0 : evictableMiB);
+  const takenMiB = usedMiB + 0.5 - (needsFreeSpace ? 0 : evictableMiB);
   return hasHeadroom(urgency, allowedMiB * MiB, { bytes: takenMiB * MiB + bytes, objects: 0 });
 }
 

@@ -14,6 +14,7 @@ import { isLocalState } from '../../../protocol/checkpoints/checkpoint.ts';
 import type { Urgency } from '../../../protocol/contracts/blocks.ts';
 import { storesForOthers } from '../../../protocol/contracts/membership.ts';
 import { bundleType } from '../../../protocol/objects/bundle.ts';
+import { jobKey } from '../../../protocol/objects/release.ts';
 import { Timer } from '../../../runtime/timer.ts';
 import type { ScopedBus } from '../../../service.ts';
 import { isSmall } from '../coding/layout.ts';
@@ -74,6 +75,11 @@ interface TrackedObject extends RepairSubject {
   readonly holders: readonly StoreId[];
 }
 
+/** What the objects of one pass share. */
+interface PassContext extends RepairContext {
+  readonly overFairShare: (allowedMiB: number) => ReadonlySet<string>;
+}
+
 export class RepairScheduler {
   readonly #recodes = new RecodeHysteresis(recodeUpAfterMs, growthSettleMs);
   readonly #throttle: ByteThrottle;
@@ -107,7 +113,7 @@ export class RepairScheduler {
   readonly #suspects = new Set<PeerId>();
   /** Objects checked while a member was suspected and so could not be given a slot. */
   readonly #checkedDuringSuspicion = new Set<ObjectId>();
-  #context: RepairContext | undefined;
+  #context: PassContext | undefined;
   #storesSignature = '';
   #startedAt = 0;
   #isLoaded = false;
@@ -313,9 +319,10 @@ export class RepairScheduler {
     this.changed();
   }
 
-  #currentContext(): RepairContext {
+  #currentContext(): PassContext {
     const now = this.platform.clock.now();
     for (const [peer, until] of this.#refusing) if (until <= now) this.#refusing.delete(peer);
+    const victims = new Map<number, ReadonlySet<string>>();
     return {
       members: this.#members(),
       ownStore: this.ownStore(),
@@ -323,6 +330,11 @@ export class RepairScheduler {
       mayLowerK: now >= this.#recodes.settledAt(),
       refusing: new Set(this.#refusing.keys()),
       onlineMs: (peer) => this.memberView.onlineMs(peer),
+      overFairShare: (allowedMiB) => {
+        if (!victims.has(allowedMiB))
+          victims.set(allowedMiB, this.store.overFairShare(allowedMiB * 2 ** 20));
+        return victims.get(allowedMiB)!;
+      },
     };
   }
 
@@ -332,16 +344,11 @@ export class RepairScheduler {
     // The input of a transient job never becomes more urgent than it was at first.
     const urgency =
       this.#short.has(id) || facts.urgency === 'transient' ? facts.urgency : undefined;
-    return planRepair(
-      {
-        ...facts,
-        urgency,
-        isEvictable: this.store.isEvictable(id),
-        hasModestOwner: this.store.hasModestOwner(id),
-      },
-      this.holdings.of(facts.id),
-      this.#context,
-    );
+    const job = this.store.isEvictable(id) ? this.store.facts(id)?.job : undefined;
+    const { overFairShare } = this.#context;
+    const isWithinShare =
+      job && ((allowedMiB: number) => !overFairShare(allowedMiB).has(jobKey(job)));
+    return planRepair({ ...facts, urgency, isWithinShare }, this.holdings.of(id), this.#context);
   }
 
   #consider(id: ObjectId): void {

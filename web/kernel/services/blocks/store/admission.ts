@@ -251,9 +251,9 @@ export function createAdmission(
     const headroom = store.checkHeadroom(
       missingBytes,
       manifest,
-      isEvictable ? 'spare' : urgencyOf(manifest),
+      isEvictable ? 'repair' : urgencyOf(manifest),
     );
-    // It could be evicted the next moment anyway, and must not fail the objects that come with it.
+    // It would be the next to be evicted, and must not fail the objects that come with it.
     if (!headroom.ok && isEvictable) return;
     if (!headroom.ok && missingBytes > 0) throw overShare('storage', headroom.fault.message);
     await withinManifestShare(payer, [id, bytes], async () =>

@@ -21,7 +21,6 @@ export const ownerOf = ({ job, by }: Payer): IdentityId => job?.owner ?? by;
 
 export class Occupancy {
   readonly #accounts = new Map<string, Account>();
-  readonly #bytesByOwner = new Map<IdentityId, number>();
   /** By a slice's hash or an object's id. */
   readonly #charges = new Map<string, Amount & { readonly account: Account }>();
 
@@ -40,7 +39,7 @@ export class Occupancy {
       charges: 0,
     };
     this.#accounts.set(key, account);
-    this.#addBytes(account, bytes);
+    account.bytes += bytes;
     account.objects += objects;
     account.charges++;
     this.#charges.set(entry, { account, bytes, objects });
@@ -51,20 +50,9 @@ export class Occupancy {
     if (charge === undefined) return;
     this.#charges.delete(entry);
     const { account, bytes, objects } = charge;
-    this.#addBytes(account, -bytes);
+    account.bytes -= bytes;
     account.objects -= objects;
     if (--account.charges === 0) this.#accounts.delete(account.key);
-  }
-
-  bytesOf(owner: IdentityId): number {
-    return this.#bytesByOwner.get(owner) ?? 0;
-  }
-
-  #addBytes(account: Account, bytes: number): void {
-    account.bytes += bytes;
-    const total = this.bytesOf(account.owner) + bytes;
-    if (total > 0) this.#bytesByOwner.set(account.owner, total);
-    else this.#bytesByOwner.delete(account.owner);
   }
 
   belongsToEvictableJob(entry: string): boolean {
@@ -74,16 +62,28 @@ export class Occupancy {
 
   /** The accounts that would make room for `payer`, in order. */
   victimsFor(payer: Payer, capacity: Amount): Account[] {
-    // A copy of an evictable job is no new work, for which its owner's other jobs would go.
-    const spared = payer.job && this.#isEvictable(jobKey(payer.job)) ? payer.job.owner : undefined;
-    const occupants = Array.from(this.#accounts.values(), (account) => {
-      const { key, owner, bytes, objects } = account;
-      const since = owner === spared ? undefined : this.evictableSince(key);
-      const share = Math.max(bytes / capacity.bytes, objects / capacity.objects);
-      return { account, owner, share, since: since ?? 0, isEvictable: since !== undefined };
-    });
-    occupants.sort((a, b) => a.since - b.since);
-    return evictionOrder(occupants, ownerOf(payer)).map(({ account }) => account);
+    const owner = ownerOf(payer);
+    const since = payer.job && this.evictableSince(jobKey(payer.job));
+    let occupants = this.#occupants(capacity);
+    if (since !== undefined) {
+      // A copy of an evictable job is no new work, so its owner's jobs go only beyond a fair share.
+      const excess = this.overFairShare(capacity);
+      occupants = occupants.map((each) =>
+        each.owner !== owner || (each.since < since && excess.has(each.account.key))
+          ? each
+          : { ...each, isEvictable: false },
+      );
+    }
+    return evictionOrder(occupants, owner).map(({ account }) => account);
+  }
+
+  /** The keys of the jobs that would go if a newcomer filled a store of this capacity. */
+  overFairShare(capacity: Amount): Set<string> {
+    const occupants = this.#occupants(capacity);
+    const freeShare = occupants.reduce((free, { share }) => free - share, 1);
+    return new Set(
+      evictionOrder(occupants, undefined, freeShare).map(({ account }) => account.key),
+    );
   }
 
   /** What cannot be evicted for anybody: in total, or of one owner. */
@@ -96,6 +96,16 @@ export class Occupancy {
   without(victims: readonly Account[]): Amount {
     const gone = new Set(victims);
     return this.#sum((account) => !gone.has(account));
+  }
+
+  /** The oldest evictable job first. */
+  #occupants(capacity: Amount) {
+    return Array.from(this.#accounts.values(), (account) => {
+      const { key, owner, bytes, objects } = account;
+      const since = this.evictableSince(key);
+      const share = Math.max(bytes / capacity.bytes, objects / capacity.objects);
+      return { account, owner, share, since: since ?? 0, isEvictable: since !== undefined };
+    }).toSorted((a, b) => a.since - b.since);
   }
 
   #sum(isCounted: (account: Account) => boolean): Amount {

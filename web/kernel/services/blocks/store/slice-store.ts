@@ -12,6 +12,7 @@ import { manifestsPerBatch, type EvictionPolicy } from './eviction-order.ts';
 import { leafHash } from '../coding/leaf-hash.ts';
 import { parseManifest, parseRecoding } from '../coding/manifest-codec.ts';
 import type { ObjectCatalog } from './object-catalog.ts';
+import { capacityOf } from './headroom.ts';
 import { Occupancy, type Payer } from './occupancy.ts';
 import { nothingReleased, type ObjectOrigin, type ReleasePolicy } from './release-policy.ts';
 import { orphanMs, OrphanSlices } from './orphan-slices.ts';
@@ -38,8 +39,6 @@ export const slicesMax = 200_000;
  * requested again.
  */
 export const cacheBytesMax = 64 * 1024 * 1024;
-/** An owner with less of a store is unlikely to be over a fair share of any other. */
-const modestShare = 1 / 16;
 const released = failure('refused', 'The data has been released by its owner.');
 
 /** A manifest and the id that is its hash. */
@@ -99,11 +98,9 @@ export class SliceStore {
   isEvictable = (entry: string): boolean =>
     this.#occupancy.belongsToEvictableJob(entry) || this.#orphans.isAbandoned(entry);
 
-  hasModestOwner(id: ObjectId): boolean {
-    const owner = this.facts(id)?.job?.owner;
-    const bytesMax = modestShare * this.#quota.usage().allowedBytes;
-    return owner !== undefined && this.#occupancy.bytesOf(owner) <= bytesMax;
-  }
+  /** The keys of the jobs that a store of this size, with the same contents, would evict. */
+  overFairShare = (allowedBytes: number): Set<string> =>
+    this.#occupancy.overFairShare(capacityOf(allowedBytes));
 
   retentionOf = (id: ObjectId): Retention => this.releases.retentionOf(this.facts(id) ?? {}, id);
   /** The keys of the jobs that would make room for this payer, in order. */

@@ -59,11 +59,10 @@ export class SpaceAllocator {
       objects: held.objects + 1,
     });
     const owner = ownerOf(payer);
-    // One evictable job is no reason to evict another.
-    const mayEvict =
-      urgency !== 'spare' ||
-      payer.job === undefined ||
-      this.policies.releases.evictableSince(jobKey(payer.job)) === undefined;
+    const isEvictableCopy =
+      (urgency === 'spare' || urgency === 'repair') &&
+      payer.job !== undefined &&
+      this.policies.releases.evictableSince(jobKey(payer.job)) !== undefined;
     const { occupancy, quota } = this.index;
     const fitsAfterEvictions = () => {
       const staying = plus(occupancy.without(this.victimsFor(payer)), quota.reservedBytes);
@@ -77,7 +76,10 @@ export class SpaceAllocator {
     };
     const fits =
       hasHeadroom(urgency, allowedBytes, plus({ bytes: usedBytes, objects })) ||
-      (mayEvict && (owner === this.index.identity || fitsAfterEvictions()));
+      // One evictable job displaces another only to survive.
+      (isEvictableCopy
+        ? urgency === 'repair' && fitsAfterEvictions()
+        : owner === this.index.identity || fitsAfterEvictions());
     if (fits) return success(undefined);
     return urgency === 'new'
       ? this.index.quota.reportFull(Math.max(bytes, allowedBytes - usedBytes + 1))
