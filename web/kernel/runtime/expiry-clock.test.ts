@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryStorage } from '../memory-storage.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
-import { ExpiryClock } from './expiry-clock.ts';
+import { ExpiryClock, pendingJump } from './expiry-clock.ts';
 
 const day = 86_400_000;
 
@@ -28,6 +28,14 @@ test.each([
   ['stands still without the site', [10, undefined, 11], [10, 10, 11]],
 ])('it %s', async (_, days, expected) => {
   expect(await timesOn(days)).toEqual(expected);
+});
+
+test('a jump is reported until it is undone', async () => {
+  const storage = memoryStorage(seededRandom(''));
+  await timesOn([10, 40], storage);
+  expect(await pendingJump(storage)).toMatchObject({ from: 10 * day, to: 40 * day });
+  await timesOn([11], storage);
+  expect(await pendingJump(storage)).toBeUndefined();
 });
 
 test('data of an earlier format waits as after a jump', async () => {

@@ -3,7 +3,7 @@
 // looks like a jump too, which gives a returning store time to learn of extensions.
 import * as v from 'valibot';
 import { clockJumpWaitMs, expiryGraceMs } from '../limits.ts';
-import type { Platform } from '../platform.ts';
+import type { Platform, Storage } from '../platform.ts';
 
 const key = 'expiry-clock';
 const saveEveryMs = 3_600_000;
@@ -14,6 +14,7 @@ const historySchema = v.strictObject({
   jumps: v.array(v.strictObject({ from: v.number(), to: v.number(), waitedMs: v.number() })),
 });
 type History = v.InferOutput<typeof historySchema>;
+type Jump = History['jumps'][number];
 
 /**
  * A step within the grace period is no jump. Setting the clock back undoes one, and a further jump
@@ -32,6 +33,13 @@ function withReading({ last, jumps }: History, reading: number): History {
       ({ from, to, waitedMs }) => to - from > expiryGraceMs && waitedMs < clockJumpWaitMs,
     ),
   };
+}
+
+/** The latest jump that the clock of this storage is waiting out. Not that of an upgrade. */
+export async function pendingJump(storage: Storage): Promise<Jump | undefined> {
+  const stored = await storage.get('meta', key);
+  if (!stored.ok || !v.is(historySchema, stored.value)) return undefined;
+  return stored.value.jumps.findLast(({ from }) => from > 0);
 }
 
 export class ExpiryClock {

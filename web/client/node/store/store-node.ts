@@ -9,6 +9,7 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
+import { pendingJump } from '../../../kernel/runtime/expiry-clock.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
@@ -32,6 +33,7 @@ export class StoreNode {
   #statusTimer: NodeJS.Timeout | undefined;
   #refusedAt: number | undefined;
   #isNearlyFull = false;
+  #reportedJumpFrom: number | undefined;
 
   /** @throws StoreError, or LullError 'bad-input' if the folder cannot be used */
   constructor(
@@ -54,7 +56,10 @@ export class StoreNode {
       const status = this.#storage.status();
       throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
     });
-    const report = () => this.emit({ kind: 'status', status: this.#status() });
+    const report = () => {
+      this.emit({ kind: 'status', status: this.#status() });
+      void this.#warnOfClockJump();
+    };
     this.#statusTimer = setInterval(report, statusEveryMs);
     report();
     return name;
@@ -133,6 +138,20 @@ export class StoreNode {
     const written = await this.#storage.write([{ table: 'meta', key, value }]);
     if (!written.ok) throw badInput(`The store cannot be set up. ${written.fault.message}`);
     return value;
+  }
+
+  /** Only the operator can tell a wrong date from a long absence. */
+  async #warnOfClockJump(): Promise<void> {
+    const jump = await pendingJump(this.#storage);
+    if (jump === undefined || jump.from === this.#reportedJumpFrom) return;
+    this.#reportedJumpFrom = jump.from;
+    const [from, to] = [jump.from, jump.to].map((time) =>
+      new Date(time).toISOString().slice(0, 10),
+    );
+    this.emit({
+      kind: 'warning',
+      message: `The date has moved from ${from} to ${to}. If that is wrong, correct the clock: after three days, the store deletes what has expired by it.`,
+    });
   }
 
   #warnThrottled(message: string): void {
