@@ -133,7 +133,7 @@ const resourceStateSchema = v.strictObject({
   limits: limitsSchema,
   /**
    * One of the user's own jobs, to be computed here even while the machine is busy. `alone`: the
-   * machine is busy now, so nothing else may run.
+   * machine is busy now, or its user does not donate, so nothing else may run.
    */
   anyway: v.nullable(v.strictObject({ job: jobIdSchema, alone: v.boolean() })),
   /** In the machine's local time. */
@@ -172,8 +172,8 @@ export const resourcesContract = contract({
       ),
     },
     /**
-     * Computes the user's own job even while the machine is in use, until it has ended or this is
-     * set to null. Persisted in the store.
+     * Computes the user's own job even while the machine is in use, and without consent to donate,
+     * until it has ended or this is set to null. Persisted in the store.
      */
     anyway: {
       replace: operation(

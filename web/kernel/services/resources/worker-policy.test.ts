@@ -78,10 +78,26 @@ describe('a forced job', () => {
       signals({ battery: { charging: false, level: 0.9 } }),
       { limits: { ...limits, schedule: [{ days: [1], from: 0, until: 1 }] } },
       { pausedMs: 1_000 },
-      { consent: false },
     ])
       expect(of({ anyway: job, quietMs: 0, ...change }).state.workersAllowed).toBe(0);
   });
+
+  test.each([null, false])(
+    'runs alone, even on battery, if the consent to donate is %s',
+    (consent) => {
+      const unplugged = (level: number) => signals({ battery: { charging: false, level } });
+      expect(anyway({ consent })).toEqual(['off', 3, true]);
+      expect(anyway({ consent, quietMs: 0, ...unplugged(0.9) })).toEqual(['off', 3, true]);
+      expect(of({ anyway: job, consent }).state.donating).toBe(false);
+      for (const change of [
+        unplugged(0.1),
+        signals({ frozen: true }),
+        { storageFull: true },
+        { secondTab: true },
+      ])
+        expect(of({ anyway: job, consent, ...change }).state.workersAllowed).toBe(0);
+    },
+  );
 });
 
 describe('consent and user presence', () => {

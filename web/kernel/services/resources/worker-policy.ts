@@ -8,6 +8,8 @@
 // A single input stops everything, and work restarts only after the full quiet time, so that a
 // brief pause does not start workers. Two starts are at least one quiet time apart, whatever the
 // signals do.
+//
+// A forced job is consent for that job alone: it gets workers even in the state `off`.
 import {
   workerMiB,
   type MachineSignals,
@@ -42,6 +44,14 @@ const countdownEveryMs = 1_000;
 /** Timers cannot run for longer than some weeks. */
 const pauseRecheckMsMax = 3_600_000;
 
+/** These say when to donate, so they do not hold back the forced job of a user who does not. */
+const donationOnly: ReadonlySet<ReasonCode> = new Set([
+  'schedule',
+  'on-battery',
+  'metered',
+  'pressure',
+]);
+
 export interface ResourceFacts extends ConstraintFacts {
   readonly consent: boolean | null;
   /** Another tab of this profile is the leader tab. */
@@ -49,7 +59,7 @@ export interface ResourceFacts extends ConstraintFacts {
   readonly finishing: boolean;
   /** The time left of a pause that the user requested; 0 if there is none. */
   readonly pausedMs: number;
-  /** One of the user's own jobs, which runs even while they use the machine. */
+  /** One of the user's own jobs, which runs even while they use the machine, or do not donate. */
   readonly anyway: JobId | null;
   readonly visible: boolean;
   /**
@@ -130,12 +140,23 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
       resumesInMs,
     };
   };
-  if (!common.donating)
+  if (!common.donating) {
+    const off = offReason(consent, secondTab);
+    if (facts.anyway === null || secondTab)
+      return { memory: initialPolicyMemory, state: state('off', 0, [off], null), againInMs: null };
+    const { holds, held, againInMs } = evaluateConstraints(before.holds, facts);
+    const blockers = held.map(({ code }) => code).filter((code) => !donationOnly.has(code));
+    if (facts.signals.frozen) blockers.unshift('frozen');
+    const workers = blockers.length === 0 ? forcedWorkers(facts) : 0;
     return {
-      memory: initialPolicyMemory,
-      state: state('off', 0, [offReason(consent, secondTab)], null),
-      againInMs: null,
+      memory: { ...initialPolicyMemory, holds },
+      state: {
+        ...state('off', workers, [off, ...blockers], null),
+        anyway: { job: facts.anyway, alone: true },
+      },
+      againInMs,
     };
+  }
   if (facts.signals.frozen)
     return {
       memory: { ...before, started: false },
@@ -226,8 +247,8 @@ export function decideWorkers(before: PolicyMemory, facts: ResourceFacts): Resou
  * Other jobs wait.
  */
 function withForcedJob(state: ResourceState): ResourceState {
-  const { anyway, limits, reasons, coresOfMachine } = state;
-  const workers = Math.min(limits.cores, coresOfMachine, Math.floor(limits.memoryMiB / workerMiB));
+  const { anyway, reasons } = state;
+  const workers = forcedWorkers(state);
   if (
     anyway === null ||
     workers <= state.workersAllowed ||
@@ -236,6 +257,12 @@ function withForcedJob(state: ResourceState): ResourceState {
     return state;
   return { ...state, state: 'in use', workersAllowed: workers, anyway: { ...anyway, alone: true } };
 }
+
+const forcedWorkers = ({
+  limits,
+  coresOfMachine,
+}: Pick<ResourceState, 'limits' | 'coresOfMachine'>) =>
+  Math.min(limits.cores, coresOfMachine, Math.floor(limits.memoryMiB / workerMiB));
 
 interface UserPresence {
   /** null if the user is away. */

@@ -55,7 +55,7 @@ export function refusalOf(facts: EligibilityFacts): Refusal | undefined {
     filterReasonOf(job, limits, self) ||
     (facts.hasOutgrownMemory ? 'job-memory' : '');
   if (exclusion !== '') return { kind: 'excluded', code: state === 'off' ? idleCode : exclusion };
-  // The donor is using the machine, and only their forced job runs.
+  // The user is at the machine or does not donate, and only their forced job runs.
   if (anyway?.alone === true && anyway.job !== job.id) return { kind: 'excluded', code: idleCode };
   if (resources.workersAllowed === 0 || resources.finishing)
     return { kind: 'unable', code: idleCode };
