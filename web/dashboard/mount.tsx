@@ -7,6 +7,7 @@ import { HomePage } from './donate/home-page.tsx';
 import { DiscardNotice } from './donate/memory-saver-notices.tsx';
 import { DepsContext, useSnapshot, type DashboardDeps } from './shell/deps.ts';
 import { isHeadless, onceHeadless } from './shell/headless.ts';
+import { ComputingHereNotice } from './job/actions/compute-anyway.tsx';
 import { notifyWhenDone } from './job/actions/notify-when-done.ts';
 import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
@@ -72,6 +73,10 @@ function Dashboard() {
   const startupError = useSnapshot(({ phase, self }) =>
     phase.kind === 'failed' && self === null ? phase.message : undefined,
   );
+  // That page has the notice below its heading.
+  const isOnForcedJob = useSnapshot(
+    ({ resources }) => route.page === 'job' && route.id === resources?.value.anyway?.job,
+  );
   if (startupError !== undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;
   return (
@@ -79,6 +84,7 @@ function Dashboard() {
       <InvitePrompt />
       <TeamInvitePrompt />
       <DiscardNotice />
+      {isOnForcedJob ? null : <ComputingHereNotice />}
       {/* One for all pages, so that the old page stays until the next one has loaded. */}
       <Suspense
         fallback={

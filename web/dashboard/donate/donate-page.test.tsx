@@ -158,7 +158,7 @@ test('a donor can review, block and unblock a job, and has receipts for it', asy
   // The submitter learns that a choice of the donor excludes the job, but not which choice.
   page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.shows(/No donor is working on the job.*their owner chose not to run it/);
-  await page.part('region', 'Member activity').shows('their owner chose not to run it');
+  await (await page.expand('Machines')).shows('their owner chose not to run it');
 
   // All of it survives a reload.
   await net.clock.advance(60_000);
@@ -167,9 +167,8 @@ test('a donor can review, block and unblock a job, and has receipts for it', asy
   await page.find('button', `Unfollow: ${name}`);
   await page.part('region', 'Donation history').shows('Triples');
   await page.click('Allow again: Triples');
-  await openPage(net, submitter, `/jobs/${job.id}`)
-    .part('region', 'Member activity')
-    .shows(/runs \d+ parts?/);
+  page = openPage(net, submitter, `/jobs/${job.id}`);
+  await (await page.expand('Machines')).shows(/runs \d+ parts?/);
 });
 
 test('a reported job reaches the operator, and stops on that donor', async () => {

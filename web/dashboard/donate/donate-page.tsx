@@ -2,10 +2,9 @@
 import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
-import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
 import { LocalAppsCard } from './local-apps-card.tsx';
-import { ComputeAnywayButton, ComputeAnywayNotice } from '../job/actions/compute-anyway.tsx';
+import { ComputeAnywayButton } from '../job/actions/compute-anyway.tsx';
 import { canComputeAnyway } from '../job/status/waiting-reason.ts';
 import { SegmentedBar, EmptyState, Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
@@ -173,24 +172,17 @@ function Reasons({ reasons }: { reasons: readonly string[] }) {
 
 /** Offers to compute the user's own job although they are using the machine. */
 function OwnJob({ resources }: { resources: ResourceState }) {
-  const job = useSnapshot(({ jobs, self }) => {
-    const isRelevant = ({ id, state, manifest }: JobSummary) =>
-      resources.anyway === null
-        ? manifest.submitter === self?.identity && (state === 'queued' || state === 'running')
-        : id === resources.anyway.job;
-    return jobs?.find(isRelevant);
-  });
-  if (job === undefined) return null;
-  const { name } = job.manifest;
-  if (resources.anyway === null && (resources.workersAllowed > 0 || !canComputeAnyway(resources)))
+  const job = useSnapshot(({ jobs, self }) =>
+    jobs?.find(
+      ({ state, manifest }) =>
+        manifest.submitter === self?.identity && (state === 'queued' || state === 'running'),
+    ),
+  );
+  if (job === undefined || resources.workersAllowed > 0 || !canComputeAnyway(resources))
     return null;
   return (
     <p className="sm">
-      {resources.anyway === null ? (
-        <ComputeAnywayButton job={job.id} label={`Compute my “${name}” anyway`} />
-      ) : (
-        <ComputeAnywayNotice name={`“${name}”`} />
-      )}
+      <ComputeAnywayButton job={job.id} label={`Compute my “${job.manifest.name}” now`} />
     </p>
   );
 }

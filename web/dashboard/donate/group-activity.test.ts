@@ -16,7 +16,7 @@ const member = (
     },
   }) as unknown as Member;
 
-it('counts the group’s tabs, donors and active work', () => {
+it('counts the group’s machines, donors and active work', () => {
   const members = [
     member('off', 0, 0, 0),
     member('idle', 4, 3, 12),
@@ -26,12 +26,12 @@ it('counts the group’s tabs, donors and active work', () => {
   expect(
     groupActivityOf(members, [{ state: 'running' }, { state: 'done' }, { state: 'queued' }]),
   ).toEqual({
-    tabs: 4,
+    machines: 4,
     donors: 2,
     cores: 4,
     busy: 1,
     perSecond: 12,
     underWay: 2,
   });
-  expect(groupActivityOf([], [])).toMatchObject({ tabs: 0, cores: 0 });
+  expect(groupActivityOf([], [])).toMatchObject({ machines: 0, cores: 0 });
 });

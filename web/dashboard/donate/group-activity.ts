@@ -3,15 +3,24 @@ import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 
 export interface GroupActivity {
-  readonly tabs: number;
-  /** Donating tabs, and the cores that they allow right now: none on a machine that is in use. */
+  readonly machines: number;
+  /** Those that donate, and the cores that they allow right now: none on a machine that is in use. */
   readonly donors: number;
   readonly cores: number;
-  /** Tabs that are computing. */
+  /** Those that are computing. */
   readonly busy: number;
   readonly perSecond: number;
   readonly underWay: number;
 }
+
+/** The tabs of a browser are one machine, for which the tab with its store stands. */
+export const onePerMachine = (members: readonly Member[]): Member[] =>
+  members.filter((member) => {
+    const tabs = members.filter(({ identity }) => identity === member.identity);
+    return (
+      member.store !== null || (member === tabs[0] && tabs.every(({ store }) => store === null))
+    );
+  });
 
 export function groupActivityOf(
   members: readonly Member[],
@@ -21,7 +30,7 @@ export function groupActivityOf(
   const sum = (of: (offer: NonNullable<Member['offer']>) => number) =>
     members.reduce((all, { offer }) => all + (offer === null ? 0 : of(offer)), 0);
   return {
-    tabs: members.length,
+    machines: members.length,
     donors: donors.length,
     cores: sum((offer) => offer.sandbox.workersAllowed),
     busy: members.filter(({ offer }) => offer !== null && offer.sandbox.workersRunning > 0).length,

@@ -1,8 +1,8 @@
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
-import { guide } from '../guide/first-job-guide.tsx';
+import { FirstJobButton } from '../job/first-job.tsx';
 import { useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
-import { Heading, Link, navigate } from '../shell/router.tsx';
+import { Heading, Link } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
 import { joinedMembers } from '../snapshot-store.ts';
 import { pausedRunMsMax } from '../../kernel/limits.ts';
@@ -10,7 +10,7 @@ import { bytes, duration, plural, rate } from '../../data/text/format.ts';
 import { AboutSite } from '../settings/about-site.tsx';
 import { KeepAwakeField } from './limits/keep-awake-field.tsx';
 import { RelayOnlyField } from './limits/relay-only-field.tsx';
-import { groupActivityOf } from './group-activity.ts';
+import { groupActivityOf, onePerMachine } from './group-activity.ts';
 import { otherProgramsNotice, useIdleDetection } from '../shell/idle-detection.ts';
 import { startDonating } from '../shell/start-donating.ts';
 import { PrivacyDisclosure } from './privacy-disclosure.tsx';
@@ -64,20 +64,12 @@ export function WelcomePage() {
         <section className="card stack way" aria-label="Run something">
           <h2 className="way-title">Run something</h2>
           <p>
-            Write a function, give it a thousand inputs, close the tab if you like. Your first job
-            takes two minutes and ends in a picture.
+            Write a function, give it a thousand inputs, and collect the results. To see how that
+            looks, let this tab compute a fractal, tile by tile.
           </p>
+          <p className="sm mute">It computes only this one job, and you can stop it at any time.</p>
           <div className="actions start">
-            <button
-              className="btn ghost"
-              type="button"
-              onClick={() => {
-                guide.begin();
-                navigate('/jobs/new?sample=fractal');
-              }}
-            >
-              Run a first job
-            </button>
+            <FirstJobButton />
             <Link className="sm" to="/samples">
               See the samples
             </Link>
@@ -134,15 +126,18 @@ function LiveActivity() {
   const met = useSnapshot(joinedMembers);
   const jobs = useSnapshot((snapshot) => snapshot.jobs);
   const isDormant = useSnapshot(({ phase }) => phase.kind === 'dormant');
-  const members = met ?? [];
-  const { tabs, donors, cores, busy, perSecond, underWay } = groupActivityOf(members, jobs ?? []);
+  const members = onePerMachine(met ?? []);
+  const { machines, donors, cores, busy, perSecond, underWay } = groupActivityOf(
+    members,
+    jobs ?? [],
+  );
   return (
     <div className="live">
       {members.length < dotsMin ? null : (
         <svg
           viewBox="0 0 600 64"
           role="img"
-          aria-label={`${plural(tabs, 'tab')} in this group, ${busy} of them computing`}
+          aria-label={`${plural(machines, 'machine')} here, ${busy} of them computing`}
           preserveAspectRatio="xMidYMid meet"
         >
           {members.slice(0, 24).map((member, i) => {
@@ -167,11 +162,11 @@ function LiveActivity() {
           <span className="mute">
             {isDormant ? 'Touch the page to see who is here.' : 'Looking for others …'}
           </span>
-        ) : tabs === 1 ? (
+        ) : machines === 1 ? (
           'You are the only one here right now. Lull still works: your own tab can compute your jobs.'
         ) : (
           <>
-            <b>{plural(tabs, 'tab')} here now</b>,{' '}
+            <b>{plural(machines, 'machine')} here now</b>,{' '}
             {donors === 0
               ? 'nobody donating'
               : `${plural(donors, 'donates', 'donate')}${cores === 0 ? ', in use right now' : ` ${plural(cores, 'core')}`}`}

@@ -1,7 +1,6 @@
 import { descriptorOf } from '../../client/api/runtimes.ts';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { gallery } from '../samples/gallery.ts';
-import { guide } from '../guide/first-job-guide.tsx';
 import { Heading, Link } from '../shell/router.tsx';
 
 /** A gallery of complete jobs on real data, each with a visual result. */
@@ -23,7 +22,7 @@ export function SamplesPage() {
           const { id, name, about, picture, source } = sample;
           return (
             <li key={id}>
-              <Link to={`/jobs/new?sample=${id}`} className="card gallery-card" onClick={guide.end}>
+              <Link to={`/jobs/new?sample=${id}`} className="card gallery-card">
                 <img src={`/samples/${id}.webp`} alt="" width={540} height={330} loading="lazy" />
                 <span className="between">
                   <b>{name}</b>

@@ -122,7 +122,7 @@ test('an open job accepts input on its page, and finishes when it is closed ther
   expect(await net.settle(job.inputs(0, 5))).toEqual(['a', 'b', 'c', 'd', 'e']);
 });
 
-test("an audit is pending until the submitter's machine donates, and keeps its findings", async () => {
+test("an audit is pending until the submitter's machine computes, and keeps its findings", async () => {
   const net = await openGroup('audit', {
     size: 3,
     script: (index, tab) =>
@@ -135,7 +135,7 @@ test("an audit is pending until the submitter's machine donates, and keeps its f
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.part('region', 'Audit').shows('Pending: 100');
   await page.part('region', 'Progress').shows('the job ends only once you are back');
-  await page.click('Compute it in this tab');
+  await page.click('Compute it here');
   await page.part('region', 'Audit').shows('Passed: 99 results');
   await page.part('region', 'Audit').shows('Recomputed: 81 items');
   await page.part('region', 'Audit').shows('different results, from');
@@ -352,10 +352,13 @@ test('a running job shows who works on it, and only its submitter has the contro
   const page = openPage(net, submitter, `/jobs/${job.id}`);
   await page.part('region', 'Progress').shows(/25.0\s% · 1 of 4 items so far done · \d handed out/);
   await page.part('region', 'Progress').shows('You can close this tab. The job continues');
-  await showsRows(page, 'Member activity', [
-    [`${submitter.lull.self.name} (you)`, expect.stringMatching(/^nothing/)],
-    [donor.lull.self.name, expect.stringMatching(/^runs 1 part/), 'yes'],
-  ]);
+  const machines = await (await page.expand('Machines')).find('table');
+  await page.eventually(() =>
+    expect(rowsOf(machines)).toEqual([
+      [`${submitter.lull.self.name} (you)`, expect.stringMatching(/^nothing/), expect.anything()],
+      [donor.lull.self.name, expect.stringMatching(/^runs 1 part/), 'yes'],
+    ]),
+  );
   const menu = await page.expand('More');
   expect((await menu.field(/^Run/)).value).toBe('3');
   const later = (await menu.find('option', 'after my other jobs')).getAttribute('value')!;
@@ -376,8 +379,8 @@ test('a submitter has the tab compute a job while the machine is in use, and tak
   const { lull } = net.tabs[0]!;
   const job = await net.map(1_000);
   const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
-  await page.click('Compute anyway');
-  await page.shows('This tab computes this job until it ends');
+  await page.click('Compute it here');
+  await page.shows('Your machine is computing this job, even while you use it.');
   expect(lull.metrics().resources.anyway).toMatchObject({ job: job.id });
   await page.click('Only while I am away');
   await page.eventually(() => expect(lull.metrics().resources.anyway).toBeNull());

@@ -4,7 +4,7 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../client/api/types.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { GuideStep } from '../guide/first-job-guide.tsx';
+import { FirstJobNextSteps } from './first-job.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
@@ -32,6 +32,7 @@ import { StatusNotice } from './status/status-notice.tsx';
 import { SourceCard } from './details/source-card.tsx';
 import { useJob, useOverview } from './use-job.ts';
 import { useGroupStatus } from './status/use-group-status.ts';
+import { formatWaitingMachines } from './status/waiting-reason.ts';
 import { AuditCard } from './details/audit-card.tsx';
 import { ChecksCard } from './details/checks-card.tsx';
 import { JobDonorTable } from './progress/donor-table.tsx';
@@ -134,6 +135,10 @@ function FoundJob({ job }: { job: Job }) {
     manifest === undefined || !isChecked(manifest)
       ? ''
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
+  const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
+  const progressCard = isDone ? null : (
+    <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />
+  );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">
       <h2>Items, in order</h2>
@@ -177,20 +182,26 @@ function FoundJob({ job }: { job: Job }) {
         </div>
         <JobActions job={job} mine={mine} />
       </div>
-      {mine ? (
-        <GuideStep
-          at={
-            ended
-              ? 'done'
-              : job.progress.committed > 0 && shown?.state === 'running'
-                ? 'running'
-                : 'waiting'
-          }
-        />
-      ) : null}
+      <FirstJobNextSteps job={job} />
       <ExpiryNotice job={job} mine={mine} />
-      <StatusNotice job={job} mine={mine} waitsFor={idle ? (status?.message ?? '') : ''} />
-      {isDone ? null : <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />}
+      <StatusNotice
+        job={job}
+        mine={mine}
+        waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
+      />
+      {tiles === null ? (
+        progressCard
+      ) : (
+        <div className="job-middle">
+          <div className="job-column">
+            <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />
+          </div>
+          <div className="job-column">
+            {progressCard}
+            {hasOutcomes ? donorsCard : null}
+          </div>
+        </div>
+      )}
       <LongItemsCard
         job={job}
         status={status}
@@ -204,25 +215,16 @@ function FoundJob({ job }: { job: Job }) {
       )}
       {mine && job.open && job.state !== 'uploading' ? <AppendInputCard job={job} /> : null}
       {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
-      {tiles === null && isDone ? null : (
+      {picture !== null || isDone ? null : (
         <div className="job-middle">
-          <div className="job-column">
-            {tiles === null ? (
-              itemsCard
-            ) : (
-              <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />
-            )}
-          </div>
-          <div className="job-column">
-            {donorsCard}
-            {tiles === null || isDone ? null : itemsCard}
-          </div>
+          <div className="job-column">{itemsCard}</div>
+          <div className="job-column">{donorsCard}</div>
         </div>
       )}
       {overview === null ? null : <FailuresCard job={job} overview={overview} mine={mine} />}
       <AnomaliesCard of={job} />
-      <ResultsCard key={resultsKey} job={job} overview={overview} />
-      {job.state === 'uploading' ? null : <TimelineCard key={job.id} job={job.id} ended={ended} />}
+      {hasOutcomes ? <ResultsCard key={resultsKey} job={job} overview={overview} /> : null}
+      {hasOutcomes ? <TimelineCard key={job.id} job={job.id} ended={ended} /> : null}
       <LogsCard job={job} overview={overview} />
       {tiles === null && isDone && overview !== null ? (
         <RunDetails overview={overview}>

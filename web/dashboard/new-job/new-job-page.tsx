@@ -3,7 +3,6 @@ import { useRef, useState, type FormEvent } from 'react';
 import { takesOption } from '../../client/api/runtimes.ts';
 import { Checkbox } from '../components/form-fields.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
-import { GuideStep, useGuided } from '../guide/first-job-guide.tsx';
 import { useDeps } from '../shell/deps.ts';
 import { Heading, Link, navigate } from '../shell/router.tsx';
 import { Notice } from '../shell/shell.tsx';
@@ -30,7 +29,6 @@ export function NewJobPage() {
   const [trial, setTrial] = useState<Trial>();
   const held = useDraft();
   const { draft } = held;
-  const guided = useGuided();
   const { errors, setErrors, message, setMessage, change, fill, fillSample, addFiles } =
     useDraftEditing();
   // A submission continues after the user leaves the page, and is picked up again on return.
@@ -99,13 +97,12 @@ export function NewJobPage() {
           onMessage={setMessage}
         />
       </div>
-      <GuideStep at="new-job" />
       <SamplePicker
         pristine={isPristine(draft) && location.search === ''}
         disabled={isSubmitting}
         onFill={(sample) => void fillSample(sample)}
       />
-      <Banner guided={guided} held={held} message={message} />
+      <Banner held={held} message={message} />
       <form ref={form} className="new-job" onSubmit={(event) => void submit(event)} noValidate>
         <CodeCard
           draft={draft}
@@ -162,21 +159,17 @@ export function NewJobPage() {
   );
 }
 
-/**
- * Reports the latest change to the form. While the guide is active, it announces a prefill itself.
- */
+/** Reports the latest change to the form. */
 function Banner({
-  guided,
   held: { draft, before, from, left },
   message,
 }: {
-  guided: boolean;
   held: DraftState;
   message: FormMessage | null;
 }) {
   if (message?.tone === 'coral') return <Notice tone="coral">{message.message}</Notice>;
   const mayUndo = from !== '' && before !== null && !isPristine(before);
-  if (from !== '' && (!guided || mayUndo || message !== null))
+  if (from !== '')
     return (
       <Notice tone={message?.tone ?? 'tide'}>
         {from} {message?.message}{' '}

@@ -36,6 +36,8 @@ const args: FractalArgs = {
 export const tilesOf = ({ width, height, tile }: FractalArgs) =>
   Math.ceil(width / tile) * Math.ceil(height / tile);
 
+export const fractalTiles = tilesOf(args);
+
 const code = `// One item is the number of a tile, counted row by row.
 export default function drawTile(index, task) {
   const { width, height, tile, centre, span, iterations } = task.args;
@@ -97,5 +99,5 @@ export const fractal: Sample = {
   code,
   reduce: null,
   args,
-  input: { kind: 'range', range: [0, tilesOf(args)] },
+  input: { kind: 'range', range: [0, fractalTiles] },
 };

@@ -1,6 +1,5 @@
 import type { ReactNode } from 'react';
 import { formatDurationLong } from '../../kernel/lib/jobs/format-duration.ts';
-import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { plural } from '../../data/text/format.ts';
 import { networkDisplayName } from '../formatting/network-names.ts';
 import { useDeps, useSnapshot } from './deps.ts';
@@ -47,7 +46,7 @@ const navEntries = [
   },
 ] as const;
 
-/** The frame of every page: navigation, the current identity and group, and global notices. */
+/** The frame of every page: navigation, the current identity and connection, and global notices. */
 export function Shell({ route, children }: { route: Route; children: ReactNode }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const unfinished = useSnapshot(
@@ -118,7 +117,7 @@ function ConnectionStatus() {
   const group = useSnapshot((snapshot) => snapshot.group);
   const self = useSnapshot((snapshot) => snapshot.self);
   const { network } = useDeps().profile;
-  const others = group === null ? 0 : group.members.length - 1;
+  const machines = new Set(group?.members.map(({ identity }) => identity)).size;
   const tone =
     phase.kind === 'joined'
       ? group?.signaling === 'up'
@@ -134,13 +133,15 @@ function ConnectionStatus() {
       <span>
         <i className={`dot ${tone}`} />
         {phase.kind === 'starting' ? (
-          'finding a group'
+          'connecting'
         ) : phase.kind === 'dormant' ? (
           'dormant'
-        ) : phase.kind === 'alone' && group !== null ? (
-          <AloneLine name={group.groupName || groupNameOf(group.group)} />
-        ) : phase.kind === 'joined' && group !== null ? (
-          <GroupLine name={group.groupName || groupNameOf(group.group)} others={others} />
+        ) : phase.kind === 'alone' ? (
+          'offline'
+        ) : phase.kind === 'joined' ? (
+          <>
+            online<span className="wide-only"> · {plural(machines, 'machine')} here</span>
+          </>
         ) : (
           'not joined'
         )}
@@ -158,19 +159,6 @@ function ConnectionStatus() {
     </p>
   );
 }
-
-const AloneLine = ({ name }: { name: string }) => (
-  <>
-    alone in <b>{name}</b>
-  </>
-);
-
-const GroupLine = ({ name, others }: { name: string; others: number }) => (
-  <>
-    group <b>{name}</b>
-    <span className="wide-only"> · {plural(others + 1, 'tab')}</span>
-  </>
-);
 
 function SiteNotice() {
   const isOld = useSnapshot((snapshot) => newerSiteVersion(snapshot) !== undefined);
@@ -248,7 +236,7 @@ function PhaseNotice() {
   if (phase.kind === 'refused')
     return (
       <Notice tone="coral">
-        Could not join a group: {phase.message || 'the server refused this tab.'} Jobs still run
+        Could not join the network: {phase.message || 'the server refused this tab.'} Jobs still run
         here, in this tab only.
       </Notice>
     );

@@ -1,4 +1,4 @@
-// The tab's title: what a donating tab is doing, then the page's name. The state comes first
+// The tab's title: what the machine is doing, then the page's name. The state comes first
 // because a narrow tab shows little else.
 import type { DashboardSnapshot, SnapshotStore } from '../snapshot-store.ts';
 
@@ -10,7 +10,8 @@ function update(change: Partial<typeof title>): void {
 }
 
 function stateOf({ resources, running, runsApp }: DashboardSnapshot): string {
-  if (resources?.value.donating !== true) return '';
+  if (resources === null || (!resources.value.donating && resources.value.anyway === null))
+    return '';
   const { reason, workersAllowed } = resources.value;
   if (reason.code === 'paused') return 'Paused';
   if (reason.code === 'frozen') return 'Asleep';

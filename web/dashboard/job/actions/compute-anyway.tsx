@@ -1,13 +1,14 @@
-import type { JobId } from '../../../kernel/lib/ids.ts';
-import { useCommand, useDeps } from '../../shell/deps.ts';
+// Has this machine compute one of the user's own jobs at once, whether or not they donate, until
+// the job ends or they stop it.
+import { jobId } from '../../../kernel/lib/ids.ts';
+import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
+import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { useCommand, useDeps, useJobSummary, useSnapshot } from '../../shell/deps.ts';
+import { Link } from '../../shell/router.tsx';
 
-/**
- * Computes the user's own job even while the machine is in use, until the job ends or the user
- * undoes this.
- */
 export function ComputeAnywayButton({
   job,
-  label = 'Compute anyway',
+  label = 'Compute it here',
 }: {
   /** null undoes it. */
   job: string | null;
@@ -19,9 +20,9 @@ export function ComputeAnywayButton({
     <>
       <button
         type="button"
-        className="link"
+        className={job === null ? 'btn small ghost' : 'btn small'}
         disabled={busy}
-        onClick={() => run(() => donor.anyway(job as JobId | null))}
+        onClick={() => run(() => donor.anyway(job === null ? null : jobId(job)))}
       >
         {label}
       </button>
@@ -30,10 +31,34 @@ export function ComputeAnywayButton({
   );
 }
 
-/** Reports that "Compute anyway" is on, with a button to turn it off. */
-export const ComputeAnywayNotice = ({ name }: { name: string }) => (
-  <>
-    This tab computes {name} until it ends, even while you use the machine.{' '}
-    <ComputeAnywayButton job={null} label="Only while I am away" />
-  </>
-);
+/** Says which job this machine computes, with a button that stops it. `isShown`: on that job's page. */
+export function ComputingHereNotice({ isShown = false }: { isShown?: boolean }) {
+  const resources = useSnapshot((snapshot) => snapshot.resources?.value);
+  const job = useJobSummary(resources?.anyway?.job ?? null);
+  if (resources === undefined || (job?.state !== 'queued' && job?.state !== 'running')) return null;
+  const name = isShown ? 'this job' : <Link to={`/jobs/${job.id}`}>{job.manifest.name}</Link>;
+  const obstacle = obstacleOf(resources);
+  return (
+    <div className={`notice notice-row ${obstacle === undefined ? 'tide' : 'dusk'}`}>
+      {obstacle === undefined ? (
+        <p>
+          <b>Your machine is computing {name}</b>
+          {resources.donating ? ', even while you use it.' : ', and nothing for anybody else.'}
+        </p>
+      ) : (
+        <p>
+          <b>Your machine cannot compute {name} now.</b> {obstacle}
+        </p>
+      )}
+      <ComputeAnywayButton
+        job={null}
+        label={resources.donating ? 'Only while I am away' : 'Stop computing'}
+      />
+    </div>
+  );
+}
+
+const obstacleOf = ({ workersAllowed, reasons }: ResourceState): string | undefined =>
+  workersAllowed > 0
+    ? undefined
+    : reasons.findLast(({ code }) => !isOverridableReason(code))?.sentence;

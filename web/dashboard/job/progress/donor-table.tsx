@@ -28,14 +28,14 @@ export function JobDonorTable({
   if (contributors.length === 0)
     return (
       <p className="mute sm">
-        {ended ? 'No donor finished a part.' : 'No donor has finished a part yet.'}
+        {ended ? 'Nobody finished an item.' : 'Nobody has finished an item yet.'}
       </p>
     );
   return (
     <div className="scroll">
       <table className="compact">
         <TableHead
-          columns={['Peer', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]}
+          columns={['Machine', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]}
         />
         <tbody>
           {contributors.slice(0, rowsMax).map(({ identity, items, parts, tookMs }, rank) => (

@@ -125,6 +125,6 @@ const CloseTabHint = ({
   ) : (
     <span className="sm waits">
       <i className="dot dusk" />
-      The job is stored only in this tab so far: keep the tab open until a donor has a copy.
+      Keep this tab open: no donor has a copy of the job yet.
     </span>
   );

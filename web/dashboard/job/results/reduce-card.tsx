@@ -21,18 +21,21 @@ type ReduceState =
   | { readonly kind: 'there'; readonly value: unknown }
   | { readonly kind: 'wrong'; readonly message: string };
 
-/** The size of the tiled picture; null if the results are not tiles, or none has arrived. */
+/**
+ * The size of the tiled picture; null if the results are not tiles. Until one has arrived, arguments
+ * that name a `tile` size announce a picture.
+ */
 export function usePictureSize(
   job: Job,
   overview: Overview | null,
 ): { width: number; height: number } | null {
   const size = pictureSize(job.args);
-  const tiles = useIsPicture(job, overview, size !== null);
-  return tiles ? size : null;
+  const isAnnounced = size !== null && 'tile' in (job.args as object) && job.progress.failed === 0;
+  return (useIsPicture(job, overview, size !== null) ?? isAnnounced) ? size : null;
 }
 
-/** Whether the first available result is a tile. */
-function useIsPicture(job: Job, overview: Overview | null, possible: boolean): boolean {
+/** Whether the first available result is a tile; null until there is one. */
+function useIsPicture(job: Job, overview: Overview | null, possible: boolean): boolean | null {
   const [is, setIs] = useState<boolean | null>(null);
   const first = decidedRanges(overview?.spans ?? [])[0]?.[0];
   useEffect(() => {
@@ -49,7 +52,7 @@ function useIsPicture(job: Job, overview: Overview | null, possible: boolean): b
       isActive = false;
     };
   }, [job, possible, is, first, overview]);
-  return is === true;
+  return is;
 }
 
 const initialState: ReduceState = { kind: 'working', read: 0, of: 0 };

@@ -1,6 +1,11 @@
+import { remoteReasonMessage } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import type { MemberStatus, JobStatus } from '../../../client/api/types.ts';
+import { CollapsibleCard } from '../../components/collapsible-card.tsx';
 import { PeerName, Pill, Skeleton } from '../../components/widgets.tsx';
 import { memberActivityOf, formatQueueStatus } from './group-status-format.ts';
+import { formatWaitingMachines } from './waiting-reason.ts';
+
+const secondTabReason = remoteReasonMessage('other-tab');
 
 /** What each member of the group reports doing for the job, or why it is idle. */
 export function MembersCard({
@@ -12,25 +17,23 @@ export function MembersCard({
   own: string | undefined;
   paused: boolean;
 }) {
+  const members = status?.members.filter(({ reason }) => reason !== secondTabReason) ?? [];
   return (
-    <section className="card stack" aria-label="Member activity">
-      <h2>Member activity</h2>
+    <CollapsibleCard title="Machines" note="what each does for this job, or why it waits">
       {status === null ? (
         <Skeleton lines={4} />
       ) : (
         <>
           <p className="sm">
             {paused ? 'The job is paused: no new parts start. ' : null}
-            {formatQueueStatus(status)}
-            {paused || status.message === '' ? null : (
-              <span className="mute"> {status.message}</span>
-            )}
+            {formatQueueStatus({ ...status, members })}
+            {paused ? null : <span className="mute"> {formatWaitingMachines(status)}</span>}
           </p>
           <div className="scroll">
             <table className="compact">
               <thead>
                 <tr>
-                  <th scope="col">Member</th>
+                  <th scope="col">Machine</th>
                   <th scope="col">Activity</th>
                   <th
                     scope="col"
@@ -42,7 +45,7 @@ export function MembersCard({
                 </tr>
               </thead>
               <tbody>
-                {status.members.map((member) => (
+                {members.map((member) => (
                   <MemberRow key={member.peer} member={member} own={own} />
                 ))}
               </tbody>
@@ -50,7 +53,7 @@ export function MembersCard({
           </div>
         </>
       )}
-    </section>
+    </CollapsibleCard>
   );
 }
 

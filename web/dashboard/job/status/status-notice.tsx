@@ -1,12 +1,12 @@
+import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
-import { useCommand, useDeps, useSnapshot, useJobSummary } from '../../shell/deps.ts';
+import { useSnapshot, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
-import { startDonating } from '../../shell/start-donating.ts';
-import { ComputeAnywayButton, ComputeAnywayNotice } from '../actions/compute-anyway.tsx';
+import { ComputeAnywayButton, ComputingHereNotice } from '../actions/compute-anyway.tsx';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 
 /** Browsers' error messages have no final full stop. */
@@ -34,8 +34,6 @@ export function StatusNotice({
     (snapshot) =>
       job.state === 'queued' && (snapshot.jobs?.some((other) => comesBefore(other, job)) ?? false),
   );
-  const deps = useDeps();
-  const { run, busy, error } = useCommand();
   const resources = useSnapshot((snapshot) => snapshot.resources?.value ?? null);
   const summary = useJobSummary(job.id);
   // This group's donors say nothing about a job that other groups compute.
@@ -73,12 +71,15 @@ export function StatusNotice({
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;
-  if (resources?.anyway?.job === job.id && job.id !== '')
+  if (resources?.anyway?.job === job.id) {
+    const isRemedied = isWaitingFor(job, 'no-donor', 'no-idle-donor', 'no-server', 'audit');
     return (
-      <Notice tone="tide">
-        <ComputeAnywayNotice name="this job" />
-      </Notice>
+      <>
+        <ComputingHereNotice isShown />
+        {job.reason === '' || isRemedied ? null : <Notice tone="dusk">{job.reason}</Notice>}
+      </>
     );
+  }
   const waiting = waitingReasonOf({
     job,
     mine,
@@ -89,32 +90,23 @@ export function StatusNotice({
     behind: behind && !runsElsewhere,
     waitsFor,
   });
+  if (waiting === null) return null;
   return (
-    <>
-      {waiting === null ? null : (
-        <Notice tone="dusk">
-          <span>{waiting.message} </span>
-          {waiting.remedy === 'donate' ? (
-            <>
-              <button
-                type="button"
-                className="link"
-                disabled={busy}
-                onClick={() => run(() => startDonating(deps))}
-              >
-                Compute it in this tab
-              </button>
-              <span>
-                {' '}
-                while this machine is idle. This starts donating, also to other people’s jobs.
-              </span>
-            </>
-          ) : waiting.remedy === 'anyway' ? (
-            <ComputeAnywayButton job={job.id} />
-          ) : null}
-        </Notice>
-      )}
-      {error === '' ? null : <Notice tone="coral">{error}</Notice>}
-    </>
+    <Notice tone="dusk">
+      <div className="notice-row">
+        <p>
+          {waiting.message}
+          {waiting.remedy === 'anyway' && resources?.donating === false
+            ? ' Your machine can compute it now, without donating.'
+            : ''}
+        </p>
+        {waiting.remedy === 'anyway' ? <ComputeAnywayButton job={job.id} /> : null}
+        {waiting.remedy === 'donate' ? (
+          <Link to="/" className="btn small ghost">
+            Help as a donor
+          </Link>
+        ) : null}
+      </div>
+    </Notice>
   );
 }

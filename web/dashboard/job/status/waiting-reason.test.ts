@@ -33,24 +33,24 @@ const of = (change: Partial<WaitingFacts>) =>
   });
 
 describe('the waiting reason', () => {
-  it('offers "Compute anyway" when the machine is in use or busy', () => {
+  it('offers to compute here when the machine is in use or busy', () => {
     for (const code of ['in-use', 'cooling', 'pressure', 'yielding'] as const)
       expect(of({ resources: held(code) })).toEqual({
-        message: `Only this tab is available for the job. ${localReasonMessage(code)}`,
+        message: `Only your machine is available for the job. ${localReasonMessage(code)}`,
         remedy: 'anyway',
       });
     const among = of({
       resources: held('in-use'),
       donors: 2,
-      waitsFor: '3 members: in use by their owner.',
+      waitsFor: '3 machines: in use by their owner.',
     });
     expect(among).toEqual({
-      message: 'No donor is working on the job. 3 members: in use by their owner.',
+      message: 'No donor is working on the job. 3 machines: in use by their owner.',
       remedy: 'anyway',
     });
   });
 
-  it('offers "Compute anyway" in advance too, and only to the submitter', () => {
+  it('offers to compute here in advance too, and only to the submitter', () => {
     expect(of({})?.remedy).toBe('anyway');
     expect(of({ mine: false })).toBeNull();
     expect(of({ mine: false, resources: held('in-use') })?.remedy).toBeNull();
@@ -59,18 +59,19 @@ describe('the waiting reason', () => {
 
   it('offers no remedy if the settings forbid computing', () =>
     expect(of({ resources: held('on-battery', 'in-use') })).toEqual({
-      message: `Only this tab is available for the job. ${localReasonMessage('on-battery')}`,
+      message: `Only your machine is available for the job. ${localReasonMessage('on-battery')}`,
       remedy: null,
     }));
 
-  it('offers to donate when there is no donor', () => {
+  it('offers a visitor to compute their own job, and to donate for another', () => {
     expect(of({ resources: off })).toEqual({
-      message: 'The job is waiting: this tab sees no donor in its group.',
-      remedy: 'donate',
+      message: 'The job is waiting for a donor.',
+      remedy: 'anyway',
     });
-    expect(of({ resources: off, donors: 1, waitsFor: '1 member: on battery.' })?.remedy).toBe(
-      'donate',
+    expect(of({ resources: off, donors: 1, waitsFor: '1 machine: on battery.' })?.remedy).toBe(
+      'anyway',
     );
+    expect(of({ resources: off, mine: false })?.remedy).toBe('donate');
     expect(of({ resources: { ...held('other-tab'), donating: false } })).toMatchObject({
       remedy: null,
     });
@@ -78,7 +79,7 @@ describe('the waiting reason', () => {
 
   it.each([
     [{ cause: 'too-few-donors', quorum: 3, largestGroup: 2 }, null],
-    [{ cause: 'unclaimed', constraints: ['not enough memory'] }, 'donate'],
+    [{ cause: 'unclaimed', constraints: ['not enough memory'] }, 'anyway'],
   ] as const)('passes on the reason of the job in a group without donors: %j', (cause, remedy) => {
     const job = jobWith({ kind: 'waiting', ...cause });
     expect(
@@ -86,15 +87,15 @@ describe('the waiting reason', () => {
     ).toEqual({ message: job.reason, remedy });
   });
 
-  it('offers to donate when the network has no donor', () => {
+  it('offers to compute here when the network has no donor', () => {
     const job = jobWith({ kind: 'waiting', cause: 'no-donor' });
-    expect(of({ job, resources: off, hasOtherGroups: true })?.remedy).toBe('donate');
+    expect(of({ job, resources: off, hasOtherGroups: true })?.remedy).toBe('anyway');
   });
 
   it('is withheld until the members have reported their offers', () => {
     expect(of({ resources: off, donors: null })).toBeNull();
     expect(of({ resources: null })).toBeNull();
-    const silent = { offer: null };
+    const silent = { offer: null } as never;
     const giving = { offer: { state: 'idle' } } as never;
     expect(
       [undefined, [silent], [silent, silent], [silent, silent, giving]].map(donorsAmong),

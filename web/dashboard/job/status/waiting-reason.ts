@@ -1,13 +1,12 @@
 // Explains what an unfinished job is waiting for, and what its submitter can do about it. Pure.
-import type { Job } from '../../../client/api/types.ts';
+import type { Job, JobStatus } from '../../../client/api/types.ts';
 import type { Member } from '../../../kernel/protocol/contracts/membership.ts';
 import type { ResourceState } from '../../../kernel/protocol/contracts/resources.ts';
-import { isOverridableReason } from '../../../kernel/protocol/donors/idle-reasons.ts';
+import { isOverridableReason, reasonLabel } from '../../../kernel/protocol/donors/idle-reasons.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
+import { plural } from '../../../data/text/format.ts';
 
-/**
- * 'donate': this tab could compute. 'anyway': it could also compute while the machine is in use.
- */
+/** 'anyway': this machine could compute its user's job at once. 'donate': it is someone else's. */
 export type WaitingRemedy = 'donate' | 'anyway' | null;
 
 export interface WaitingReason {
@@ -22,7 +21,7 @@ export interface WaitingFacts {
   readonly left: number;
   /** null until the machine's state has been measured. */
   readonly resources: Pick<ResourceState, 'donating' | 'reason' | 'reasons' | 'limits'> | null;
-  /** Other members that donate; null until all have reported. */
+  /** Other machines that donate; null until all have reported. */
   readonly donors: number | null;
   readonly hasOtherGroups: boolean;
   /** An earlier job of the same submitter is running. */
@@ -32,23 +31,35 @@ export interface WaitingFacts {
 }
 
 /**
- * Counts donors other than this tab, which is listed first. null if there are none but some member
- * has not reported yet.
+ * Counts donors on other machines than that of this tab, which is listed first. null if there are
+ * none but some member has not reported yet.
  */
-export function donorsAmong(members: readonly Pick<Member, 'offer'>[] | undefined): number | null {
+export function donorsAmong(
+  members: readonly Pick<Member, 'identity' | 'store' | 'offer'>[] | undefined,
+): number | null {
   if (members === undefined) return null;
-  const others = members.slice(1);
+  const [self, ...rest] = members;
+  const others = rest.filter(({ identity }) => self?.store !== null || identity !== self.identity);
   const donors = others.filter(({ offer }) => offer !== null && offer.state !== 'off').length;
   return donors === 0 && others.some(({ offer }) => offer === null) ? null : donors;
 }
 
-/** Whether yielding to the user is the only thing that keeps this machine from computing. */
+/** '3 machines: in use by their owner. 1 machine: on battery.' A second tab is no further machine. */
+export const formatWaitingMachines = ({ constraints }: Pick<JobStatus, 'constraints'>): string =>
+  constraints
+    .filter(({ words }) => words !== reasonLabel('other-tab'))
+    .map(({ members, words }) => `${plural(members, 'machine')}: ${words}.`)
+    .join(' ');
+
+/** Whether only a lack of consent, or yielding to the user, keeps this machine from computing. */
 export const canComputeAnyway = ({
   donating,
   reasons,
   limits,
 }: Pick<ResourceState, 'donating' | 'reasons' | 'limits'>): boolean =>
-  donating && limits.whenBusy === 'yield' && reasons.every(({ code }) => isOverridableReason(code));
+  donating
+    ? limits.whenBusy === 'yield' && reasons.every(({ code }) => isOverridableReason(code))
+    : reasons.every(({ code }) => code !== 'other-tab');
 
 /** null if there is nothing to report. */
 export function waitingReasonOf({
@@ -66,13 +77,13 @@ export function waitingReasonOf({
   const awaitsAudit = mine && isWaitingFor(job, 'audit');
   if (job.state === 'paused' || (left === 0 && !awaitsAudit) || resources === null) return own;
   const { donating, reason } = resources;
-  const remedy: WaitingRemedy = donating
-    ? mine && canComputeAnyway(resources)
+  const remedy: WaitingRemedy = !canComputeAnyway(resources)
+    ? null
+    : mine
       ? 'anyway'
-      : null
-    : reason.code === 'other-tab'
-      ? null
-      : 'donate';
+      : donating
+        ? null
+        : 'donate';
   if (awaitsAudit)
     return {
       message: 'Before you get the results, this machine has to recompute a random sample of them.',
@@ -91,14 +102,7 @@ export function waitingReasonOf({
     return hasOtherGroups || waitsFor === ''
       ? { message: job.reason, remedy: lacksDonor ? remedy : null }
       : { message: `${job.reason} ${waitsFor}`, remedy };
-  if (donors === 0 && !donating)
-    return {
-      message:
-        reason.code === 'other-tab'
-          ? 'The job is waiting: this tab sees no donor in its group. Another tab of this browser can compute it: start donating there.'
-          : 'The job is waiting: this tab sees no donor in its group.',
-      remedy,
-    };
+  if (donors === 0 && !donating) return { message: 'The job is waiting for a donor.', remedy };
   if (behind)
     return {
       message:
@@ -106,11 +110,11 @@ export function waitingReasonOf({
       remedy: null,
     };
   if (donors === 0 && reason.code !== '')
-    return { message: `Only this tab is available for the job. ${reason.sentence}`, remedy };
+    return { message: `Only your machine is available for the job. ${reason.sentence}`, remedy };
   // Shown in advance too, so that the layout does not shift whenever the machine is touched.
   if (donors === 0 && remedy === 'anyway')
     return {
-      message: 'Only this tab is computing the job, and only while this machine is idle.',
+      message: 'Only your machine is computing the job, and only while it is idle.',
       remedy,
     };
   if (waitsFor !== '') return { message: `No donor is working on the job. ${waitsFor}`, remedy };

@@ -46,9 +46,9 @@ const messages = {
   'other-jobs': { there: 'This donor is working on other jobs.', many: 'working on other jobs' },
   'none-free': {
     there: 'No part of the job is available to this donor.',
-    many: 'idle, with no part available',
+    many: 'idle, with no work available',
   },
-  'about-to': { there: 'This donor is about to claim a part.', many: 'about to claim a part' },
+  'about-to': { there: 'This donor is about to claim a part.', many: 'about to start' },
   'nothing-wanted': { there: 'The job has no pending work.', many: 'idle, with no work pending' },
   'not-known': {
     there: 'This member has not received the job yet.',
