@@ -10,7 +10,7 @@ import { durableStorage } from './adapters/storage/persistence-request.ts';
 import { electLeaderTab } from './adapters/profile/leader-election.ts';
 import { relayOnly } from './adapters/profile/relay-only-setting.ts';
 import { missingFeature } from './adapters/browser/feature-check.ts';
-import { sessionStorageIfAllowed } from './adapters/storage/site-data.ts';
+import { sessionStorageIfAllowed, tabChannel } from './adapters/storage/site-data.ts';
 import { rewriteProgram } from './adapters/workers/rewriter-client.ts';
 import { fetchSiteTime } from './adapters/browser/clock-skew.ts';
 import { loadSite } from './adapters/server/site-config.ts';
@@ -22,12 +22,14 @@ import { reloadOnNewerSite } from './dashboard/shell/auto-reload.ts';
 import { isHeadless } from './dashboard/shell/headless.ts';
 import { prefetchPages } from './dashboard/shell/lazy-page.tsx';
 import { connectSnapshots, createSnapshotStore } from './dashboard/snapshot-store.ts';
+import { success } from './kernel/lib/outcome.ts';
 import { memoryStorage } from './kernel/memory-storage.ts';
 import type { Storage } from './kernel/platform.ts';
 import { createLull } from './client/sdk/lull.ts';
 import { profileSettings } from './startup/profile-settings.ts';
 import { PageKernel } from './client/sdk/host/page-kernel.ts';
 import { kernelSources } from './startup/kernel-sources.ts';
+import { LeaderLink, serveFollowers } from './startup/leader-link.ts';
 import { nameSettings } from './startup/name-settings.ts';
 import { teamSettings } from './startup/team-settings.ts';
 import { lazyAnalyzer } from './client/sdk/functions/lazy-analyzer.ts';
@@ -71,9 +73,11 @@ async function run(): Promise<void> {
   // Defined immediately; `lull.ready` resolves when it can be used.
   Object.defineProperty(globalThis, 'lull', { value: api, configurable: true });
   let connected: { disconnect(): void } | undefined;
+  /** Set while another tab is the leader. */
+  let leader: LeaderLink | undefined;
   host.onKernel((bus) => {
     connected?.disconnect();
-    connected = connectSnapshots(bus, snapshots);
+    connected = connectSnapshots(leader?.mirroring(bus) ?? bus, snapshots);
     name.serve(bus);
     team.serve(bus);
   });
@@ -142,7 +146,12 @@ async function run(): Promise<void> {
     before?: Storage,
   ): Promise<boolean> => {
     restart = () => void start(storage, profileRole);
-    return host.run(async () => (await starter)(storage, profileRole, before));
+    return host.run(async () => {
+      const kernel = await (await starter)(storage, profileRole, before);
+      return kernel.ok && leader !== undefined
+        ? success({ ...kernel.value, bus: leader.forwarding(kernel.value.bus) })
+        : kernel;
+    });
   };
   relay.onChange(() => {
     showRelay();
@@ -150,7 +159,11 @@ async function run(): Promise<void> {
   });
   /** The in-memory storage used while another tab was the leader. */
   let followerStorage: Storage | undefined;
-  const startAsFollower = () => void start((followerStorage = memoryStorage(random)), 'second');
+  const tabs = tabChannel(`${profile.storeName}-leader-${site.value.siteVersion}`);
+  const startAsFollower = () => {
+    leader = tabs && new LeaderLink(tabs, clock);
+    void start((followerStorage = memoryStorage(random)), 'second');
+  };
   /**
    * The database was closed under the kernel, which would keep claiming work and losing the
    * results. Restart in memory, and resume donating.
@@ -163,7 +176,7 @@ async function run(): Promise<void> {
   };
   const startAsLeader = async () => {
     const before = followerStorage;
-    followerStorage = undefined;
+    [followerStorage, leader] = [undefined, undefined];
     const memory = before ?? memoryStorage(random);
     const opened = await openStorage({
       random,
@@ -177,7 +190,10 @@ async function run(): Promise<void> {
     });
     // Without a database the tab still works, but stores nothing for others and shows a warning.
     if (!opened.ok) snapshots.setState({ storageError: opened.fault.message });
-    await (opened.ok ? start(opened.value, 'speaker', before) : start(memory, 'speaker'));
+    const started = await (opened.ok
+      ? start(opened.value, 'speaker', before)
+      : start(memory, 'speaker'));
+    if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
     if (profile.takeAgreed())
       await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
   };

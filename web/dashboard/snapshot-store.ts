@@ -241,14 +241,11 @@ export const joinedMembers = ({
   phase.kind === 'starting' || phase.kind === 'dormant' ? undefined : group?.members;
 
 /**
- * Whether another tab of this browser leads the store. A tab that has no store because the browser
- * refuses storage does not count.
+ * Whether this is a second tab that shows its own state, and not the machine's: it has not heard
+ * from the leader tab, which may run another version of the site.
  */
-export const isSecondTab = ({
-  group,
-  storageError,
-}: Pick<DashboardSnapshot, 'group' | 'storageError'>): boolean =>
-  group !== null && group.members[0]?.store === null && storageError === '';
+export const isSecondTab = ({ resources }: Pick<DashboardSnapshot, 'resources'>): boolean =>
+  resources?.value.reason.code === 'other-tab';
 
 export function phaseOf({ members, signaling, signalingReason }: GroupView): JoinPhase {
   if (signaling === 'dormant') return { kind: 'dormant' };

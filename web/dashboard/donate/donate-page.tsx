@@ -71,7 +71,7 @@ export function DonatePage() {
           <Heading title="Donate">{secondTab && !on ? secondTabHeading : status.heading}</Heading>
           <p className="mute">
             {secondTab && !on
-              ? 'That tab donates and stores data for this browser. This one can submit and watch jobs, and takes over if the other closes.'
+              ? 'Only that tab can donate, and it does not respond. Reload it, or close it and this one takes over.'
               : status.message}
           </p>
           {on ? <Reasons reasons={status.otherReasons} /> : null}

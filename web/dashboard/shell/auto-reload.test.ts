@@ -9,10 +9,11 @@ import {
 } from './auto-reload.ts';
 
 const me = 'a'.repeat(64);
-const group = (signaling: string) => ({ signaling }) as DashboardSnapshot['group'];
+const group = (signaling: string, store: string | null = 'store') =>
+  ({ signaling, members: [{ store }] }) as DashboardSnapshot['group'];
 const resources = (change: object = {}, atMs = 0) =>
   ({
-    value: { donating: true, quietMs: 0, reasons: [], ...change },
+    value: { donating: true, quietMs: 0, ...change },
     atMs,
   }) as unknown as DashboardSnapshot['resources'];
 const job = (submitter: string) =>
@@ -70,10 +71,7 @@ describe('a tab whose server has a newer site', () => {
     ['is not donating', { resources: resources({ donating: false }) }],
     ['waits for a job of its own', { jobs: job(me) }],
     ['has no persistent storage', { storageError: 'No room.' }],
-    [
-      'is a second tab, with data in memory only',
-      { resources: resources({ reasons: [{ code: 'other-tab', sentence: '' }] }) },
-    ],
+    ['is a second tab, with data in memory only', { group: group('up', null) }],
     ['cannot reach the server', { group: group('down') }],
   ])('does not reload if it %s', async (_, state) => {
     const tab = open({ siteOffered: 'new', ...state });

@@ -23,13 +23,13 @@ export const newerSiteVersion = ({
  * would be lost.
  */
 function isSafeToReload(
-  { self, resources, jobs, storageError, storageClosed }: DashboardSnapshot,
+  { self, group, resources, jobs, storageError, storageClosed }: DashboardSnapshot,
   nowMs: number,
 ): boolean {
   if (resources === null || jobs === null || storageError !== '' || storageClosed !== '')
     return false;
-  const { donating, quietMs, reasons } = resources.value;
-  const isSecond = reasons.some(({ code }) => code === 'other-tab');
+  const { donating, quietMs } = resources.value;
+  const isSecond = group?.members[0]?.store === null;
   const awaits = jobs.some(
     ({ manifest, state }) =>
       manifest.submitter === self?.identity && (state === 'queued' || state === 'running'),
