@@ -38,6 +38,7 @@ export const since = {
   releases: 11,
   retention: 12,
   raisedCalls: 13,
+  reruns: 13,
 } as const;
 
 /** Longer than one segment. */

@@ -184,6 +184,12 @@ async function finishJobs(page: Page): Promise<Record<string, JobContents>> {
     code: 'export default (item) => { if (item === 3) throw new Error("Not three."); return [item, new Uint8Array([7])]; };',
     inputs: { items: [1, 'zwei', 3, { vier: [4.5] }] },
   });
+  if (has('reruns'))
+    await run({
+      name: 'Rerun',
+      code: 'export default (item, task) => [item, task.index];',
+      inputs: { job: Object.keys(finished)[0]!, failed: true },
+    });
   if (has('layerModules'))
     await run({
       name: 'With a layer module',

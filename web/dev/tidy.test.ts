@@ -534,7 +534,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: 'db572f2f4a92127a',
+    signed: '758e78a381b3c231',
     usage: '10470af9394ff89e',
   },
 };

@@ -43,6 +43,19 @@ test("a detached job is collected later by id, with each item's donor", async ()
   expect(await readFile(pathOf('identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
 
+test('the results of a rerun include those of the job before it', async () => {
+  const { lull, network } = await terminalWith({});
+  const net = await network.throughFrame();
+  const first = net.map('export default (n) => n.toFixed(1)', [1, 'two', 3]);
+  await first.done;
+  const rerun = net.map('export default (n) => n.length', { job: first.id, failed: true });
+  await rerun.ready;
+  expect(await lull('results', rerun.id, '--csv')).toMatchObject({
+    exitCode: 0,
+    stdout: 'item,result,error\n1,1.0,\ntwo,3,\n3,3.0,\n',
+  });
+});
+
 test('only a submitter whose output was delivered releases its job', async () => {
   const { lull, lullWith, network } = await terminalWith({ 'job.mjs': 'export default (n) => n' });
   const mayGo = async (isDelivered: boolean) => {

@@ -10,6 +10,12 @@ import { describeThrown, ResultError } from './describe-error.ts';
 const text = new TextDecoder();
 const decodeText = text.decode.bind(text);
 
+/** `task.index`, from which the item's random numbers and clock derive. */
+export const taskIndexOf = (
+  { first, indices }: Pick<SandboxSpan, 'first' | 'indices'>,
+  index: number,
+): number => indices?.[index - first] ?? index;
+
 export function inputOf(
   { first, offset, inputs }: Pick<SandboxSpan, 'first' | 'offset' | 'inputs'>,
   index: number,

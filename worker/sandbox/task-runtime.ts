@@ -33,7 +33,7 @@ import { ResultBatch } from './result-batch.ts';
 import { heldFiles } from './in-memory-blobs.ts';
 import { Prober } from '../timing/contention-probe.ts';
 import { describeThrown, LoadError } from '../item/describe-error.ts';
-import { encodeResult, inputOf } from '../item/item-value-codec.ts';
+import { encodeResult, inputOf, taskIndexOf } from '../item/item-value-codec.ts';
 import { itemRandom, type ItemRandom } from '../item/random.ts';
 import { PageRequests, type PageRequest } from './page-requests.ts';
 import { PackedFiles } from '../item/packed-files.ts';
@@ -131,6 +131,8 @@ let loadedCodeCache: CodeCache | undefined;
 let credits = sandboxCreditsMax;
 let whenCredited: (() => void) | undefined;
 let currentIndex = 0;
+/** What the code sees as the index, which differs in a rerun. */
+let currentTaskIndex = 0;
 let currentTimeout: ItemTimeout;
 /** The `task.checkpoint` state from which the current item resumed. */
 let currentCheckpoint: Uint8Array | undefined;
@@ -481,6 +483,7 @@ async function runSpan(span: SentSpan): Promise<void> {
       startedAt = clockNow();
     }
     currentIndex = index;
+    currentTaskIndex = taskIndexOf(span, index);
     packed?.trim();
     gate.open();
     taskLog.beginItem(span.end - index);
@@ -570,14 +573,15 @@ const nextCredit = () =>
  * Builds the code's second argument. Its members are closures, so that `({ random }) => ...` works.
  */
 function itemContext(index: number, job: SandboxJob, saved: Uint8Array | undefined): object {
+  const taskIndex = currentTaskIndex;
   const before = saved === undefined ? undefined : decodeItemCheckpoint(saved);
   let random: ItemRandom | undefined;
   let ticks = before?.ticks ?? 0;
-  const generator = () => (random ??= itemRandom(job.seed, index, before?.chance));
-  globalRandom &&= itemRandom(job.seed, index, before?.globals, 'globals');
+  const generator = () => (random ??= itemRandom(job.seed, taskIndex, before?.chance));
+  globalRandom &&= itemRandom(job.seed, taskIndex, before?.globals, 'globals');
   const timeout = currentTimeout;
   return {
-    index,
+    index: taskIndex,
     args: task!.args,
     get signal() {
       return timeout.signal;

@@ -15,7 +15,21 @@ export interface ObjectRef {
 /** A file's contents, or a reference to an object that is already stored. */
 export type SharedData = ObjectRef | Blob | Uint8Array | string;
 
+/** The input of an earlier job. */
+export interface EarlierInput {
+  readonly job: string;
+  /**
+   * Computes only the items that did not succeed in that job, which must be yours and have ended.
+   * They keep their indices and random numbers, and the new job's results include the earlier ones.
+   */
+  readonly failed?: boolean;
+}
+
+export const isEarlierInput = (inputs: unknown): inputs is EarlierInput =>
+  isObject(inputs) && 'job' in inputs;
+
 export type Inputs =
+  | EarlierInput
   | { readonly range: readonly [first: number, end: number] }
   | { readonly items: readonly unknown[] }
   /** One item for each line of a text in UTF-8. */

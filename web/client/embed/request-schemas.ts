@@ -70,6 +70,7 @@ const plainInputsSchema = v.union(
     v.strictObject({ list: positive }),
     v.strictObject({ range: v.strictTuple([v.number(), v.number()]) }),
     v.strictObject({ lines: fileSchema }),
+    v.strictObject({ job: v.string(), failed: v.exactOptional(v.boolean()) }),
     v.strictObject({ chunks: fileSchema, bytes: v.number() }),
   ],
   invalidInputsMessage,

@@ -28,7 +28,8 @@ import { uploadFile } from './storage/upload-file.ts';
 import { checkSpec } from './spec/validate-spec.ts';
 import { JobSubmitter } from './submit/job-submitter.ts';
 import { callSemaphore } from './lib/call-semaphore.ts';
-import type { Job, Lull } from '../api/types.ts';
+import type { JobHandle } from './jobs/job-handle.ts';
+import type { Lull } from '../api/types.ts';
 import { wrap } from './submit/wrap.ts';
 import type { Analyzer } from './functions/analysis-types.ts';
 import { Preflight } from './functions/preflight.ts';
@@ -58,7 +59,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
   const gets = callSemaphore(concurrentTransfersMax);
   const finds = callSemaphore(concurrentFindsMax);
   const kernel = new KernelMonitor();
-  const jobs = new JobRegistry(host, kernel);
+  const jobs: JobRegistry = new JobRegistry(host, kernel, (id) => finds.run(() => find(id)));
   const preflight = new Preflight(analyze);
   const submitter = new JobSubmitter(host, kernel, jobs, preflight);
   let apps: readonly AppView[] = [];
@@ -80,7 +81,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
   // Callers need not handle this rejection.
   ready.catch(() => undefined);
 
-  const find = async (id: string): Promise<Job> => {
+  const find = async (id: string): Promise<JobHandle> => {
     await waitForMembers();
     if (!isHex64(id)) throw badInput('A job id must be 64 hex digits.');
     // The job may be in the local store, which takes a while to load if it has very many jobs.
@@ -163,7 +164,7 @@ export function createLull(host: KernelHost, analyze?: Analyzer): LocalLull {
       const job = isHex64(id) ? jobs.get(jobId(id)) : undefined;
       return job?.isRemoved ? undefined : job;
     },
-    find: (id) => finds.run(() => find(id)),
+    find: jobs.find,
     async put(data, options) {
       noticeUnknown(options, optionNames.put);
       await host.started;

@@ -29,6 +29,8 @@ export interface InputSpan {
   readonly end: number;
   readonly offset: number;
   readonly inputs: SandboxInputs;
+  /** In a rerun, as in `SandboxSpan`. */
+  readonly indices?: Uint32Array;
 }
 
 /** A span and the input batch that it belongs to. */

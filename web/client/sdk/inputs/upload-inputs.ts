@@ -3,7 +3,12 @@
 import { invalidInputsMessage } from '../../api/data.ts';
 import { itemsType } from '../../../kernel/protocol/objects/object-manifest.ts';
 import { segmentCountOf, segmentsOfPage } from '../../../kernel/lib/jobs/input-pages.ts';
-import { itemBytesMaxOf, type JobMemory } from '../../../kernel/lib/jobs/item-size.ts';
+import {
+  describeOversize,
+  itemBytesMaxOf,
+  type JobMemory,
+} from '../../../kernel/lib/jobs/item-size.ts';
+import { pack } from '../../../kernel/lib/bytes/packed-list.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import type { ObjectId } from '../../../kernel/lib/ids.ts';
 import {
@@ -18,7 +23,7 @@ import {
   tableColumnCharsMax,
   tableColumnsMax,
 } from '../../../kernel/limits.ts';
-import type { JobInput } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import type { JobInput, Rerun } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import { LineReader, NotTextError } from '../../../data/text/split-lines.ts';
 import type { TableOptions } from '../../../data/text/table/options.ts';
 import { badInput, LullError, throwIfAborted } from '../errors.ts';
@@ -42,6 +47,7 @@ export interface UploadedInput {
   readonly input: JobInput;
   /** A table's column order, which its row objects may not preserve. */
   readonly columns?: readonly string[];
+  readonly rerun?: Rerun;
   /** For a table: what was omitted or read as text. */
   readonly notes?: readonly string[];
   /**
@@ -88,7 +94,7 @@ const lineFeed = 0x0a;
 const itemsInFirstCall = 256;
 const itemsPerCallMax = 65_536;
 
-interface InputUploadContext extends JobMemory {
+export interface InputUploadContext extends JobMemory {
   readonly bus: Bus;
   readonly put: PutSource;
   readonly codec: InputCodec;
@@ -187,6 +193,42 @@ async function uploadTable(
 
 const uploadItems = (upload: InputUploadContext, items: readonly unknown[]) =>
   uploadPages(upload, () => pagesOf(upload, items), items.length);
+
+/** For `count` items that are already encoded. @throws LullError */
+export const uploadEncoded = (
+  upload: InputUploadContext,
+  items: () => AsyncIterable<Uint8Array>,
+  count: number,
+): Promise<UploadedInput> =>
+  uploadPages(upload, () => pagesOfEncoded(upload, items(), count), count);
+
+async function* pagesOfEncoded(
+  upload: InputUploadContext,
+  items: AsyncIterable<Uint8Array>,
+  count: number,
+): AsyncGenerator<PackedPage> {
+  const done = { pages: 0, items: 0, bytes: 0 };
+  const itemBytesMax = itemBytesMaxOf(upload);
+  let [parts, bytes] = [[] as Uint8Array[], 0];
+  const take = (): PackedPage => {
+    const packed = { page: pack(parts), items: parts.length };
+    done.pages += segmentCountOf(packed.page);
+    done.items += packed.items;
+    done.bytes += packed.page.length;
+    [parts, bytes] = [[], 0];
+    return packed;
+  };
+  for await (const item of items) {
+    throwIfAborted(upload.signal);
+    if (item.length > itemBytesMax)
+      throw badInput(`An item has ${describeOversize(item.length, itemBytesMax)}.`);
+    const size = Uint32Array.BYTES_PER_ELEMENT + item.length;
+    if (parts.length > 0 && bytes + size > nextPageBytes(done, count - done.items)) yield take();
+    parts.push(item);
+    bytes += size;
+  }
+  yield take();
+}
 
 async function uploadPages(
   upload: InputUploadContext,

@@ -1,5 +1,6 @@
 // The local implementation of `Job`: adds to its view the changes that only the submitter may make.
 import { jobOptions } from '../../api/job-spec.ts';
+import { countItems, subtract } from '../../../kernel/lib/collections/range-list.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
@@ -109,7 +110,34 @@ export class JobHandle extends JobView implements Job {
     this.#renewAt = this.host.now() + renewalRetryMs;
     void this.#requireSubmitter()
       .then(() => renewJob(this.host.bus(), summary, until, this.host.wall()))
+      .then(() => this.extended(until))
       .catch(() => this.lifecycle.checkExpired());
+  }
+
+  /** Called when the job's expiry has been postponed. */
+  protected async extended(_until: number): Promise<void> {}
+
+  /**
+   * Keeps the job until its rerun `expires`. Returns its own items without a successful result, as
+   * `ranges` of its input and as the `indices` that their code saw.
+   */
+  async beginRerun(expires: number): Promise<{ ranges: Range[]; indices: Uint32Array }> {
+    const summary = await this.#requireSubmitter();
+    const { state, items } = summary;
+    // Stores may remove a cancelled job at any time.
+    if (state !== 'done' && state !== 'failed')
+      throw new LullError('refused', `The earlier job is ${state}, so its items cannot be rerun.`);
+    const succeeded = (await this.output.reader.spans(0, items))
+      .filter(({ outcome }) => outcome === 'ok')
+      .map(({ range }) => range);
+    const ranges = subtract([[0, items]], succeeded);
+    if (ranges.length === 0) throw badInput('The earlier job has no failed items.');
+    await this.extend(expires);
+    const indices = new Uint32Array(countItems(ranges));
+    let at = 0;
+    for (const [first, end] of ranges)
+      for (let item = first; item < end; item++) indices[at++] = item;
+    return { ranges, indices };
   }
 
   async pause(): Promise<void> {
@@ -142,6 +170,7 @@ export class JobHandle extends JobView implements Job {
     await extendJob(this.host.bus(), summary, { extendedTo, evictableAt: null });
     const release = await findRelease(this.host.bus(), summary);
     this.update({ ...this.lifecycle.summary!, ...(release && { release }) });
+    await this.extended(extendedTo);
   }
   async acknowledge(): Promise<void> {
     if (this.#isSubmittedHere && !this.#isExtendedHere && this.lifecycle.summary !== undefined)

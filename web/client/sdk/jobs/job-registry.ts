@@ -11,6 +11,7 @@ import type { PutSource } from '../storage/put-get-objects.ts';
 import { StagedUploads } from '../storage/staged-uploads.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import { JobHandle } from './job-handle.ts';
+import { RerunHandle } from './rerun-handle.ts';
 import { StallMonitor } from '../status/stall-monitor.ts';
 import type { JobHost } from './job-host.ts';
 import type { JobFeed } from './job-feed.ts';
@@ -38,6 +39,8 @@ export class JobRegistry implements JobFeed {
   constructor(
     private readonly host: KernelHost,
     kernel: KernelMonitor,
+    /** Looks in all groups. @throws LullError 'not-found' */
+    readonly find: (id: string) => Promise<JobHandle>,
   ) {
     const bus = () => host.bus();
     this.#stalls = new StallMonitor(bus, () => this.#updateHandles());
@@ -187,8 +190,12 @@ export class JobRegistry implements JobFeed {
   }
 
   /** Creates the handle of a job that has no id yet. */
-  createHandle(name: string): JobHandle {
-    return new JobHandle(this.#jobHost, '', name, this.host.clock.wall());
+  createHandle(name: string, isRerun: boolean): JobHandle {
+    return this.#newHandle(isRerun, this.#jobHost, '', name, this.host.clock.wall());
+  }
+
+  #newHandle(isRerun: boolean, ...args: ConstructorParameters<typeof JobHandle>): JobHandle {
+    return isRerun ? new RerunHandle(this.find, ...args) : new JobHandle(...args);
   }
 
   /** Registers a handle from `createHandle` once its job has an id. */
@@ -199,12 +206,12 @@ export class JobRegistry implements JobFeed {
 
   /** Returns the job's handle, and creates it on first use. */
   handleOf(summary: JobSummary): JobHandle {
-    const { submitter, nonce, name, createdAt } = summary.manifest;
+    const { submitter, nonce, name, createdAt, rerun } = summary.manifest;
     const existing =
       this.#handles.get(summary.id) ??
       (submitter === this.host.bus().self.identity ? this.submitting.get(nonce) : undefined);
     if (existing !== undefined) return existing;
-    const handle = new JobHandle(this.#jobHost, summary.id, name, createdAt);
+    const handle = this.#newHandle(rerun !== undefined, this.#jobHost, summary.id, name, createdAt);
     this.#handles.set(summary.id, handle);
     this.updateHandle(summary);
     // The job is in this tab's ledger, so it has already been submitted, here or elsewhere.

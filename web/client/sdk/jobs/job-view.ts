@@ -215,14 +215,14 @@ export abstract class JobView extends JobResults {
   }
 
   inputs(from: number, max: number): Promise<unknown[]> {
-    return this.#inputs(from, max);
+    return this.readInputs(from, max);
   }
 
   encodedInputs(from: number, max: number): Promise<unknown[]> {
-    return this.#inputs(from, max, decodeItemForPython);
+    return this.readInputs(from, max, decodeItemForPython);
   }
 
-  async #inputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
+  async readInputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {
     checkItemRange(from, max);
     const { id, items, manifest } = await this.lifecycle.loaded();
     const end = Math.max(from, Math.min(items, from + max));

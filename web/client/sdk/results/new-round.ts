@@ -54,7 +54,13 @@ export async function hasInputs(
   const inputs = reply.value.body.batches
     .filter(({ first, input }) => intersect(ranges, [[first, first + input.items]]).length > 0)
     .map(({ input }) => input);
-  for (const source of [{ object: manifest.code }, ...sharedFilesOf(manifest), ...inputs])
+  const indices = manifest.rerun ? [{ object: manifest.rerun.indices }] : [];
+  for (const source of [
+    { object: manifest.code },
+    ...indices,
+    ...sharedFilesOf(manifest),
+    ...inputs,
+  ])
     if ('object' in source && !(await isReadable(bus, source.object))) return false;
   return true;
 }

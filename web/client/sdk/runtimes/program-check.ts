@@ -42,7 +42,8 @@ export function checkPlaceholders({ code, inputs }: JobSpec, columns?: readonly 
 }
 
 function sampleItems(inputs: unknown): readonly unknown[] {
-  if (typeof inputs !== 'object' || inputs === null || 'table' in inputs) return [];
+  if (typeof inputs !== 'object' || inputs === null || 'table' in inputs || 'job' in inputs)
+    return [];
   if ('items' in inputs) return Array.isArray(inputs.items) ? inputs.items : [];
   // An open job may start with an empty range, and get rows later.
   if ('range' in inputs && Array.isArray(inputs.range) && inputs.range[0] === inputs.range[1])

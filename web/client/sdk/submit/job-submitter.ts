@@ -20,6 +20,7 @@ import { JobQuota } from './job-quota.ts';
 import { JobUploads } from './job-uploads.ts';
 import { checkSpec } from '../spec/validate-spec.ts';
 import { callSemaphore } from '../lib/call-semaphore.ts';
+import { isEarlierInput } from '../../api/data.ts';
 import type { JobSpec } from '../../api/types.ts';
 import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 import type { Preflight } from '../functions/preflight.ts';
@@ -58,6 +59,7 @@ export class JobSubmitter {
     );
     this.#uploadDeps = {
       host,
+      findJob: jobs.find,
       readObject: (ref) =>
         kernel.retryOnRestart(() => fetchObjectBytes(host.bus(), objectIdOf(ref))),
     };
@@ -65,7 +67,8 @@ export class JobSubmitter {
 
   /** Returns the job's handle immediately. Its `ready` settles when the submission does. */
   start(spec: JobSpec, fn?: object): JobHandle {
-    const handle = this.jobs.createHandle(spec.name);
+    const isRerun = isEarlierInput(spec.inputs) && spec.inputs.failed === true;
+    const handle = this.jobs.createHandle(spec.name, isRerun);
     void this.#submit(handle, spec, fn).then(
       () => handle.lifecycle.markSubmitted(),
       (error: unknown) => handle.lifecycle.failSubmission(error),

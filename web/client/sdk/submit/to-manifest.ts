@@ -11,7 +11,7 @@ import type { ResolvedSpec } from '../spec/resolve-layers.ts';
 import type { JobSpec } from '../../api/types.ts';
 
 type Origin = 'network' | 'submitter' | 'home' | 'nonce' | 'createdAt' | 'expires';
-type Stored = 'code' | 'codeHash' | 'reduce' | 'args' | 'input';
+type Stored = 'code' | 'codeHash' | 'reduce' | 'args' | 'input' | 'rerun';
 
 export interface Submission extends Pick<JobManifest, Origin | Stored> {
   readonly files: readonly SharedFile[];

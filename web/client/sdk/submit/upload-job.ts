@@ -9,6 +9,9 @@ import { checkingFields } from './checking-manifest-fields.ts';
 import { badInput, cannotSend, LullError } from '../errors.ts';
 import { listSharedFiles, type SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
+import { isEarlierInput } from '../../api/data.ts';
+import { copyInput } from './copy-input.ts';
+import type { JobHandle } from '../jobs/job-handle.ts';
 import { uploadInputs } from '../inputs/upload-inputs.ts';
 import type { ResolvedSpec } from '../spec/resolve-layers.ts';
 import { adoptObject, type Adopter } from '../storage/adopt-object.ts';
@@ -25,6 +28,7 @@ import type { ObjectId } from '../../../kernel/lib/ids.ts';
 export interface JobUploadDeps {
   readonly host: KernelHost;
   readonly readObject: (ref: ObjectRef) => Promise<Uint8Array>;
+  readonly findJob: (id: string) => Promise<JobHandle>;
 }
 
 interface UploadedJob {
@@ -34,7 +38,7 @@ interface UploadedJob {
 
 /** `preparedFiles` replace the files that the job's options list. @throws LullError */
 export async function uploadJob(
-  { host, readObject }: JobUploadDeps,
+  { host, readObject, findJob }: JobUploadDeps,
   resolved: ResolvedSpec,
   preparedFiles: readonly SharedFileInput[] | undefined,
   { put, hold, nonce }: JobUploads,
@@ -66,12 +70,15 @@ export async function uploadJob(
     put,
     hold: (file: ObjectId) => hold(file, expires),
   };
-  const [code, reduce, { input, columns, notes = [] }, files] = await Promise.all([
+  const inputUpload = { ...storage, codec: host.codec, memoryMiB, mayBeEmpty: open };
+  const [code, reduce, { input, rerun, columns, notes = [] }, files] = await Promise.all([
     uploadCode(host, spec.code, `${stem}.mjs`, storage),
     spec.reduce === undefined || spec.reduce.trim() === ''
       ? null
       : uploadCode(host, spec.reduce, `${stem}.reduce.mjs`, storage),
-    uploadInputs({ ...storage, codec: host.codec, memoryMiB, mayBeEmpty: open }, spec.inputs),
+    isEarlierInput(spec.inputs)
+      ? copyInput(inputUpload, spec.inputs, findJob)
+      : uploadInputs(inputUpload, spec.inputs),
     storeSharedFiles(storage, sharedObjects),
   ]).catch((error: unknown) => {
     storing.abort();
@@ -91,6 +98,7 @@ export async function uploadJob(
     reduce: reduce?.object ?? null,
     args: await encodedArgs(spec.args),
     input,
+    ...(rerun && { rerun }),
     files,
     columns,
     checking: await checkingFields(bus(), spec),

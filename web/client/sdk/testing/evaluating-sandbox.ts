@@ -4,7 +4,7 @@ import { compileFunction } from 'node:vm';
 import { transform } from 'sucrase';
 import type { EngineContext, Program } from '../../../../worker/engines/engine.ts';
 import { describeThrown } from '../../../../worker/item/describe-error.ts';
-import { encodeResult, inputOf } from '../../../../worker/item/item-value-codec.ts';
+import { encodeResult, inputOf, taskIndexOf } from '../../../../worker/item/item-value-codec.ts';
 import { PackedFiles } from '../../../../worker/item/packed-files.ts';
 import { itemRandom } from '../../../../worker/item/random.ts';
 import { heldFiles } from '../../../../worker/sandbox/in-memory-blobs.ts';
@@ -77,7 +77,10 @@ export const evaluatingSandbox = (clock: VirtualClock): Sandbox => ({
         if (!isAlive) return;
         running = index;
         try {
-          const [input, task] = [inputOf(span, index, program.decode), taskOf(index)];
+          const [input, task] = [
+            inputOf(span, index, program.decode),
+            taskOf(taskIndexOf(span, index)),
+          ];
           const value = await (span.check
             ? runCheck(span.check, program, input, task, [])
             : program.run(input, task));

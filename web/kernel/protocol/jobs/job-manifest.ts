@@ -34,6 +34,7 @@ import {
   groupIdSchema,
   hashSchema,
   identityIdSchema,
+  jobIdSchema,
   listOf,
   natural,
   objectIdSchema,
@@ -121,6 +122,18 @@ const redundancySchema = v.union([
   v.picklist(['adaptive', 'intervals', 'audited']),
 ]);
 
+/** Makes a job's items the unsuccessful ones of an earlier job, whose other results still count. */
+const rerunSchema = v.strictObject({
+  of: jobIdSchema,
+  /** How many items the two have together. */
+  items: v.pipe(natural, v.maxValue(jobItemsMax)),
+  /** The index that the code sees for each item (formats/rerun-indices.ts). */
+  indices: objectIdSchema,
+  /** The first job of a series of reruns, from which random numbers and the clock derive. */
+  origin: v.strictObject({ job: jobIdSchema, createdAt: amount }),
+});
+export type Rerun = v.InferOutput<typeof rerunSchema>;
+
 /**
  * Tabs refuse unknown fields, so a new one needs a new wire version. Anything that changes a donor's
  * result needs a new manifest version, so that stored jobs keep their semantics.
@@ -148,6 +161,7 @@ export const jobManifestSchema = v.strictObject({
   /** An encoded value (lib/encoding/value-codec.ts). */
   args: bytes(64 * 1024),
   input: jobInputSchema,
+  rerun: v.optional(rerunSchema),
   /** The submitter may append more input until closing the job. */
   open: v.optional(v.literal(true)),
   /** Its submitter waits for the results, so stores acknowledge its work before it is on disk. */

@@ -11,14 +11,15 @@ import type { Semantics } from './sandbox-types.ts';
 const seededEpochMs = 1_735_689_600_000;
 const seededEpochSpanMs = 365 * 86_400_000;
 
-type SemanticFields = Pick<JobManifest, 'v' | 'createdAt' | 'redundancy'> & {
+type SemanticFields = Pick<JobManifest, 'v' | 'createdAt' | 'redundancy' | 'rerun'> & {
   readonly seed?: string | undefined;
 };
 
 const hashOf = (text: string): string => hexOf(sha256(encodeWire(text)));
 
 export function semanticsOf(jobId: string, manifest: SemanticFields): Semantics {
-  const unseeded = { seed: jobId, epochMs: manifest.createdAt };
+  const origin = manifest.rerun?.origin ?? { job: jobId, createdAt: manifest.createdAt };
+  const unseeded = { seed: origin.job, epochMs: origin.createdAt };
   if (manifest.v < 3) return unseeded;
   const flags = { version: 3, ...(isChecked(manifest) && { checked: true as const }) } as const;
   if (manifest.seed === undefined) return { ...unseeded, ...flags };

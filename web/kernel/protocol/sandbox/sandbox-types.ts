@@ -102,6 +102,8 @@ export interface SandboxSpan {
   readonly end: number;
   readonly offset: number;
   readonly inputs: SandboxInputs;
+  /** In a rerun: the index that the code sees for each item. Messages still count from `first`. */
+  readonly indices?: Uint32Array;
   /**
    * Reports every result before the next item begins, so that it is known which item has killed the
    * sandbox. This is slower.

@@ -12,11 +12,13 @@ import {
   largeItemBytesOf,
   isStoppable,
   type JobManifest,
+  type Rerun,
 } from '../../protocol/jobs/job-manifest.ts';
 import type { Layer } from '../../lib/jobs/syscall-layer-types.ts';
 import type { SandboxEvent, SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
 import { blameError, judgeCrash, type CrashCause } from './crash-blame.ts';
+import { indexBytes, readIndices } from '../../formats/rerun-indices.ts';
 import { batchSpans, type BatchSpan } from '../../formats/input-spans.ts';
 import { ResultCollector, type CollectedBlob } from './result-collector.ts';
 import type { RunDeps } from './run-deps.ts';
@@ -330,8 +332,15 @@ export class Run {
       const batches = await this.deps.batches(this.request.job, manifest, range);
       if (batches.some(({ input }) => largeItemBytesOf(input) > itemBytesMaxOf(manifest)))
         throw new FaultError('too-large', "An item is larger than the job's memory allows.");
-      yield* batchSpans(batches, range, (input) => this.deps.reader(input));
+      for await (const span of batchSpans(batches, range, (input) => this.deps.reader(input)))
+        yield manifest.rerun ? await this.#withIndices(span, manifest.rerun) : span;
     }
+  }
+
+  async #withIndices(span: BatchSpan, { indices: object, items }: Rerun): Promise<BatchSpan> {
+    const reader = this.deps.reader({ kind: 'chunks', object, items, bytes: indexBytes });
+    const indices = await readIndices((at) => reader.segment(at), [span.first, span.end]);
+    return { ...span, indices };
   }
 
   /** Runs until every item of the span has an outcome, in this sandbox or its replacements. */

@@ -46,21 +46,25 @@ export function loadableOf(
  * sent to the sandbox.
  */
 export function spanOf(
-  { first, end: last, offset, inputs }: InputSpan,
+  { first, end: last, offset, inputs, indices }: InputSpan,
   next: number,
   end: number,
   careful: boolean,
 ): SandboxSpan {
   const until = Math.min(end, last);
-  if (inputs.kind === 'range' || (next === first && until === last))
-    return { first: next, end: until, offset, inputs, careful };
-  const base = next === first ? 0 : inputs.ends[next - first - 1]!;
-  const ends = inputs.ends.slice(next - first, until - first).map((value) => value - base);
-  return {
+  const span = {
     first: next,
     end: until,
     offset,
-    inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends },
+    inputs,
     careful,
+    ...(indices && { indices: indices.slice(next - first, until - first) }),
+  };
+  if (inputs.kind === 'range' || (next === first && until === last)) return span;
+  const base = next === first ? 0 : inputs.ends[next - first - 1]!;
+  const ends = inputs.ends.slice(next - first, until - first).map((value) => value - base);
+  return {
+    ...span,
+    inputs: { ...inputs, bytes: inputs.bytes.slice(base, base + ends.at(-1)!), ends },
   };
 }

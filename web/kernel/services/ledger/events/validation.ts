@@ -48,6 +48,8 @@ export function validateJob(
     return `A job lives at most ${jobLifeMsMax / 86_400_000} days.`;
   if (createdAt > wallMs + clockSkewMsMax)
     return "The job's creation time is in the future. Check the system clock.";
+  if (manifest.rerun && (manifest.open || manifest.input.items > manifest.rerun.items))
+    return 'A rerun cannot have more items than the job before it.';
   return validateInput(manifest.input) ?? refusalOfLayers(manifest, manifest.layers);
 }
 

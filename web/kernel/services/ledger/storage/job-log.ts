@@ -301,13 +301,14 @@ export class JobLog {
   /** The objects that running the job takes: code, shared files and input, less `released`. */
   inputs(released?: Release): ObjectId[] {
     if (isReleased(released)) return [];
-    const { code, reduce } = this.manifest;
+    const { code, reduce, rerun } = this.manifest;
     const batches = this.fold.batches
       .filter((batch) => !isReleased(released, [batch.first, batchEnd(batch)]))
       .flatMap(({ input }) => (input.kind === 'range' ? [] : [input.object]));
     return [
       code,
       ...(reduce === null ? [] : [reduce]),
+      ...(rerun === undefined ? [] : [rerun.indices]),
       ...sharedFilesOf(this.manifest).map(({ object }) => object),
       ...batches,
     ];

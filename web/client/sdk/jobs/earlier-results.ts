@@ -1,0 +1,72 @@
+// The results that a rerun takes over from the job before it. Where they are gone, each item fails
+// with the reason, so that no table passes for complete.
+import { missingResult } from '../../../data/text/csv/missing-result.ts';
+import { RangeSet } from '../../../kernel/lib/collections/range-map.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
+import type { Job, Result, StreamOptions } from '../../api/types.ts';
+import { LullError } from '../errors.ts';
+
+type FindEarlier = () => Promise<Pick<Job, 'peek' | 'stream'>>;
+
+export const isGone = (error: unknown): error is LullError =>
+  error instanceof LullError && error.code === 'not-found';
+
+export class EarlierResults {
+  /** The items that were not rerun. */
+  readonly items = new RangeSet();
+
+  constructor(
+    private readonly find: FindEarlier,
+    private readonly total: number,
+    rerun: Uint32Array,
+  ) {
+    let first = 0;
+    for (const end of [...rerun, total]) {
+      if (first < end) this.items.add(first, end);
+      first = end + 1;
+    }
+  }
+
+  async peek(from: number, max: number): Promise<Result[]> {
+    const range: Range = [from, Math.min(from + max, this.total)];
+    if (this.#indicesIn(range).next().done) return [];
+    try {
+      return (await (await this.find()).peek(from, max)).filter(({ index }) =>
+        this.items.has(index),
+      );
+    } catch (error) {
+      if (!isGone(error)) throw error;
+      return [...this.#lost(range, error.message)];
+    }
+  }
+
+  /** In input order. */
+  async *stream({ encoded = false }: StreamOptions): AsyncGenerator<Result, void> {
+    if (this.items.size === 0) return;
+    let next = 0;
+    let reason = 'It has ended without this result.';
+    try {
+      for await (const result of (await this.find()).stream({ encoded })) {
+        yield* this.#lost([next, result.index], reason);
+        next = result.index + 1;
+        if (this.items.has(result.index)) yield result;
+      }
+    } catch (error) {
+      if (!isGone(error)) throw error;
+      reason = error.message;
+    }
+    yield* this.#lost([next, this.total], reason);
+  }
+
+  *#lost(range: Range, reason: string): Generator<Result> {
+    const message = `The earlier job with this result is unavailable. ${reason}`;
+    for (const index of this.#indicesIn(range)) {
+      const missing = missingResult(index);
+      yield { ...missing, error: { ...missing.error, message } };
+    }
+  }
+
+  *#indicesIn([first, end]: Range): Generator<number> {
+    for (let index = first; index < end; index++) if (this.items.has(index)) yield index;
+  }
+}
