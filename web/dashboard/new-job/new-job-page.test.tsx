@@ -333,3 +333,26 @@ test('a table is previewed, corrected, computed, and returned with its columns',
     'id,2020,dose,result,error\r\n007,1.234,a,2.468,\r\n008,5.678,b,,too much\r\n',
   );
 });
+
+test('the failed items are tried and rerun with fixed code, and complete the table', async () => {
+  const net = await TestNetwork.open('rerun', { groups: 0 });
+  const tab = await net.join('tab', true, { sandbox: evaluatingSandbox(net.clock) });
+  const code = 'export default ({ x }) => { if (x < 0) throw new Error("negative"); return x; }';
+  const job = await net.settle(tab.lull.submit({ code, inputs: { table: 'x\n1.0\n-2.50\n3\n' } }));
+  await net.settle(job.done);
+  const page = openPage(net, tab, `/jobs/${job.id}`);
+  await page.click('Edit and rerun the failed items');
+  await page.shows('1 item of map');
+  await page.write('Code', 'export default ({ x }, { index }) => `${-x} at ${index}`');
+  await page.click('Try on three items here');
+  await page.part('region', 'Trial run').shows('2.5 at 1');
+  const { id } = await submit(page);
+
+  await net.settle(tab.lull.job(id)!.done);
+  const reloaded = openPage(net, tab, `/jobs/${id}`);
+  await reloaded.shows('1 rerun from an earlier job');
+  await reloaded.part('table', 'Results').shows(/01\.01.*2\.5 at 1.*233/);
+  expect(await reloaded.download('Download CSV')).toBe(
+    'x,result,error\r\n1.0,1,\r\n-2.50,2.5 at 1,\r\n3,3,\r\n',
+  );
+});

@@ -4,6 +4,7 @@ import { useCommand } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count, plural, formatInline } from '../../../data/text/format.ts';
 import { failedRanges } from '../../../client/api/decided-ranges.ts';
+import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
 import { countItems } from '../../../kernel/lib/collections/range-list.ts';
 
@@ -39,14 +40,17 @@ export function FailuresCard({
           attempts
         </h2>
         {mayRetry ? (
-          <button
-            type="button"
-            className="btn ghost small"
-            disabled={busy}
-            onClick={() => run(() => job.retry())}
-          >
-            Retry failed items
-          </button>
+          <div className="actions">
+            <button
+              type="button"
+              className="btn ghost small"
+              disabled={busy}
+              onClick={() => run(() => job.retry())}
+            >
+              Retry failed items
+            </button>
+            <EditAndRerun job={job} />
+          </div>
         ) : null}
       </div>
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}

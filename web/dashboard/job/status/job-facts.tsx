@@ -1,8 +1,9 @@
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { useWallClock } from '../../shell/use-wall-clock.ts';
+import { Link } from '../../shell/router.tsx';
 import { PeerName } from '../../components/widgets.tsx';
-import { duration, plural } from '../../../data/text/format.ts';
+import { count, duration, plural } from '../../../data/text/format.ts';
 import { formatDateTime } from '../../formatting/date-time.ts';
 
 /** Submission time, duration and size, which distinguish jobs of the same name. */
@@ -26,6 +27,12 @@ export function JobFacts({
         <span>took {duration(endedAt - job.createdAt)}</span>
       )}
       {job.progress.items === 0 ? null : <span>{plural(job.progress.items, 'item')}</span>}
+      {summary?.manifest.rerun === undefined ? null : (
+        <span>
+          {count(summary.items)} rerun from{' '}
+          <Link to={`/jobs/${summary.manifest.rerun.of}`}>an earlier job</Link>
+        </span>
+      )}
       {seed === undefined ? null : (
         <span>
           seed <bdi>{seed}</bdi>

@@ -1,6 +1,7 @@
 // The job's input as entered in the form, and its validation.
 import { descriptorOf, type Runtime } from '../../../client/api/runtimes.ts';
 import type { Inputs } from '../../../client/api/types.ts';
+import { isHex64 } from '../../../kernel/lib/ids.ts';
 import { itemMiBRange } from '../../../kernel/limits.ts';
 import { rowOf } from '../../../data/values/table-row-codec.ts';
 import { linesOf } from '../../../data/text/split-lines.ts';
@@ -20,8 +21,13 @@ export const inputKinds = [
   'generator',
   'file',
   'object',
+  'job',
+  'failed',
 ] as const;
 export type InputKind = (typeof inputKinds)[number];
+/** Their text is the id of a job. They are reached from that job's page, and cannot be chosen. */
+export const isEarlierKind = (kind: InputKind): kind is 'job' | 'failed' =>
+  kind === 'job' || kind === 'failed';
 export type TextKind = Exclude<InputKind, 'file' | 'files'>;
 /** How a file or an object is split into items. */
 export type InputSplit = 'lines' | 'chunks';
@@ -40,7 +46,16 @@ export interface InputDraft extends TableDraft {
 
 export const emptyInput: InputDraft = {
   kind: 'lines',
-  text: { lines: '', table: '', json: '', range: '', generator: '', object: '' },
+  text: {
+    lines: '',
+    table: '',
+    json: '',
+    range: '',
+    generator: '',
+    object: '',
+    job: '',
+    failed: '',
+  },
   file: null,
   tableFile: null,
   tableOptions: {},
@@ -58,7 +73,7 @@ const chunkKiBMax = 1024;
  * generator to run.
  */
 export type ValidatedInputs =
-  | Extract<Inputs, { range: unknown } | { items: unknown }>
+  | Extract<Inputs, { range: unknown } | { items: unknown } | { job: unknown }>
   | { readonly file: File; readonly chunkBytes: number | null }
   | { readonly object: string; readonly chunkBytes: number | null }
   | { readonly generator: string }
@@ -176,6 +191,11 @@ export function validateInput(
         return { message: 'Paste an object’s link or 64-digit id from the Data page.' };
       return withChunks(draft, { object });
     }
+    case 'job':
+    case 'failed':
+      return isHex64(text[kind])
+        ? { job: text[kind], failed: kind === 'failed' }
+        : { message: 'The earlier job is unknown. Choose another input type.' };
   }
 }
 

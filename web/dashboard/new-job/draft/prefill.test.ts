@@ -14,6 +14,8 @@ import { clonedItemsMax, draftOfJob, type CloneSource } from './prefill.ts';
 
 const job = (inputs: readonly unknown[] = []) =>
   ({
+    id: 'old',
+    progress: { items: inputs.length },
     name: 'Old',
     args: { n: 1 },
     open: false,
@@ -124,19 +126,19 @@ describe('cloning a job', () => {
     });
   });
 
-  it('reports an input that cannot be inlined', async () => {
+  it('refers to the job for an input that cannot be inlined', async () => {
     const list = (items: number): JobInput => ({
       kind: 'items',
       object,
       items,
       perSegment: [items],
     });
-    expect((await draftOfJob(job([new Uint8Array(2)]), known(list(1)))).message).toMatch(
-      /Choose it again/,
-    );
-    expect((await draftOfJob(job(), known(list(clonedItemsMax + 1)))).message).toMatch(
-      /Choose it again/,
-    );
-    expect((await draftOfJob(job(), undefined)).message).toMatch(/Choose it again/);
+    for (const cloned of [
+      await draftOfJob(job([new Uint8Array(2)]), known(list(1))),
+      await draftOfJob(job(), known(list(clonedItemsMax + 1))),
+      await draftOfJob(job(['first', 'appended']), known(list(1))),
+      await draftOfJob(job(), undefined),
+    ])
+      expect(cloned).toMatchObject({ draft: { kind: 'job', text: { job: 'old' } }, message: '' });
   });
 });

@@ -1,10 +1,10 @@
 // Builds a draft from a sample, or from an earlier job.
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
+import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { defaultRuntime } from '../../../kernel/lib/jobs/runtimes.ts';
 import { itemMsDefault, jobLifeMsDefault } from '../../../kernel/limits.ts';
 import type {
   Checking,
-  JobInput,
   JobManifest,
   Purpose,
   SharedFile,
@@ -85,7 +85,7 @@ export async function draftOfSample(sample: Sample): Promise<Draft> {
   }
 }
 
-/** The longest list that is fetched for editing. Each item needs its own request. */
+/** The longest list that is fetched for editing. A longer one is copied as it is. */
 export const clonedItemsMax = 2_000;
 
 /** The parts of a job's summary that cloning needs. */
@@ -106,12 +106,14 @@ export interface CloneSource {
 }
 
 /**
- * Clones a job into a draft. `message` reports what could not be copied, or is ''.
+ * Clones a job into a draft, with all items or only the `failed` ones. `message` reports what could
+ * not be copied, or is ''.
  * @throws what `job.source()` throws
  */
 export async function draftOfJob(
   job: Job,
   summary: CloneSource | undefined,
+  failed = false,
 ): Promise<{ draft: Draft; message: string }> {
   const { code, reduce } = await job.source();
   const { args } = job;
@@ -132,7 +134,7 @@ export async function draftOfJob(
     files: files.map(({ object, ...file }) => ({ ...file, from: object })),
     reduce: reduce ?? '',
     args: args === undefined || args === null ? '' : (JSON.stringify(args) ?? ''),
-    open: job.open,
+    open: job.open && !failed,
     logsFileUse: (manifest?.layers ?? []).some(({ kind }) => kind === 'meter'),
     checked: (manifest?.redundancy ?? 1) !== 1,
     checking: checkingOfJob(manifest ?? {}),
@@ -150,21 +152,21 @@ export async function draftOfJob(
       message:
         'The code and arguments were copied. The input and files were deleted when the job was cancelled, so choose them again.',
     };
-  const cloned = manifest === undefined ? null : await inputOf(job, manifest.input);
-  return cloned === null
-    ? {
-        draft,
-        message:
-          'The code and arguments were copied, but the input is too large or complex to edit here. Choose it again.',
-      }
-    : {
-        draft: { ...draft, ...cloned },
-        message:
-          files.length < shared.length
-            ? 'The shared folder is too large to copy. Add it again.'
-            : '',
-      };
+  const input = failed
+    ? earlierInput('failed', job)
+    : { ...earlierInput('job', job), ...(manifest && (await editableInput(job, manifest))) };
+  return {
+    draft: { ...draft, ...input },
+    message:
+      files.length < shared.length ? 'The shared folder is too large to copy. Add it again.' : '',
+  };
 }
+
+const earlierInput = (kind: 'job' | 'failed', { id }: Job): InputDraft => ({
+  ...emptyInput,
+  kind,
+  text: { ...emptyInput.text, [kind]: id },
+});
 
 /** '' for the default retention; otherwise at least one day. */
 function daysOf(retentionMs: number): string {
@@ -172,7 +174,13 @@ function daysOf(retentionMs: number): string {
   return days * dayMs === jobLifeMsDefault ? '' : String(days);
 }
 
-async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
+/** null if the input is too large or complex for the form. */
+async function editableInput(
+  job: Job,
+  { input }: CloneSource['manifest'],
+): Promise<InputDraft | null> {
+  // The manifest lacks appended items, and those that a rerun has not computed itself.
+  if (input.items < job.progress.items) return null;
   switch (input.kind) {
     case 'range':
       return {
@@ -194,6 +202,7 @@ async function inputOf(job: Job, input: JobInput): Promise<InputDraft | null> {
     case 'items': {
       if (input.items > clonedItemsMax) return null;
       const values = await job.inputs(0, input.items);
+      if (values.includes(unknownInput)) return null;
       const rows = values.map(cellsOf);
       if (rows.length > 0 && rows.every((row) => row !== undefined)) return tableDraft(rows);
       if (values.every((value) => typeof value === 'string' && !/[\r\n]/.test(value)))

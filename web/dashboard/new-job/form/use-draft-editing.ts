@@ -60,10 +60,13 @@ export function useDraftEditing() {
         await lull.ready;
         const old = await lull.find(job);
         const summary = await waitForJobSummary(snapshots, job);
-        const { draft: cloned, message: text } = await draftOfJob(old, summary);
+        const failed = params.has('failed');
+        const { draft: cloned, message: text } = await draftOfJob(old, summary, failed);
         return {
           draft: cloned,
-          from: `Cloned from ${old.name}: change what you like.`,
+          from: failed
+            ? `Fix the code of ${old.name}, then submit it to rerun the failed items.`
+            : `Cloned from ${old.name}: change what you like.`,
           message: text,
         };
       });

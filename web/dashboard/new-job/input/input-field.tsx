@@ -3,8 +3,15 @@ import { userMessageOf } from '../../shell/deps.ts';
 import { bytes, plural } from '../../../data/text/format.ts';
 import type { PickedFile } from '../../components/choose-files.tsx';
 import { droppedFiles } from '../files/dropped-files.ts';
+import { EarlierInput } from './earlier-input.tsx';
 import { InputFilesField } from './input-files-field.tsx';
-import { inputKinds, itemCount, type InputDraft, type InputKind } from '../draft/input-draft.ts';
+import {
+  inputKinds,
+  isEarlierKind,
+  itemCount,
+  type InputDraft,
+  type InputKind,
+} from '../draft/input-draft.ts';
 import { inputFromFiles, filesMax } from '../files/input-from-files.ts';
 import { TableField } from './table-field.tsx';
 import { useLastParsedTable } from '../draft/parse-table.ts';
@@ -50,6 +57,16 @@ const kinds: Record<InputKind, { label: string; hint: string; placeholder: strin
     label: 'Stored object',
     hint: 'Each line of the object is an item. It is not uploaded again.',
     placeholder: 'link or 64-digit id from the Data page',
+  },
+  job: {
+    label: 'An earlier job’s input',
+    hint: 'It is copied as it is.',
+    placeholder: '',
+  },
+  failed: {
+    label: 'An earlier job’s failed items',
+    hint: 'Only these are computed. The results form one table with the earlier ones.',
+    placeholder: '',
   },
 };
 const chunksHint =
@@ -104,16 +121,20 @@ export function InputField({
         value={kind}
         onChange={(event) => onChange({ kind: event.target.value as InputKind })}
       >
-        {inputKinds.map((each) => (
-          <option key={each} value={each}>
-            {kinds[each].label}
-          </option>
-        ))}
+        {inputKinds
+          .filter((each) => !isEarlierKind(each) || draft.text[each] !== '')
+          .map((each) => (
+            <option key={each} value={each}>
+              {kinds[each].label}
+            </option>
+          ))}
       </select>
       <label htmlFor={id}>
         {kind === 'file' ? 'Input file' : kind === 'files' ? 'Input files' : 'Input'}
       </label>
-      {kind === 'files' ? (
+      {isEarlierKind(kind) ? (
+        <EarlierInput id={id} job={draft.text[kind]} failed={kind === 'failed'} />
+      ) : kind === 'files' ? (
         <InputFilesField
           control={shared}
           files={draft.itemFiles}

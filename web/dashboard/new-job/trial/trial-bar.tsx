@@ -18,7 +18,7 @@ import { codeOf, type DraftValidation, type Draft } from '../draft/draft.ts';
 import { coresOffered, estimateDuration } from './duration-estimate.ts';
 import { resolveDraftFiles } from '../submit/resolve-files.ts';
 import { LongItemAdvice } from './long-item-advice.tsx';
-import { pickTrialItems } from './trial-items.ts';
+import { pickEarlierItems, pickTrialItems } from './trial-items.ts';
 import { trialItemMsMax, type TrialResult } from '../../sources/trial-source.ts';
 
 /** The latest trial, with its draft and that draft's item count. */
@@ -56,18 +56,22 @@ export function TrialBar({
   children: ReactNode;
 }) {
   const deps = useDeps();
-  const { trials, objects } = deps;
+  const { lull, trials, objects } = deps;
   const [state, setState] = useState<State>({ kind: 'none' });
   const run = async () => {
     const checked = check();
     if (!checked.ok) return;
     setState({ kind: 'under', stamp: draft });
     try {
-      const chosen = await pickTrialItems(
-        checked.inputs,
-        (object) => objects.head(object),
-        (body) => trials.generate(body, checked.args),
-      );
+      const { inputs } = checked;
+      const chosen =
+        'job' in inputs
+          ? await pickEarlierItems(await lull.find(inputs.job), inputs.failed)
+          : await pickTrialItems(
+              inputs,
+              (object) => objects.head(object),
+              (body) => trials.generate(body, checked.args),
+            );
       if (chosen.values.length === 0) throw new Error('There is no item to try yet.');
       const tried = await trials.run(
         {

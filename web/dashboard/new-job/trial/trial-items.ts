@@ -1,6 +1,10 @@
 // Picks the items of a trial: the first, middle and last, or the first three if only the start of a
 // file is read.
 import { firstMiddleLast } from '../../../kernel/lib/collections/first-middle-last.ts';
+import type { EarlierInput } from '../../../client/api/data.ts';
+import type { Job } from '../../../client/api/types.ts';
+import { cellsOf } from '../../../data/values/table-row-codec.ts';
+import { countItems, subtract, takeFirst } from '../../../kernel/lib/collections/range-list.ts';
 import { readFileBytes } from '../../sources/read-file-bytes.ts';
 import type { ValidatedInputs } from '../draft/input-draft.ts';
 import { readFileHead, linesInHead, type FileHead } from '../files/file-head.ts';
@@ -19,7 +23,7 @@ export type ObjectHeadReader = (object: string) => Promise<FileHead>;
  * yields nothing
  */
 export async function pickTrialItems(
-  inputs: ValidatedInputs,
+  inputs: Exclude<ValidatedInputs, EarlierInput>,
   head: ObjectHeadReader,
   generate: (body: string) => Promise<readonly unknown[]>,
 ): Promise<TrialItems> {
@@ -63,6 +67,26 @@ export async function pickTrialItems(
     values: indices.map((i) => bytes.slice(i * chunkBytes, (i + 1) * chunkBytes)),
     of,
   };
+}
+
+/** The first three items that a job over this one's input would compute. */
+export async function pickEarlierItems(job: Job, failed = false): Promise<TrialItems> {
+  const succeeded = failed
+    ? (await job.overview()).spans.filter(({ state }) => state === 'committed')
+    : [];
+  const ranges = subtract(
+    [[0, job.progress.items]],
+    succeeded.map(({ range }) => range),
+  );
+  const indices = takeFirst(ranges, 3).flatMap(([first, end]) =>
+    Array.from({ length: end - first }, (_, i) => first + i),
+  );
+  // Decoding changes Python values, but keeps the cells of a table row.
+  const exactInput = async (index: number) => {
+    const [input] = await job.inputs(index, 1);
+    return cellsOf(input) ? input : (await job.encodedInputs(index, 1))[0];
+  };
+  return { indices, values: await Promise.all(indices.map(exactInput)), of: countItems(ranges) };
 }
 
 function firstLines(beginning: FileHead): TrialItems {
