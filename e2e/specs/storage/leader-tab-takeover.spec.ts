@@ -27,7 +27,7 @@ test('a second tab that takes over keeps its own data and job, and everything th
   await second.waitForFunction(
     () => globalThis.lull.metrics().resources.reason.code === 'other-tab',
   );
-  await expect(second.getByText(/other tab|another tab/i).first()).toBeVisible();
+  await expect(second.getByRole('button', { name: 'Stop donating' })).toBeVisible();
   expect(await storeOf(second)).toBeNull();
   const meanwhile = await putText(second, 'given to the second');
   const job = await submitRange(second, 'Handed to the second', busyCode(1), 20);
