@@ -48,6 +48,7 @@ export const blocksClient = createClient(blocksContract, {
   listHeldSlices: ['slices', 'query'],
   storeRecoding: ['recodings', 'insert'],
   fetchRecoding: ['recodings', 'get'],
+  followHoldings: ['holdings', 'get'],
   pullHoldings: ['holdings', 'query'],
   announceHoldings: ['holdings', 'update'],
 });

@@ -123,6 +123,14 @@ export type Referral = v.InferOutput<typeof referralSchema>;
 /** Many donors read the object, so it enters each group once and is passed on from tab to tab. */
 const shared = v.optional(v.boolean());
 
+/** How many objects have gained a holder since this one was lost, by the wall clock here. */
+const observedRepairSchema = v.strictObject({
+  holder: identityIdSchema,
+  lostAt: amount,
+  objects: natural,
+});
+export type ObservedRepair = v.InferOutput<typeof observedRepairSchema>;
+
 export const blocksContract = contract({
   name: 'blocks',
   resources: {
@@ -495,6 +503,8 @@ export const blocksContract = contract({
      * digests (services/blocks/holdings/slot-set.ts).
      */
     holdings: {
+      /** Follows the members' holdings from now on, even if this tab neither stores nor reads. */
+      get: operation('local', empty, empty),
       /**
        * `digests` is what the caller has: nothing, one digest for everything, or one for each
        * bucket. In the last case the buckets that differ are returned in full, starting with bucket
@@ -531,6 +541,7 @@ export const blocksContract = contract({
   publishes: {
     /** Those that are new or have changed. */
     releases: releasesSchema,
+    repaired: observedRepairSchema,
     /** The part of `usage` that other peers may see. */
     stored: v.strictObject({ usedBytes: amount, objects: natural }),
     usage: v.strictObject({

@@ -24,6 +24,7 @@ import { InventoryTaker } from './releases/inventory.ts';
 import { Reclaimer } from './releases/reclaimer.ts';
 import { ReleaseStore } from './releases/release-store.ts';
 import { ReleaseSync } from './releases/release-sync.ts';
+import { RepairObserver } from './repair/repair-observer.ts';
 import { RepairScheduler } from './repair/repair-scheduler.ts';
 import { ScatteredSliceReader } from './read/scattered-slice-reader.ts';
 import { Seeder } from './repair/seeder.ts';
@@ -61,7 +62,19 @@ export function createBlocksComponents(
     storesData: () => (state.donating || isStoreNode) && ownStore !== null,
   };
   const placer = new SlicePlacer(platform, context, store, members, own);
-  const holdings = new HoldingsSync(platform, context, store, () => members.members(), own.store);
+  const repairObserver = new RepairObserver(
+    clock,
+    (peer) => holdings.objectsOf(peer),
+    (repair) => context.publish('repaired', repair),
+  );
+  const holdings: HoldingsSync = new HoldingsSync(
+    platform,
+    context,
+    store,
+    () => members.members(),
+    own.store,
+    (objects) => repairObserver.onStored(objects),
+  );
   const blocklist = new Blocklist(clock, self, store);
   const admission = createAdmission(platform, self, store, blocklist, own, onOverShare);
   const releases: ReleaseStore = new ReleaseStore(
@@ -187,6 +200,7 @@ export function createBlocksComponents(
     bundles,
     copier,
     repair,
+    repairObserver,
     seeder,
     releases,
     releaseSync,

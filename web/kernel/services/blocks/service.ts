@@ -75,6 +75,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     reader,
     bundles,
     repair,
+    repairObserver,
     releases,
     releaseSync,
     reclaimer,
@@ -96,6 +97,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     admission.sweep();
     reader.sweep();
     bundles.sweep();
+    repairObserver.sweep();
     announcer.refresh();
     uploads.abortIdle();
   };
@@ -130,6 +132,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       locations.watch();
       members.watch(() => {
         if (!isLoaded) return;
+        repairObserver.onView(members.members());
         holdings.onView();
         repair.onView();
       });
@@ -138,6 +141,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
       const begin = () => {
         if (scope.isClosed) return;
         isLoaded = true;
+        repairObserver.onView(members.members());
         holdings.start();
         repair.start();
         announcer.start();

@@ -110,6 +110,11 @@ export function createStoreHandlers(
       },
     },
     holdings: {
+      get: async () => {
+        await state.loaded;
+        await holdings.follow();
+        return {};
+      },
       query: async (request) => {
         await state.loaded;
         return holdings.respond(request);

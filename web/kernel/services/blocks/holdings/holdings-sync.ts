@@ -101,6 +101,8 @@ export class HoldingsSync implements HoldingsView {
     private readonly store: OwnSlots,
     private readonly members: () => readonly Member[],
     private readonly ownStore: () => StoreId | null,
+    /** Called with the objects of newly stored slots, as opposed to those that a query finds. */
+    private readonly onStored: (objects: readonly ObjectId[]) => void = () => {},
   ) {
     this.#announceTimer = new Timer(bus.scope, () => this.#announce());
     this.#tickTimer = new Timer(bus.scope, () => this.#tick());
@@ -269,6 +271,7 @@ export class HoldingsSync implements HoldingsView {
         );
       this.#schedule();
     }
+    this.onStored([...change.gained]);
     this.#notifyListeners(change);
   }
 
@@ -292,6 +295,7 @@ export class HoldingsSync implements HoldingsView {
     }
     if (!this.#isLoaded) return;
     if (this.#unannounced.size > 0) this.#announceSoon();
+    this.onStored([...change.gained]);
     this.#notifyListeners(change);
   }
 
