@@ -34,14 +34,7 @@ import * as trackerProtocol from '../kernel/protocol/signaling/tracker.ts';
 
 const root = path.resolve(import.meta.dirname, '../..');
 
-const skipped = new Set([
-  'node_modules',
-  'dist',
-  '.git',
-  'test-results',
-  'playwright-report',
-  'demo-output',
-]);
+const skipped = new Set(['node_modules', 'dist', '.git', 'test-results', 'playwright-report']);
 function filesUnder(folder: string): string[] {
   return readdirSync(path.join(root, folder)).flatMap((name) => {
     if (skipped.has(name)) return [];
@@ -525,7 +518,7 @@ const recorded = {
     gossip: 'f323161034d9294f',
     groups: 'f69d18166cece6db',
     hello: '6a5894b741da523d',
-    ledger: 'b0dca0578a6fe05c',
+    ledger: 'd0c88f7a21c4b338',
     shards: 'fdad735982e5a5c6',
     membership: 'b34fe95c59b9db7b',
     names: 'f48d3ff9eb8b9bfc',

@@ -20,6 +20,7 @@ export const ledgerClient = createClient(ledgerContract, {
   listPendingChecks: ['votes', 'query'],
   pickSpotCheck: ['spotChecks', 'get'],
   listTeamContributions: ['teams', 'query'],
+  listDonorWork: ['work', 'query'],
   listLeaseChanges: ['history', 'query'],
   getCoordinator: ['leaders', 'get'],
   getAgent: ['leaders', 'lookup'],

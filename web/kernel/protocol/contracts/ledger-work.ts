@@ -32,6 +32,17 @@ export const teamContributionSchema = v.strictObject({
 export type TeamContribution = v.InferOutput<typeof teamContributionSchema>;
 export const teamContributionsMax = 20_000;
 
+/** The items that one donor has run for one job, duplicates included. */
+export const donorWorkSchema = v.strictObject({
+  job: jobIdSchema,
+  identity: identityIdSchema,
+  succeeded: natural,
+  failed: natural,
+  /** By the donor's clock. */
+  lastAt: amount,
+});
+export type DonorWork = v.InferOutput<typeof donorWorkSchema>;
+
 /** A computed event, whether or not it has decided anything. */
 export const computedPartSchema = v.strictObject({
   event: eventIdSchema,

@@ -57,6 +57,7 @@ import {
   computedPartSchema,
   contributorSchema,
   countedDeliverySchema,
+  donorWorkSchema,
   partsPerReplyMax,
   teamContributionSchema,
   teamContributionsMax,
@@ -223,7 +224,10 @@ export type DonorTally = v.InferOutput<typeof donorTallySchema>;
 
 const clockRelations = ['equal', 'behind', 'ahead', 'concurrent'] as const;
 
-/** How this tab's vector clock for a job compares with another group's. */
+/**
+ * How this tab's vector clock for a job compares with another group's or, if `group` is its own,
+ * with that of a member that has returned.
+ */
 const relationSchema = v.strictObject({
   group: groupIdSchema,
   job: jobIdSchema,
@@ -235,8 +239,8 @@ const relationSchema = v.strictObject({
   mergedEvents: natural,
   lastMergeAt: v.nullable(amount),
   /**
-   * Earlier relations and since when each held, by the wall clock here; the latest last. Some end
-   * too quickly to be published themselves.
+   * Each time that the clocks became concurrent, and the relation that followed, by the wall clock
+   * here; the latest last. Most are merged too quickly to be published as `relation`.
    */
   history: listOf(v.strictObject({ relation: v.picklist(clockRelations), since: amount }), 16),
   words: text(200),
@@ -474,6 +478,8 @@ export const ledgerContract = contract({
         v.strictObject({ contributions: listOf(teamContributionSchema, teamContributionsMax) }),
       ),
     },
+    /** What this group's members have done for the jobs in memory, as far as this tab has seen. */
+    work: { query: operation('local', empty, v.strictObject({ work: v.array(donorWorkSchema) })) },
     ...shardResources,
     deliveries: {
       /** In the order of their items. Fetches nothing. */

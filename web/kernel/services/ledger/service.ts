@@ -45,6 +45,7 @@ import { JobRoles } from './job-roles.ts';
 import { shardHandlers } from './handlers/shards.ts';
 import { EventWriter } from './storage/event-writer.ts';
 import { ReleaseFollower } from './release-follower.ts';
+import { DonorWorkCounter } from './donor-work.ts';
 import { JobHistory } from './job-history.ts';
 import { jobExpiredReason } from '../../protocol/objects/retention.ts';
 
@@ -82,8 +83,14 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
       void blocksClient.evictJob(context, { job: jobTagOf(job.manifest), itemCount });
     },
   });
-  const shards: LocalShards = new LocalShards(platform, context, store, roles, (root) =>
-    publisher.changed(root, [], false),
+  const donorWork = new DonorWorkCounter();
+  const shards: LocalShards = new LocalShards(
+    platform,
+    context,
+    store,
+    roles,
+    (root) => publisher.changed(root, [], false),
+    (root, shard) => donorWork.update(root, [shard]),
   );
   const releases: ReleaseFollower = new ReleaseFollower(context, store);
   const router = new JobRouter(self.identity, roles, shards);
@@ -258,6 +265,8 @@ export const ledgerService: ServiceFactory<typeof ledgerContract> = (context) =>
     locator,
     finder,
     replication,
+    relations,
+    donorWork,
     history,
     releases,
     whenLoaded,

@@ -15,8 +15,19 @@ const contributorsMax = 1_000;
 
 export function decisionHandlers(
   deps: LedgerHandlerDeps,
-): LedgerHandlers<'decisions' | 'batches' | 'teams'> {
-  const { store, router, bundles, locator, publisher, whenLoaded, logOf } = deps;
+): LedgerHandlers<'decisions' | 'batches' | 'teams' | 'work'> {
+  const {
+    context,
+    store,
+    members,
+    donorWork,
+    router,
+    bundles,
+    locator,
+    publisher,
+    whenLoaded,
+    logOf,
+  } = deps;
   return {
     decisions: {
       query: async ({ job, from, end = Infinity, max: requestedMax, view }) => {
@@ -78,6 +89,18 @@ export function decisionHandlers(
       lookup: async ({ job, batches }) => {
         const counting = new Set((await logOf(job)).fold.batches.map(({ batch }) => batch));
         return { counting: batches.filter((batch) => counting.has(batch)) };
+      },
+    },
+    work: {
+      query: async () => {
+        await whenLoaded();
+        const identities = new Set(
+          [context.self, ...members.others].map(({ identity }) => identity),
+        );
+        const work = [...store.index.logs()].flatMap((root) =>
+          donorWork.update(root, router.logsOf(root)),
+        );
+        return { work: work.filter(({ identity }) => identities.has(identity)) };
       },
     },
     teams: {

@@ -1,7 +1,15 @@
 // Handles requests that write, receive and synchronise events.
 import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
+import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
-import { replyToClocks, forkedActors, forkedEvents, chunksOf } from '../sync/clock-exchange.ts';
+import type { Call } from '../../../service.ts';
+import {
+  replyToClocks,
+  forkedActors,
+  forkedEvents,
+  chunksOf,
+  type ClocksRequest,
+} from '../sync/clock-exchange.ts';
 import type { LedgerHandlerDeps, LedgerHandlers } from './handler-deps.ts';
 
 const pushWaitMs = 2_000;
@@ -18,6 +26,7 @@ export function eventHandlers(
     tree,
     antiEntropy,
     replication,
+    relations,
     history,
     releases,
     whenLoaded,
@@ -25,7 +34,26 @@ export function eventHandlers(
     isOutsider,
     send,
   } = deps;
-  const { platform } = deps.context;
+  const { platform, self } = deps.context;
+
+  /**
+   * The caller merges the copies, so this tab would otherwise never see that they were concurrent.
+   * Between members that have stayed in touch, that only means that events are in flight.
+   */
+  function recordConcurrency({ clocks }: ClocksRequest, { from }: Call): void {
+    const group = members.isNew(from)
+      ? self.group()
+      : roles.view?.neighbours.find((other) => other.members.some(({ peer }) => peer === from))
+          ?.group;
+    if (group === undefined) return;
+    for (const { job, clock } of clocks) {
+      const log = store.index.get(job);
+      if (log === undefined || log.isExcerpt || roles.isPartial(log)) continue;
+      const theirs = IntervalClock.from(clock);
+      if (log.clock.relation(theirs) === 'concurrent') relations.record(group, log, theirs);
+    }
+  }
+
   return {
     events: {
       query: async ({ job, from }) => (await logOf(job)).parts(from),
@@ -56,6 +84,7 @@ export function eventHandlers(
         const { window, over } = request;
         if (isOutsider(call) && window?.after && window.after === window.until)
           await history.readThrough(window.after);
+        recordConcurrency(request, call);
         const reply = await replyToClocks(store, request);
         void releases.onOver(over);
         if (reply.same) antiEntropy.markInSync(call.from);

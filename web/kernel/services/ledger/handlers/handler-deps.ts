@@ -20,6 +20,8 @@ import type { JobPublisher } from '../job-publisher.ts';
 import type { ReplicationManager } from '../replication/replication-manager.ts';
 import type { JobRoles } from '../job-roles.ts';
 import type { EventWriter } from '../storage/event-writer.ts';
+import type { DonorWorkCounter } from '../donor-work.ts';
+import type { SyncStatuses } from '../replication/sync-statuses.ts';
 import type { JobHistory } from '../job-history.ts';
 import type { ReleaseFollower } from '../release-follower.ts';
 
@@ -41,6 +43,8 @@ export interface LedgerHandlerDeps {
   readonly groups: GroupSync;
   readonly locator: ObjectLocator;
   readonly finder: JobFinder;
+  readonly relations: SyncStatuses;
+  readonly donorWork: DonorWorkCounter;
   readonly history: JobHistory;
   readonly releases: ReleaseFollower;
   readonly replication: ReplicationManager;

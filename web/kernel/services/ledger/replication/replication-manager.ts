@@ -87,7 +87,7 @@ export class ReplicationManager {
       replica?.tick(Math.max(1, replicas / replicasAtFullPace));
       if (!isStored || (replica?.isSettled ?? log.ended)) this.#active.delete(log);
     }
-    const relations = this.relations.takeChanged();
+    const relations = this.relations.takeChanged((job) => this.store.index.get(job));
     if (relations !== undefined) this.host.context.publish('relations', { relations });
   }
 

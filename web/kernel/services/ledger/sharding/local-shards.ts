@@ -57,6 +57,7 @@ export class LocalShards {
     private readonly store: LedgerStore,
     private readonly roles: JobRoles,
     private readonly onChange: (root: JobLog) => void,
+    private readonly onClose: (root: JobLog, shard: JobLog) => void,
   ) {}
 
   async load(): Promise<void> {
@@ -165,6 +166,7 @@ export class LocalShards {
 
   #close({ root, log }: LocalShard): void {
     this.#shards.delete(log.id);
+    this.onClose(root, log);
     this.#verdicts.set(root, this.#pooled(root, [log]));
     this.#tombstones.add(log.id);
     evictOldest(this.#tombstones, tombstonesMax);

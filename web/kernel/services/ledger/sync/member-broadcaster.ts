@@ -11,9 +11,12 @@ import type { Member } from '../../../protocol/contracts/membership.ts';
  * too.
  */
 const escalateAfterMs = 700;
+/** Long enough for the first exchange of clocks with a member. */
+const newMemberMs = 5_000;
 
 export class LedgerMembers {
   #others: readonly Member[] = [];
+  #joinedAt = new Map<PeerId, number>();
   /** Members that have agreed to store data, this tab among them. */
   keepers: ReadonlySet<PeerId> = new Set();
   /** Whether this tab replicates finished jobs, as donors and store nodes do. */
@@ -29,8 +32,11 @@ export class LedgerMembers {
     this.keepers = new Set(
       members.filter(({ offer }) => offer?.storage.keeps).map(({ peer }) => peer),
     );
-    const before = new Set(this.#others.map((member) => member.peer));
+    const before = this.#joinedAt;
     this.#others = members.filter((member) => member.peer !== this.self.peer);
+    this.#joinedAt = new Map(
+      this.#others.map(({ peer }) => [peer, before.get(peer) ?? this.clock.now()]),
+    );
     return this.#others.filter((member) => !before.has(member.peer));
   }
 
@@ -48,6 +54,10 @@ export class LedgerMembers {
       ({ store, offer }) =>
         store !== null && offer !== null && (offer.storage.keeps || offer.state !== 'off'),
     );
+  }
+
+  isNew(peer: PeerId): boolean {
+    return this.clock.now() - (this.#joinedAt.get(peer) ?? -Infinity) < newMemberMs;
   }
 
   has(peer: PeerId): boolean {
