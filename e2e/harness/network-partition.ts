@@ -71,6 +71,29 @@ export async function partitionTabs(one: readonly Page[], other: readonly Page[]
   await Promise.all([...block(one, there), ...block(other, here)]);
 }
 
+/**
+ * Blocks all traffic between the groups of these tabs, including their members in other browsers.
+ * Repeat it to cover tabs that join later.
+ */
+export async function partitionGroups(pages: readonly Page[]): Promise<void> {
+  const views = await Promise.all(
+    pages.map((page) =>
+      page.evaluate(() => ({
+        group: globalThis.lull.self.group,
+        peers: globalThis.lull.peers().map(({ peer }) => peer),
+      })),
+    ),
+  );
+  await Promise.all(
+    pages.map((page, i) => {
+      const outsiders = views.flatMap(({ group, peers }) =>
+        group === views[i]!.group ? [] : peers,
+      );
+      return page.evaluate((list) => globalThis.cutFrom(list), outsiders);
+    }),
+  );
+}
+
 export async function healPartition(pages: readonly Page[]): Promise<void> {
   await Promise.all(pages.map((page) => page.evaluate(() => globalThis.cutFrom([]))));
 }

@@ -7,7 +7,11 @@ import { blocksContract } from '../kernel/protocol/contracts/blocks.ts';
 import { dormancyContract } from '../kernel/protocol/contracts/dormancy.ts';
 import { executorContract, type Running } from '../kernel/protocol/contracts/executor.ts';
 import { groupsContract, type GroupsView } from '../kernel/protocol/contracts/groups.ts';
-import { ledgerContract, type JobSummary } from '../kernel/protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type ClockRelationOfJob,
+  type JobSummary,
+} from '../kernel/protocol/contracts/ledger.ts';
 import {
   lookingForOthers,
   membershipContract,
@@ -19,7 +23,11 @@ import { resourcesContract, type ResourceState } from '../kernel/protocol/contra
 import { schedulerContract } from '../kernel/protocol/contracts/scheduler.ts';
 import type { PublicationOf } from '../kernel/protocol/contract.ts';
 import type { SiteDescription } from '../kernel/protocol/operator/site-description.ts';
+import type { Cancel } from '../kernel/platform.ts';
 import type { Bus } from '../kernel/service.ts';
+import { membershipClient } from '../kernel/clients/membership.ts';
+import { GroupObserver } from './sources/group-observer.ts';
+import { withConcurrency, withRepair, type NetworkHistory } from './sources/network-history.ts';
 import { countBusyCores, BusyCores } from './sources/busy-cores.ts';
 import {
   activitySample,
@@ -97,6 +105,7 @@ export interface DashboardSnapshot {
   readonly storageClosed: string;
   /** Activity samples of the last hour, the newest last. */
   readonly lastHour: readonly ActivitySample[];
+  readonly networkHistory: NetworkHistory;
 }
 
 export type SnapshotStore = StoreApi<DashboardSnapshot>;
@@ -137,6 +146,7 @@ export function createSnapshotStore(): SnapshotStore {
     storageError: '',
     storageClosed: '',
     lastHour: [],
+    networkHistory: [],
   }));
 }
 
@@ -156,6 +166,7 @@ export function connectSnapshots(
   });
   const busy = new BusyCores(performance.now());
   const cancels = [
+    ...recordNetworkHistory(bus, store),
     bus.watch(membershipContract, 'view', (group) => soon({ group, phase: phaseOf(group) })),
     bus.watch(dormancyContract, 'state', soon),
     bus.watch(groupsContract, 'view', (groups) => soon({ groups: timed(groups) })),
@@ -196,6 +207,31 @@ export function connectSnapshots(
       for (const cancel of cancels) cancel();
     },
   };
+}
+
+/** Listens only to this tab's own kernel, so it causes no traffic. */
+function recordNetworkHistory(bus: Bus, store: SnapshotStore): Cancel[] {
+  const update = (change: (history: NetworkHistory) => NetworkHistory) =>
+    store.setState(({ networkHistory }) => ({ networkHistory: change(networkHistory) }));
+  const observer = new GroupObserver(update, () => membershipClient.awaitContacts(bus));
+  return [
+    bus.watch(membershipContract, 'view', (view) => observer.onView(view)),
+    bus.watch(groupsContract, 'view', (groups) => observer.onGroups(groups)),
+    bus.watch(blocksContract, 'repaired', (repair) =>
+      update((history) => withRepair(history, repair, Date.now())),
+    ),
+    bus.watch(ledgerContract, 'relations', ({ relations }) => recordConcurrency(store, relations)),
+  ];
+}
+
+export function recordConcurrency(
+  store: SnapshotStore,
+  relations: readonly ClockRelationOfJob[],
+): void {
+  const { networkHistory, group, jobs, clockAheadMs } = store.getState();
+  const viewpoint = { group: group?.group, jobs: jobs ?? [], now: Date.now(), clockAheadMs };
+  const next = withConcurrency(networkHistory, relations, viewpoint);
+  if (next !== networkHistory) store.setState({ networkHistory: next });
 }
 
 /**

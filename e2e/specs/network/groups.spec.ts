@@ -12,7 +12,7 @@ import {
 } from '../../harness/cluster.ts';
 import { goTo } from '../../harness/navigation.ts';
 import {
-  partitionTabs,
+  partitionGroups,
   healPartition,
   enablePartitioning,
 } from '../../harness/network-partition.ts';
@@ -85,14 +85,12 @@ test('both groups work and change settings during a partition, then converge wit
   // Donors compute only while a step needs it, so the job outlasts the other steps.
   await Promise.all(donors.map(stopDonating));
   await twin.evaluate(async (id) => void (await globalThis.lull.find(id)), job);
-  for (const page of [submitter, twin])
-    await page.getByRole('button', { name: 'Between groups' }).click({ timeout: 60_000 });
-  const clocks = [submitter, twin].map((page) =>
-    page.getByRole('group', { name: 'Clock of Between groups' }),
-  );
-  await expect(clocks[0]!).toContainText(/Local vector clock: .* events?, written by/);
+  await submitter.getByRole('button', { name: 'Between groups' }).click({ timeout: 60_000 });
+  await expect(submitter.getByRole('group', { name: 'Vector clocks' })).toContainText('equal', {
+    timeout: 60_000,
+  });
 
-  await partitionTabs(here, there);
+  await partitionGroups([...here, ...there]);
   await submitter.evaluate((id) => globalThis.lull.job(id)!.setPriority(10), job);
   await twin.evaluate((id) => globalThis.lull.job(id)!.pause(), job);
   await expect.poll(() => stateOf(twin, job)).toBe('paused');
@@ -108,11 +106,12 @@ test('both groups work and change settings during a partition, then converge wit
   await Promise.all([here, there].map(advances));
 
   await healPartition([...here, ...there]);
-  // Reads both sides: when one is ahead, the other is behind.
-  const seen = async () => (await Promise.all(clocks.map((clock) => clock.innerText()))).join(' ');
-  await expect.poll(seen, { timeout: 90_000 }).toMatch(/concurrent[^]*, then equal/);
+  for (const page of [submitter, twin])
+    await expect(page.getByRole('region', { name: 'History' })).toContainText(
+      /ledgers were merged.*concurrent.*became unreachable/,
+      { timeout: 90_000 },
+    );
   await Promise.all(donors.map((page) => donate(page, { cores: 2 })));
-  await expect.poll(seen, { timeout: 60_000 }).toMatch(/behind/);
   // Both sides have the settings of both: neither overwrote the other's.
   for (const page of [submitter, twin]) {
     await goTo(page, `/jobs/${job}`);

@@ -1,7 +1,6 @@
 import type { KeyboardEvent } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
-import type { GroupView } from '../../kernel/protocol/contracts/membership.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { plural } from '../../data/text/format.ts';
 import {
@@ -19,10 +18,12 @@ import {
   type StatusShape,
   type PeerStatus,
 } from './peer-status.ts';
+import { machinesOf, type Machine } from './machines.ts';
 import { reachabilityOf } from './neighbour-messages.ts';
 
 interface MapProps {
-  readonly group: GroupView;
+  /** This tab's comes first. */
+  readonly machines: readonly Machine[];
   readonly name: string;
   readonly neighbours: readonly Neighbour[];
   readonly chosen: string;
@@ -33,21 +34,24 @@ interface MapProps {
  * Draws this tab's group in the middle, its neighbours around it, and bridge links as lines between
  * tabs.
  */
-export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps) {
+export function GroupMap({ machines, name, neighbours, chosen, onSelect }: MapProps) {
   const links = useSnapshot((snapshot) => snapshot.links);
-  const { members } = group;
+  const members = machines.map(({ member }) => member);
   const { circles, box } = mapLayout(neighbours.length);
   const positions = homePositionsOf(members.length, homeRadius, neighbours.length > 0);
   const linked = new Set<string>(links.map(({ peer }) => peer));
-  const at = new Map<string, MapPoint>(members.map(({ peer }, i) => [peer, positions[i]!]));
+  const at = new Map<string, MapPoint>(
+    machines.flatMap(({ peers }, i) => peers.map((peer) => [peer, positions[i]!] as const)),
+  );
   const remoteMembers = neighbours.map((neighbour, i) => membersOn(neighbour, circles[i]!));
-  for (const dots of remoteMembers) for (const { peer, position } of dots) at.set(peer, position);
+  for (const dots of remoteMembers)
+    for (const { peers, position } of dots) for (const peer of peers) at.set(peer, position);
   return (
     <svg
       viewBox={`${box.x} ${box.y} ${box.width} ${box.height}`}
       className={neighbours.length > 0 ? 'wide-map' : undefined}
       role="group"
-      aria-label={`${name}: ${plural(members.length, 'peer')}${neighbours.length > 0 ? `, ${plural(neighbours.length, 'neighbouring group')}` : ''}`}
+      aria-label={`${name}: ${plural(members.length, 'machine')}${neighbours.length > 0 ? `, ${plural(neighbours.length, 'neighbouring group')}` : ''}`}
     >
       <circle className="group-circle" r={homeRadius + 14} />
       <text className="group-name" y={-homeRadius - 24}>
@@ -147,12 +151,14 @@ export function GroupMap({ group, name, neighbours, chosen, onSelect }: MapProps
 function membersOn(
   neighbour: Neighbour,
   circle: MapCircle,
-): { peer: string; position: MapPoint; status: PeerStatus }[] {
-  const rings = neighbourPositionsOf(neighbour.members.length, circle.radius);
-  return neighbour.members.map(({ peer }, i) => ({
-    peer,
+): { peer: string; peers: readonly string[]; position: MapPoint; status: PeerStatus }[] {
+  const machines = machinesOf(neighbour.members);
+  const rings = neighbourPositionsOf(machines.length, circle.radius);
+  return machines.map(({ member, peers }, i) => ({
+    peer: member.peer,
+    peers,
     position: { x: circle.x + rings[i]!.x, y: circle.y + rings[i]!.y },
-    status: remotePeerStatus(neighbour, i),
+    status: remotePeerStatus(neighbour, neighbour.members.indexOf(member)),
   }));
 }
 

@@ -4,12 +4,9 @@ import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.
 import { groupId, jobId, makePeerId } from '../../kernel/lib/ids.ts';
 import { identityId } from '../../kernel/lib/ids.ts';
 import {
-  clockLines,
-  formatRelationHistory,
   describeNeighbourLoad,
   describeNeighbour,
   reachabilityOf,
-  describeRelation,
   withRelations,
   type LedgerRelations,
 } from './neighbour-messages.ts';
@@ -38,11 +35,7 @@ const relation: ClockRelationOfJob = {
   theirs: 10,
   mergedEvents: 4,
   lastMergeAt: 1,
-  history: [
-    { relation: 'behind', since: 0 },
-    { relation: 'concurrent', since: 1 },
-    { relation: 'concurrent', since: 2 },
-  ],
+  history: [],
   words: '',
 };
 
@@ -68,31 +61,10 @@ describe('a neighbour’s description', () => {
 });
 
 describe('a job’s description', () => {
-  it('gives the recent history of its relation', () => {
-    expect(formatRelationHistory(relation)).toBe('behind, then concurrent, then equal');
-    expect(formatRelationHistory({ ...relation, history: [] })).toBe('equal');
-    const often = Array.from(
-      { length: 16 },
-      (_, since) => ({ relation: since % 2 === 0 ? 'ahead' : 'equal', since }) as const,
-    );
-    expect(formatRelationHistory({ ...relation, relation: 'behind', history: often })).toBe(
-      'ahead, then equal, then ahead, then equal, then behind',
-    );
-    expect(describeRelation('concurrent')).toMatch(/^Each group/);
-  });
-
-  it('gives its vector clock, one line per tab', () => {
-    const lines = clockLines({ [peer('1')]: [[1, 3]], [peer('2')]: [[1, 20], [25, 25]] }); // prettier-ignore
-    expect(lines.map(({ events, held }) => [events, held])).toEqual([
-      [21, '1–20, 25'],
-      [3, '1–3'],
-    ]);
-  });
-
-  it('retains the last reported relation after all members have left', () => {
+  it('retains the most recent relation, even after all members have left', () => {
     const later = { ...relation, theirs: 12, relation: 'behind' as const };
     const elsewhere = { ...relation, group: groupId('d'.repeat(32)) };
-    const all = [[relation, elsewhere], [later], []].reduce<LedgerRelations>(
+    const all = [[relation, elsewhere], [later], [relation], []].reduce<LedgerRelations>(
       withRelations,
       new Map(),
     );

@@ -1,9 +1,7 @@
 // The Network page's messages about neighbouring groups and how their ledgers compare with ours.
 import type { Neighbour } from '../../kernel/protocol/contracts/groups.ts';
 import type { ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
-import type { VectorClock } from '../../kernel/protocol/jobs/ledger-event.ts';
 import { evictOldest } from '../../kernel/lib/collections/evict-oldest.ts';
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Tone } from '../components/widgets.tsx';
 import { formatEstimate, count, plural } from '../../data/text/format.ts';
 
@@ -15,14 +13,6 @@ export const toneOfRelation: Readonly<Record<LedgerRelation, Tone>> = {
   ahead: 'dusk',
   concurrent: 'coral',
 };
-
-const relationMessages: Readonly<Record<LedgerRelation, string>> = {
-  equal: 'Both groups have the same events.',
-  behind: 'The other group has events that have not arrived here yet.',
-  ahead: 'This group has events that the other has not received yet.',
-  concurrent: 'Each group has events that the other has not received yet.',
-};
-export const describeRelation = (relation: LedgerRelation): string => relationMessages[relation];
 
 /** How much of a job's ledger each side has. */
 export const formatEventCounts = ({
@@ -65,40 +55,6 @@ export function describeNeighbourLoad({
   return `${waits}; ${spareWorkers === 0 ? 'no core is' : plural(spareWorkers, 'core is', 'cores are')} spare.`;
 }
 
-/** The recent relations without repeats, the latest last: 'ahead, then concurrent, then equal'. */
-export function formatRelationHistory({
-  history,
-  relation,
-}: Pick<ClockRelationOfJob, 'history' | 'relation'>): string {
-  const steps = [...history.map((step) => step.relation), relation];
-  return steps
-    .filter((step, i) => step !== steps[i - 1])
-    .slice(-5)
-    .join(', then ');
-}
-
-export interface ClockLine {
-  readonly actor: string;
-  readonly name: string;
-  readonly events: number;
-  /** '1–20, 25' */
-  readonly held: string;
-}
-
-/** One line per tab that wrote events of the job, most events first. */
-export function clockLines(clock: VectorClock): ClockLine[] {
-  return Object.entries(clock)
-    .map(([actor, intervals = []]) => ({
-      actor,
-      name: nameOf(actor),
-      events: intervals.reduce((sum, [first, last]) => sum + last - first + 1, 0),
-      held: intervals
-        .map(([first, last]) => (first === last ? count(first) : `${count(first)}–${count(last)}`))
-        .join(', '),
-    }))
-    .toSorted((a, b) => b.events - a.events || (a.actor < b.actor ? -1 : 1));
-}
-
 export type LedgerRelations = ReadonlyMap<string, ClockRelationOfJob>;
 
 /**
@@ -112,6 +68,10 @@ export function withRelations(
   const next = new Map(before);
   for (const relation of reported) {
     const key = `${relation.job} ${relation.group}`;
+    const known = next.get(key);
+    // Ledgers only grow, so a report of fewer events is an older one, from another member.
+    if (known !== undefined && known.ours + known.theirs > relation.ours + relation.theirs)
+      continue;
     next.delete(key);
     next.set(key, relation);
   }

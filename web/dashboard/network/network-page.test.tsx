@@ -1,8 +1,10 @@
 import { expect, test, vi } from 'vitest';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { connectSnapshots } from '../snapshot-store.ts';
+import { networkSource } from '../sources/network-source.ts';
 import { showsRows } from '../testing/page-content.ts';
-import { openPage } from '../testing/test-page.ts';
+import { openPage, pageSnapshots, type TestPage } from '../testing/test-page.ts';
 
 const peersOf = (tabs: readonly Tab[]) => tabs.map(({ kernel }) => kernel.self.peer);
 
@@ -14,17 +16,34 @@ const bridgesOnMap = () =>
     ),
   );
 
+async function pass(net: TestNetwork, seconds: number): Promise<void> {
+  for (let passed = 0; passed < seconds; passed++) {
+    await net.clock.advance(1_000);
+    await vi.advanceTimersByTimeAsync(1_000);
+  }
+}
+
+/** Waits until the history's lines that match `only` are these, without their times. */
+const showsHistory = (page: TestPage, lines: readonly string[], only = /./) =>
+  page.eventually(() =>
+    expect(
+      [...document.querySelectorAll('.history-list li')]
+        .map(({ textContent }) => textContent.slice('00:00:00'.length))
+        .filter((line) => only.test(line)),
+    ).toEqual(lines),
+  );
+
 async function twoGroups(seed: string) {
   const net = await TestNetwork.open(seed, { groups: 2, size: 4 });
   const page = openPage(net, net.tabs[0]!, '/network');
   const neighbours = page.part('region', 'Neighbouring groups');
   await neighbours.shows('4 tabs, reached over 2 bridges.');
-  return { net, page, neighbours, here: net.tabs.slice(0, 4), there: net.tabs.slice(4) };
+  return { net, page, here: net.tabs.slice(0, 4), there: net.tabs.slice(4) };
 }
 
 test('a peer of the neighbouring group is asked what it runs and stores', async () => {
   const { page, there } = await twoGroups('peer');
-  await page.find('group', /4 peers, 1 neighbouring group/);
+  await page.find('group', /4 machines, 1 neighbouring group/);
   const { name } = there[0]!.lull.self;
   await page.click(new RegExp(`^${name} of `));
   const card = page.part('region', 'Selected peer');
@@ -39,23 +58,161 @@ test('the Network page keeps an untouched tab online, unlike other pages that po
   const textAfterTwoMinutes = async (path: string) => {
     const page = openPage(net, net.tabs[0]!, path);
     await page.eventually(() => expect(document.querySelector('h1')).not.toBeNull());
-    for (let seconds = 0; seconds < 120; seconds++) {
-      await net.clock.advance(1_000);
-      await vi.advanceTimersByTimeAsync(1_000);
-    }
+    await pass(net, 120);
     return page.text;
   };
-  expect(await textAfterTwoMinutes('/network')).toMatch('2 tabs work together');
+  expect(await textAfterTwoMinutes('/network')).toMatch('2 machines work together');
   expect(await textAfterTwoMinutes('/usage')).toMatch('so that your machine can sleep');
+  // The members that it no longer sees have not left.
+  expect(
+    pageSnapshots()
+      .getState()
+      .networkHistory.map(({ kind }) => kind),
+  ).toEqual(['dormant', 'entered']);
 });
 
-test('a partition and its healing are shown', async () => {
-  const { net, neighbours, here, there } = await twoGroups('partition');
+test('a partition, the concurrent clocks and their merge stay in the history, whichever page was open', async () => {
+  const net = await TestNetwork.open('partition', { groups: 2, size: 3, script: tripleIn(25_000) });
+  const [here, there] = [net.tabs.slice(0, 3), net.tabs.slice(3)];
+  const other = groupNameOf(there[0]!.kernel.self.group());
+  const page = openPage(net, here[0]!, '/network');
+  const job = await net.map(100, {}, here[1]);
+  const neighbours = page.part('region', 'Neighbouring groups');
+  await page.part('region', 'Ledgers').shows(`${other} equal`);
   net.network.partition(peersOf(here), peersOf(there));
   await neighbours.shows('cut off');
+  await page.click('Settings', 'link');
+  await net.settle(job.setPriority(5));
+  const { store: standby } = connectSnapshots(there[0]!.kernel.bus);
+  const isHome = () => standby.getState().jobs?.[0]?.home === there[0]!.kernel.self.group();
+  await page.eventually(() => expect(isHome()).toBe(true));
   net.network.heal();
-  await neighbours.shows('4 tabs, reached over 2 bridges.');
-  expect(neighbours.text).not.toContain('cut off');
+  await page.eventually(() => expect(isHome()).toBe(false));
+  await pass(net, 5);
+  await page.click('Network', 'link');
+  await showsHistory(
+    page,
+    [
+      'mergedtriple: the two ledgers were merged.',
+      `concurrenttriple: this group and ${other} each had events that the other lacked.`,
+    ],
+    /^(merged|concurrent)/,
+  );
+  await showsHistory(
+    page,
+    [`connected${other} was reached again.`, `cut off${other} became unreachable.`],
+    /^(connected|cut)/,
+  );
+  await neighbours.shows('3 tabs, reached over 2 bridges.');
+});
+
+test('the history tells joins, departures and the repair of what a lost donor stored', async () => {
+  const net = await TestNetwork.open('churn', { groups: 0, size: 8 });
+  const [owner, victim] = [await net.join('owner', true), await net.join('victim', true)];
+  await net.join('third', true);
+  await net.clock.advance(2_000);
+  await net.settle(owner.lull.put(new Uint8Array(100)));
+  const visitor = await net.join('visitor', false);
+  const page = openPage(net, visitor, '/network');
+  await page.shows('4 machines work together');
+  await pass(net, 5);
+  const newcomer = await net.join('newcomer', true);
+  await page.shows('5 machines work together');
+  const guest = await net.join('guest', false);
+  await page.shows('6 machines work together');
+  await net.settle(guest.kernel.stop());
+  await page.shows('5 machines work together');
+  net.network.crash(victim.kernel.self.peer);
+  await showsHistory(page, [
+    `repairedOthers took over 1 object that ${victim.lull.self.name} had stored.`,
+    `lost${victim.lull.self.name} stopped responding.`,
+    `left${guest.lull.self.name} left.`,
+    `joined${guest.lull.self.name} joined.`,
+    `joined${newcomer.lull.self.name} joined.`,
+    `joinedThis tab joined ${groupNameOf(visitor.kernel.self.group())}.`,
+  ]);
+});
+
+test('a split and a merge are no departures or joins, for tabs that move or stay', async () => {
+  const net = await TestNetwork.open('regroup', { groups: 1, size: 4 });
+  const group = net.tabs[0]!.kernel.self.group();
+  const page = openPage(net, net.tabs[0]!, '/network');
+  const stores = net.tabs.map(({ kernel }) => connectSnapshots(kernel.bus).store);
+  await pass(net, 1);
+  const half = net.directory.split(group);
+  await page.part('region', 'History').shows('The group split into');
+  await pass(net, 20);
+  net.directory.merge(half, group);
+  await page
+    .part('region', 'History')
+    .shows(`${groupNameOf(half)} merged into ${groupNameOf(group)}.`);
+  await pass(net, 20);
+  expect(page.text).not.toContain('cut off');
+  const histories = stores.map((store) =>
+    store
+      .getState()
+      .networkHistory.map(({ kind }) => kind)
+      .join(' '),
+  );
+  expect(histories.toSorted()).toEqual([
+    'merged entered split entered entered',
+    'merged entered split entered entered',
+    'merged split entered',
+    'merged split entered',
+  ]);
+});
+
+test('a member that returns with events of its own had a concurrent clock', async () => {
+  const net = await TestNetwork.open('return', { groups: 1, size: 4 });
+  const page = openPage(net, net.tabs[0]!, '/network');
+  const job = await net.map(500);
+  await net.eventually(() => job.progress.committed > 3);
+  const away = net.tabs[3]!;
+  net.network.partition(peersOf(net.tabs.slice(0, 3)), peersOf([away]));
+  await pass(net, 25);
+  net.network.heal();
+  await showsHistory(
+    page,
+    [
+      'mergedtriple: the two ledgers were merged.',
+      'concurrenttriple: two machines of this group each had events that the other lacked.',
+    ],
+    /^(merged|concurrent)/,
+  );
+  await page.part('region', 'Peers').click(away.lull.self.name);
+  await page.part('region', 'Selected peer').shows('Stopped responding1 time, last today');
+});
+
+test('the tabs of one browser are one machine, and a second browser of its user is another', async () => {
+  const net = await TestNetwork.open('tabs', { groups: 0, size: 4 });
+  await net.join('stranger', false);
+  const owner = await net.join('owner', true);
+  const second = await net.join('second', false, { identityOf: owner.name, profileRole: 'second' });
+  const page = openPage(net, second, '/network');
+  await page.shows('2 machines work together');
+  await page.part('region', 'Peers').shows(`${owner.lull.self.name} (you, 2 tabs)idle0 / 1`);
+  await net.join('laptop', false, { identityOf: owner.name });
+  await page.shows('3 machines work together');
+});
+
+test('a single group shows each machine’s work, failures and vector clock', async () => {
+  const script = (index: number) =>
+    index === 0 ? { ms: 10, error: 'No.' } : { ms: 10, value: index };
+  const net = await TestNetwork.open('record', { groups: 1, size: 2, script });
+  const [viewer, donor] = net.tabs as [Tab, Tab];
+  const job = await net.map(5);
+  await net.settle(job.done);
+  const failures = donor.started.filter((index) => index === 0).length;
+  const page = openPage(net, viewer, '/network');
+  await page.part('region', 'Peers').click(donor.lull.self.name);
+  await page
+    .part('region', 'Selected peer')
+    .shows(`Recent worktriple: 4 items done, ${failures} failed`);
+  await page.part('region', 'Ledgers').click('triple');
+  const clocks = page.part('group', 'Vector clocks');
+  await clocks.shows(
+    new RegExp(`${viewer.lull.self.name} \\(you\\)([\\d–]+)${donor.lull.self.name}equal\\1$`),
+  );
 });
 
 test('the map shows the bridge that replaces a dead one', async () => {
@@ -78,7 +235,7 @@ test('the census and the peer table count busy cores, and lead to the job that o
   await net.eventually(() => net.runs === 1);
   const busy = donors.find(({ started }) => started.length > 0)!.lull.self;
   const page = openPage(net, viewer, '/network');
-  await page.shows(`3 tabs work together in ${here}2 donors offer 2 cores in this group; 1 is`);
+  await page.shows(`3 machines work together in ${here}2 donors offer 2 cores in this group; 1 is`);
   await page.shows('Groups2Tabs6Donors5Cores busy1 / 5Active jobs1');
   await showsRows(page, 'The whole network', [
     [`${here} (yours)`, '3', '2', '1 / 2', '', '1'],
@@ -112,13 +269,27 @@ test('a job shared between groups shows its home, its copies and its clock', asy
   const job = await net.map(1_000);
   const page = openPage(net, net.tabs[0]!, '/network');
   const there = expect.stringContaining(groupNameOf(net.tabs[2]!.kernel.self.group()));
-  await showsRows(page, 'Jobs between groups', [['triple', 'running', 'here', there]]);
-  const card = page.part('region', 'Jobs between groups');
+  await showsRows(page, 'Ledgers', [['triple', 'running', 'here', there]]);
+  const card = page.part('region', 'Ledgers');
   await card.click('triple');
-  await card.shows(/Local vector clock: [1-9]\d* events, written by [1-4] tab/);
-  expect(await card.find('link', 'open')).toHaveProperty('pathname', `/jobs/${job.id}`);
+  await card.shows(/Yours has [1-9]\d* events by [1-4] tab/);
+  expect(await card.find('link', 'triple')).toHaveProperty('pathname', `/jobs/${job.id}`);
   await card.click('triple');
-  await card.stopsShowing('Local vector clock');
+  await card.stopsShowing('Yours has');
+});
+
+test('work in shards that have closed still counts for the donor that did it', async () => {
+  const net = await TestNetwork.open('shards', { groups: 2, size: 2 });
+  const [viewer, donor] = net.tabs as [Tab, Tab];
+  const job = await net.map(40);
+  await net.settle(job.done);
+  const { contributors } = await net.settle(job.overview());
+  expect(contributors).toHaveLength(3);
+  const { items } = contributors.find(({ identity }) => identity === donor.lull.self.identity)!;
+  const [work, ...others] = await net.settle(networkSource(() => viewer.kernel.bus).donorWork());
+  expect(others).toEqual([]);
+  expect(work!.succeeded).toBeGreaterThanOrEqual(items);
+  expect(work!.succeeded).toBeLessThanOrEqual(donor.started.length);
 });
 
 test('a store node is listed with its quota', async () => {

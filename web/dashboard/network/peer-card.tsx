@@ -2,12 +2,14 @@
 import { useEffect, useState, type ReactNode } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Neighbour, RemotePeer } from '../../kernel/protocol/contracts/groups.ts';
+import type { DonorWork } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Member } from '../../kernel/protocol/contracts/membership.ts';
 import { PeerName, Pill } from '../components/widgets.tsx';
 import { useDeps, useSnapshot } from '../shell/deps.ts';
-import { Link } from '../shell/router.tsx';
-import { bytes, count, formatItemRange, plural } from '../../data/text/format.ts';
+import { bytes, count, formatItemRange, plural, rate } from '../../data/text/format.ts';
 import type { PeerActivity, LinkDetails } from '../sources/network-source.ts';
+import { JobLink } from './job-link.tsx';
+import { PeerRecord } from './peer-record.tsx';
 import { routeLabels } from './connectivity-messages.ts';
 import {
   activeParts,
@@ -31,15 +33,17 @@ export function PeerCard({
   member: offered,
   self,
   way,
+  work,
 }: {
   member: Member;
   self: boolean;
+  work: readonly DonorWork[];
   way: LinkDetails | undefined;
 }) {
   const activity = usePeerActivity(offered.peer);
   const member = withLiveWork(offered, activity.running);
   const reason = useSnapshot((snapshot) =>
-    self ? (snapshot.resources?.value.reason.sentence ?? '') : '',
+    snapshot.self?.peer === offered.peer ? (snapshot.resources?.value.reason.sentence ?? '') : '',
   );
   const bridgeTo = useSnapshot((snapshot) =>
     (snapshot.groups?.value.neighbours ?? [])
@@ -75,19 +79,23 @@ export function PeerCard({
                   {offer.sandbox.workersRunning} of {plural(offer.sandbox.workersAllowed, 'core')}{' '}
                   allowed, {plural(offer.sandbox.claimed, 'part')} claimed
                 </dd>
+                <dd>{rate(offer.sandbox.itemsPerSecond)} items per second</dd>
               </div>
             )}
-            <div>
-              <dt>Storage</dt>
-              <dd>
-                {offer.storage.keeps
-                  ? `${bytes(offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} stored for others`
-                  : 'stores nothing for others'}
-              </dd>
-            </div>
           </>
         )}
-        <Activity activity={activity} />
+        <RunningParts claimed={activity.running} />
+        <PeerRecord identity={member.identity} work={work} />
+        {offer === null ? null : (
+          <div>
+            <dt>Storage</dt>
+            <dd>
+              {offer.storage.keeps
+                ? `${bytes(activity.storageUsage?.usedBytes ?? offer.storage.usedMiB * 2 ** 20)} of ${bytes(offer.storage.allowedMiB * 2 ** 20)} stored for others`
+                : 'stores nothing for others'}
+            </dd>
+          </div>
+        )}
         {bridgeTo === '' ? null : (
           <div>
             <dt>Bridge to</dt>
@@ -144,7 +152,16 @@ export function RemotePeerCard({
       </p>
       {neighbour.up ? (
         <dl className="facts">
-          <Activity activity={activity} />
+          <RunningParts claimed={activity.running} />
+          {activity.storageUsage === null ? null : (
+            <div>
+              <dt>Storage</dt>
+              <dd>
+                {bytes(activity.storageUsage.usedBytes)} in{' '}
+                {plural(activity.storageUsage.objects, 'object')}
+              </dd>
+            </div>
+          )}
           {!way?.route ? null : (
             <div>
               <dt>Link</dt>
@@ -212,57 +229,37 @@ function usePeerActivity(peer: string | null): PeerActivity {
   return reported?.peer === peer ? reported.activity : { running: null, storageUsage: null };
 }
 
-function Activity({ activity }: { activity: PeerActivity }) {
-  const jobs = useSnapshot((snapshot) => snapshot.jobs);
-  const { storageUsage } = activity;
-  const running = activity.running && [
-    ...activeParts(activity.running),
-    ...activity.running.filter(({ phase }) => phase === 'paused'),
+function RunningParts({ claimed }: { claimed: PeerActivity['running'] }) {
+  const running = claimed && [
+    ...activeParts(claimed),
+    ...claimed.filter(({ phase }) => phase === 'paused'),
   ];
   return (
-    <>
-      <div>
-        <dt>Running</dt>
-        <dd>
-          {running === null ? (
-            <span className="mute">loading</span>
-          ) : running.length === 0 ? (
-            activity.running?.length ? (
-              'about to start a part'
-            ) : (
-              'nothing now'
-            )
+    <div>
+      <dt>Running</dt>
+      <dd>
+        {running === null ? (
+          <span className="mute">loading</span>
+        ) : running.length === 0 ? (
+          claimed?.length ? (
+            'about to start a part'
           ) : (
-            <ul className="plain">
-              {running.slice(0, runsShown).map((run) => (
-                <li key={run.record}>
-                  <Link to={`/jobs/${run.job}`}>
-                    {jobs?.find(({ id }) => id === run.job)?.manifest.name ||
-                      `job ${run.job.slice(0, 8)}`}
-                  </Link>
-                  , {formatItemRange(run.range)}
-                  {run.phase === 'paused' ? ' (paused)' : ''}
-                </li>
-              ))}
-              {running.length > runsShown ? (
-                <li className="mute">and {plural(running.length - runsShown, 'more part')}</li>
-              ) : null}
-            </ul>
-          )}
-        </dd>
-      </div>
-      <div>
-        <dt>Stored data</dt>
-        <dd>
-          {storageUsage === null ? (
-            <span className="mute">loading</span>
-          ) : storageUsage.objects === 0 ? (
-            'nothing'
-          ) : (
-            `${bytes(storageUsage.usedBytes)} of ${plural(storageUsage.objects, 'object')}`
-          )}
-        </dd>
-      </div>
-    </>
+            'nothing now'
+          )
+        ) : (
+          <ul className="plain">
+            {running.slice(0, runsShown).map((run) => (
+              <li key={run.record}>
+                <JobLink job={run.job} />, {formatItemRange(run.range)}
+                {run.phase === 'paused' ? ' (paused)' : ''}
+              </li>
+            ))}
+            {running.length > runsShown ? (
+              <li className="mute">and {plural(running.length - runsShown, 'more part')}</li>
+            ) : null}
+          </ul>
+        )}
+      </dd>
+    </div>
   );
 }

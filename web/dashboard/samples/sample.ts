@@ -1,4 +1,4 @@
-/** A sample job. The New job page fills its form from one, and the demo submits one. */
+/** A sample job. The New job page fills its form from one. */
 export interface Sample {
   readonly id: string;
   readonly name: string;

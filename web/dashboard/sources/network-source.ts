@@ -1,13 +1,18 @@
 // The Network page's kernel requests beyond the snapshots: peers' activity, ledger comparisons,
 // vector clocks, routes and the census. They run only while the page is open.
-import { jobId, peerId, type GroupId, type PeerId } from '../../kernel/lib/ids.ts';
+import { peerId, type GroupId, type JobId, type PeerId } from '../../kernel/lib/ids.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Census } from '../../kernel/protocol/contracts/census.ts';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
+import { blocksClient } from '../../kernel/clients/blocks.ts';
 import { dormancyClient } from '../../kernel/clients/dormancy.ts';
 import { executorContract, type Running } from '../../kernel/protocol/contracts/executor.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
-import { ledgerContract, type ClockRelationOfJob } from '../../kernel/protocol/contracts/ledger.ts';
+import {
+  ledgerContract,
+  type ClockRelationOfJob,
+  type DonorWork,
+} from '../../kernel/protocol/contracts/ledger.ts';
 import { membershipClient } from '../../kernel/clients/membership.ts';
 import { networkClient } from '../../kernel/clients/network.ts';
 import { trackerClient } from '../../kernel/clients/tracker.ts';
@@ -39,6 +44,15 @@ export interface Connectivity {
   readonly obstacle: Obstacle | null;
 }
 
+export interface JobClocks {
+  readonly own: VectorClock;
+  readonly others: ReadonlyMap<PeerId, VectorClock>;
+}
+
+const clockTimeoutMs = 2_000;
+/** No ledger with events has this digest, so a member replies with its clock even if it is equal. */
+const noDigest = '0'.repeat(64);
+
 export interface NetworkSource {
   /** Postpones this tab's dormancy. */
   stayOnline(): void;
@@ -49,8 +63,15 @@ export interface NetworkSource {
     member: string,
     listen: (relations: readonly ClockRelationOfJob[]) => void,
   ): () => void;
-  /** Rejects with a message for the user. */
-  clockOf(job: string): Promise<VectorClock>;
+  /** Lets this tab see repairs, even if it stores nothing itself. */
+  followHoldings(): void;
+  /** What the members have computed for recent jobs. */
+  donorWork(): Promise<readonly DonorWork[]>;
+  /**
+   * A job's vector clock in this tab, and in those of `members` that respond. Rejects with a message
+   * for the user.
+   */
+  clocksOf(job: JobId, members: readonly PeerId[]): Promise<JobClocks>;
   /** The current routes of this tab's links. Rejects with a message for the user. */
   ways(): Promise<Connectivity>;
   /** Every group, from the tracker. Rejects while the server is unreachable. */
@@ -109,9 +130,27 @@ export function networkSource(bus: () => Bus): NetworkSource {
       bus().watch(ledgerContract, 'relations', ({ relations }) => listen(relations), {
         peer: peerId(member),
       }),
-    async clockOf(job) {
-      const reply = await ledgerClient.getFold(bus(), { job: jobId(job) });
-      return unwrap(reply).body.clock;
+    followHoldings: () => void blocksClient.followHoldings(bus()),
+    donorWork: async () => unwrap(await ledgerClient.listDonorWork(bus())).body.work,
+    async clocksOf(job, members) {
+      const { clock: own } = unwrap(await ledgerClient.getFold(bus(), { job })).body;
+      const query = {
+        jobsKnown: noDigest,
+        // The empty window keeps other jobs out of the reply.
+        window: { after: job, until: job },
+        clocks: [{ job, clock: own, digest: noDigest }],
+        over: [],
+      };
+      const replies = await Promise.all(
+        members.map(async (peer) => {
+          const reply = await ledgerClient.exchangeClocks(bus(), query, {
+            peer,
+            timeoutMs: clockTimeoutMs,
+          });
+          return reply.ok ? [[peer, reply.value.body.clocks[0]?.clock ?? {}] as const] : [];
+        }),
+      );
+      return { own, others: new Map(replies.flat()) };
     },
     async ways() {
       const [links, ways, others] = await Promise.all([
