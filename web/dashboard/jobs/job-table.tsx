@@ -10,6 +10,7 @@ import {
   type Selection,
 } from '../components/deletion.tsx';
 import { FilterField } from '../components/filter-field.tsx';
+import { RerunWarning } from '../components/rerun-warning.tsx';
 import { SegmentedBar, JobStateBadge, PeerName, Pill } from '../components/widgets.tsx';
 import { TableHead } from '../components/table-head.tsx';
 import { Link } from '../shell/router.tsx';
@@ -169,7 +170,7 @@ function Toolbar({
         remove={async (id) => (lull.job(id) ?? (await lull.find(id))).delete()}
       >
         Input and results are deleted everywhere, and unfinished jobs are cancelled. This cannot be
-        undone.
+        undone. <RerunWarning deleted={selection.ids} />
       </DeleteSelected>
     </div>
   );
@@ -210,6 +211,7 @@ const Row = memo(function Row({
           <Link to={`/jobs/${job.id}`} className="job-name" title={job.manifest.name}>
             {job.manifest.name}
           </Link>
+          {job.manifest.rerun && <span className="mute sm"> rerun</span>}
           <span className="phone-only mute sm">
             {submitted}
             {stored && ` · ${stored}`}

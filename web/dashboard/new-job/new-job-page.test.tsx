@@ -355,4 +355,8 @@ test('the failed items are tried and rerun with fixed code, and complete the tab
   expect(await reloaded.download('Download CSV')).toBe(
     'x,result,error\r\n1.0,1,\r\n-2.50,2.5 at 1,\r\n3,3,\r\n',
   );
+  await reloaded.click('an earlier job', 'link');
+  await reloaded.shows('1 of 3 items failed');
+  await reloaded.click('Delete job');
+  await reloaded.part('dialog').shows('The rerun map will lose its earlier results.');
 });

@@ -5,6 +5,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { type JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { ConfirmDialog } from '../../components/confirm-dialog.tsx';
+import { RerunWarning } from '../../components/rerun-warning.tsx';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
@@ -88,7 +89,10 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           yes={() => job.delete().then(() => navigate('/jobs'))}
           onNo={() => setDeleting(false)}
         >
-          <p>Its input and results are deleted everywhere. This cannot be undone.</p>
+          <p>
+            Its input and results are deleted everywhere. This cannot be undone.{' '}
+            <RerunWarning deleted={new Set([job.id])} />
+          </p>
         </ConfirmDialog>
       ) : null}
     </div>
