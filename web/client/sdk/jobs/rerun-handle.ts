@@ -147,7 +147,7 @@ export class RerunHandle extends JobHandle {
       const job = this.find(this.lifecycle.summary!.manifest.rerun!.of);
       const search = (this.#search = { job, retryAt: Infinity });
       job.then(
-        (found) => (this.#earlier = found),
+        (found) => (this.#earlier = found).subscribe(() => this.lifecycle.notify()),
         () => (search.retryAt = this.host.now() + findAgainAfterMs),
       );
     }
