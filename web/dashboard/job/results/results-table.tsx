@@ -26,6 +26,7 @@ const rowPx = 36;
 const rowPhonePx = 76;
 /** A table with more columns than fit at this width scrolls sideways. */
 const columnPxMin = 96;
+const visibleColumns = 8;
 /** Browser clocks are coarse; this avoids showing a duration of zero. */
 const shownMsMin = 0.1;
 
@@ -129,7 +130,7 @@ export function ResultsTable({
       </span>
     );
   };
-  const { columns } = cache;
+  const columns = inPageOrder(cache.columns);
   const fetched = indices.flatMap((item) => cache.get(item) ?? []).map(tableRowOf);
   const columnHead = (column: ResultColumn) =>
     sorting.key === keyOfColumn(column) ||
@@ -232,6 +233,12 @@ function LogsNote({ result }: { result: ResultRow['result'] | undefined }) {
   );
 }
 
+/** Many input columns would push the results out of view, so they then come second. */
+const inPageOrder = (columns: readonly ResultColumn[]): readonly ResultColumn[] =>
+  columns.filter(({ source }) => source === 'input').length < visibleColumns
+    ? columns
+    : columns.toSorted((a, b) => Number(a.source === 'input') - Number(b.source === 'input'));
+
 const labelOf = ({ source, key, name }: ResultColumn) =>
   source === 'value' && key === ''
     ? 'Result'
@@ -279,9 +286,11 @@ function Cells({
       {cellText(value)}
     </span>
   );
+  const inputCells = inputs.map(cell('value mute'));
+  const areValuesFirst = columns?.[0]?.source === 'value';
   return (
     <>
-      {inputs.map(cell('value mute'))}
+      {areValuesFirst ? null : inputCells}
       {'error' in result ? (
         <span
           role="cell"
@@ -297,6 +306,7 @@ function Cells({
       ) : (
         values.map(cell('value'))
       )}
+      {areValuesFirst ? inputCells : null}
       <span role="cell" className="row-by">
         {result.by.slice(0, 1).map((identity) => (
           <PeerName key={identity} identity={identity} self={own} />
