@@ -176,6 +176,7 @@ async function run(): Promise<void> {
   };
   const startAsLeader = async () => {
     const before = followerStorage;
+    const formerLeader = leader;
     [followerStorage, leader] = [undefined, undefined];
     const memory = before ?? memoryStorage(random);
     const opened = await openStorage({
@@ -193,6 +194,7 @@ async function run(): Promise<void> {
     const started = await (opened.ok
       ? start(opened.value, 'speaker', before)
       : start(memory, 'speaker'));
+    formerLeader?.close();
     if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
     if (profile.takeAgreed())
       await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));

@@ -34,7 +34,7 @@ async function openTabs(seed: string) {
   const kernel = { ...peer.kernel, bus: link.mirroring(bus) };
   const second = { ...peer, kernel, lull: lullOf(net, peer, bus) };
   const lead = () => serveFollowers(leading, first.kernel.bus, (id) => first.lull.find(id));
-  return { net, first, second, lead, leading };
+  return { net, first, second, lead, leading, link };
 }
 
 test('a second tab welcomes a visitor, and has the first compute their first job', async () => {
@@ -78,4 +78,15 @@ test('a second tab says so while the first does not respond', async () => {
   leading.onmessage = null;
   await page.click('Start donating');
   await page.shows('The first Lull tab of this browser does not respond.');
+});
+
+test('a request fails at once when the second tab takes over, so that it can be repeated', async () => {
+  const { net, second, lead, leading, link } = await openTabs('takeover');
+  lead();
+  await net.clock.advance(100);
+  leading.onmessage = null;
+  const donating = second.lull.donate(true);
+  await net.clock.advance(100);
+  link.close();
+  await expect(donating).rejects.toThrow('has closed');
 });

@@ -145,6 +145,12 @@ export class LeaderLink {
     };
   }
 
+  /** This tab leads now, so no reply will come. Callers then ask the new kernel. */
+  close(): void {
+    for (const settle of this.#pending.values())
+      settle(failure('unreachable', 'The first Lull tab of this browser has closed.'));
+  }
+
   #send(request: Request): Promise<Outcome<unknown>> {
     return new Promise((resolve) => {
       const settle = (outcome: Outcome<unknown>) => {
