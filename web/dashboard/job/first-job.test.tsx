@@ -40,6 +40,7 @@ test('a waiting job is computed here in one step, which every page shows and can
   await page.click('Compute it here');
   await expectPlainWordsUntil(page, () => job.progress.committed > 0);
   await page.shows('Your machine is computing this job, and nothing for anybody else.');
+  await page.stopsShowing('The job continues');
 
   await page.click('Settings', 'link');
   await page.shows('Your machine is computing triple');

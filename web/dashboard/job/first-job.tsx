@@ -1,12 +1,9 @@
-// A visitor's first job: the button that submits a sample and computes it here, and what to try next.
+// A visitor's first job: one button submits a sample, and has this machine compute it.
 import { jobId } from '../../kernel/lib/ids.ts';
-import type { Job } from '../../client/api/types.ts';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { useCommand, useDeps, type DashboardDeps } from '../shell/deps.ts';
-import { Link, navigate } from '../shell/router.tsx';
-import { Notice } from '../shell/shell.tsx';
-
-let firstJobId: string | undefined;
+import { navigate } from '../shell/router.tsx';
+import { markFirstJob } from './first-job-next-steps.tsx';
 
 async function runFirstJob({ lull, donor }: DashboardDeps): Promise<void> {
   // The job's page loads during the submission. If it cannot, opening it reports that.
@@ -15,7 +12,7 @@ async function runFirstJob({ lull, donor }: DashboardDeps): Promise<void> {
   const { name, code, args } = fractal;
   const job = await lull.submit({ name, code, args, inputs: { range: [0, fractalTiles] } });
   await donor.anyway(jobId(job.id));
-  firstJobId = job.id;
+  markFirstJob(job.id);
   navigate(`/jobs/${job.id}`);
 }
 
@@ -34,23 +31,5 @@ export function FirstJobButton() {
       </button>
       <ErrorMessage>{error}</ErrorMessage>
     </>
-  );
-}
-
-/** Renders nothing for any other job, or before it is done. */
-export function FirstJobNextSteps({ job }: { job: Job }) {
-  if (job.id !== firstJobId || job.state !== 'done') return null;
-  return (
-    <Notice tone="tide">
-      <div className="notice-row">
-        <p>
-          <b>That is your first picture.</b> Change a number in its code and run it again, or{' '}
-          <Link to="/samples">try another sample</Link>.
-        </p>
-        <Link to={`/jobs/new?from=${job.id}`} className="btn small">
-          Edit the code
-        </Link>
-      </div>
-    </Notice>
   );
 }

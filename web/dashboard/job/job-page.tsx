@@ -4,7 +4,7 @@ import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { isChecked, isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Span } from '../../client/api/types.ts';
 import { isHex64 } from '../../kernel/lib/ids.ts';
-import { FirstJobNextSteps } from './first-job.tsx';
+import { FirstJobNextSteps } from './first-job-next-steps.tsx';
 import { JobsBreadcrumb } from '../components/jobs-breadcrumb.tsx';
 import { EmptyState, JobStateBadge, Skeleton } from '../components/widgets.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
@@ -127,7 +127,6 @@ function FoundJob({ job }: { job: Job }) {
         : (overview?.spans ?? []),
     [overview, idle],
   );
-  const tiles = picture === null || overview === null ? null : { overview, size: picture };
   const isDone = job.state === 'done';
   // Checks can replace results, so they are refetched when a donor is caught, when an audit fails,
   // and at the end.
@@ -189,12 +188,12 @@ function FoundJob({ job }: { job: Job }) {
         mine={mine}
         waitsFor={idle && status !== null ? formatWaitingMachines(status) : ''}
       />
-      {tiles === null ? (
+      {picture === null ? (
         progressCard
       ) : (
         <div className="job-middle">
           <div className="job-column">
-            <TiledPicture key={resultsKey} job={job} overview={tiles.overview} {...tiles.size} />
+            <TiledPicture key={resultsKey} job={job} spans={spans} {...picture} />
           </div>
           <div className="job-column">
             {progressCard}
@@ -226,7 +225,7 @@ function FoundJob({ job }: { job: Job }) {
       {hasOutcomes ? <ResultsCard key={resultsKey} job={job} overview={overview} /> : null}
       {hasOutcomes ? <TimelineCard key={job.id} job={job.id} ended={ended} /> : null}
       <LogsCard job={job} overview={overview} />
-      {tiles === null && isDone && overview !== null ? (
+      {picture === null && isDone && overview !== null ? (
         <RunDetails overview={overview}>
           {itemsCard}
           {donorsCard}

@@ -49,17 +49,26 @@ const refetchMsMax = 4_000;
 
 /**
  * The job's overview; null until first loaded. Refetched as the job progresses, at most every
- * `refetchMs`, and less often if requests are slow.
+ * `refetchMs`, and less often if requests are slow. The first result does not wait for that.
  */
 export function useOverview(job: Job): Overview | null {
   const [overview, setOverview] = useState<Overview | null>(null);
   const { items, committed, failed, running } = job.progress;
   const stamp = `${job.state}/${items}/${committed}/${failed}/${running}/${job.reason}`;
-  const lastRequest = useRef({ stamp: '', atMs: Number.NEGATIVE_INFINITY, tookMs: 0, busy: false });
+  const lastRequest = useRef({
+    stamp: '',
+    atMs: Number.NEGATIVE_INFINITY,
+    tookMs: 0,
+    busy: false,
+    hadResults: false,
+  });
+  const hasResults = committed > 0;
   const [ticks, tick] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {
     const last = lastRequest.current;
     if (last.stamp === stamp || last.busy) return;
+    if (hasResults && !last.hadResults) last.atMs = Number.NEGATIVE_INFINITY;
+    last.hadResults = hasResults;
     const timer = setTimeout(
       () => {
         last.busy = true;
@@ -90,6 +99,6 @@ export function useOverview(job: Job): Overview | null {
       ),
     );
     return () => clearTimeout(timer);
-  }, [job, stamp, ticks]);
+  }, [job, stamp, hasResults, ticks]);
   return overview;
 }

@@ -103,7 +103,7 @@ function Caveats({
     !ended &&
       (groups.length > 0
         ? 'Work counts once its group has delivered it, up to a minute later.'
-        : 'A part appears when it has finished.'),
+        : 'Work appears when it has finished.'),
   ].filter(Boolean);
   return caveats.length === 0 ? null : <p className="mute sm">{caveats.join(' ')}</p>;
 }

@@ -64,11 +64,10 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
           <p className="sm mute">Checking where the results are stored …</p>
         ) : (
           <>
-            <p className="sm">{formatResultHealth(value)}</p>
             <p className="sm keeping-weakest">
               <SliceCells health={weakest} />
               <span>
-                {value.objects === 1 ? '' : 'Weakest object: '}
+                {value.objects === 1 ? '' : 'At the weakest point: '}
                 <span
                   className={
                     status.tone === 'tide' ? undefined : status.tone === 'dusk' ? 'waits' : 'wrong'
@@ -84,6 +83,10 @@ export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
                 )}
               </span>
             </p>
+            <details className="sm">
+              <summary>Details</summary>
+              {formatResultHealth(value)}
+            </details>
           </>
         )}
       </div>

@@ -34,11 +34,9 @@ export function JobDonorTable({
   return (
     <div className="scroll">
       <table className="compact">
-        <TableHead
-          columns={['Machine', ['Items', 'num'], ['Parts', 'num wide'], ['Compute time', 'num']]}
-        />
+        <TableHead columns={['Machine', ['Items', 'num'], ['Compute time', 'num']]} />
         <tbody>
-          {contributors.slice(0, rowsMax).map(({ identity, items, parts, tookMs }, rank) => (
+          {contributors.slice(0, rowsMax).map(({ identity, items, tookMs }, rank) => (
             <tr key={identity}>
               <td className="nowrap">
                 <i
@@ -53,7 +51,6 @@ export function JobDonorTable({
                 </div>
               </td>
               <td className="num">{count(items)}</td>
-              <td className="num wide">{count(parts)}</td>
               <td className="num">{duration(tookMs)}</td>
             </tr>
           ))}

@@ -2,7 +2,7 @@ import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { SegmentedBar } from '../../components/widgets.tsx';
 import { count, percent, plural, formatTimeLeft } from '../../../data/text/format.ts';
-import { useJobSummary } from '../../shell/deps.ts';
+import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
 
 /** `idle`: no donor is working on the job, whatever claims are on record. */
 export function ProgressCard({
@@ -26,6 +26,7 @@ export function ProgressCard({
   // Donors in other groups are anonymous here, and a count without them would mislead.
   const runners = claimants.has('') ? 0 : claimants.size;
   const isAudited = useJobSummary(job.id)?.audit !== undefined;
+  const isForced = useSnapshot(({ resources }) => resources?.value.anyway?.job === job.id);
   const isActive = job.state === 'running' || job.state === 'queued';
   const waits = isActive && job.open && committed + failed >= items;
   const isStalled = job.activity.kind === 'waiting';
@@ -86,11 +87,13 @@ export function ProgressCard({
                 ? 'audited'
                 : job.state === 'paused'
                   ? 'paused'
-                  : isStalled
-                    ? 'stalled'
-                    : idle
-                      ? 'idle'
-                      : ''
+                  : isForced
+                    ? 'forced'
+                    : isStalled
+                      ? 'stalled'
+                      : idle
+                        ? 'idle'
+                        : ''
             }
           />
         ) : null}
@@ -103,6 +106,8 @@ const closeTabMessages = {
   audited:
     'You can close this tab, but the job ends only once you are back: this browser has to audit the results.',
   paused: 'You can close this tab. The job waits until you resume it.',
+  forced:
+    'Your machine computes while Lull is open in a tab. After that, the job is left to donors.',
   stalled:
     'You can close this tab. The job continues when it can, and its results then wait for you.',
   idle: 'You can close this tab. The job waits for a donor, and its results then wait for you.',

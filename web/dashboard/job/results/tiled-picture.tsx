@@ -1,5 +1,5 @@
 import { useEffect, useReducer, useRef, useState } from 'react';
-import type { Job, Overview } from '../../../client/api/types.ts';
+import type { Job, Span } from '../../../client/api/types.ts';
 import { count } from '../../../data/text/format.ts';
 import { fileNameOf } from '../../downloads/serialize-results.ts';
 import { tileOf } from '../../charts/result-shapes.ts';
@@ -14,17 +14,17 @@ const retryMs = 3_000;
 /** Paints tiles into one picture as they are decided. Each tile is fetched once. */
 export function TiledPicture({
   job,
-  overview,
+  spans,
   width,
   height,
 }: {
   job: Job;
-  overview: Overview;
+  spans: readonly Span[];
   width: number;
   height: number;
 }) {
   const canvas = useRef<HTMLCanvasElement>(null);
-  const painted = useRef({ ranges: union([]), busy: false, mounted: true, latest: overview });
+  const painted = useRef({ ranges: union([]), busy: false, mounted: true, latest: spans });
   const [tiles, setTiles] = useState(0);
   const [attempt, paintAgain] = useReducer((n: number) => n + 1, 0);
   useEffect(() => {
@@ -36,7 +36,7 @@ export function TiledPicture({
   }, []);
   useEffect(() => {
     const state = painted.current;
-    state.latest = overview;
+    state.latest = spans;
     if (state.busy) return;
     const paintRange = async (first: number, end: number) => {
       for (let at = first; at < end && state.mounted; at += tilesPerRead) {
@@ -62,10 +62,10 @@ export function TiledPicture({
     const paint = async () => {
       state.busy = true;
       try {
-        // Newer overviews can arrive during a fetch; continue until the latest is painted.
-        for (let done: Overview | null = null; done !== state.latest && state.mounted;) {
-          const current: Overview = state.latest;
-          for (const [first, end] of subtract(decidedRanges(current.spans), state.ranges))
+        // Newer spans can arrive during a fetch; continue until the latest is painted.
+        for (let done: readonly Span[] | null = null; done !== state.latest && state.mounted;) {
+          const current: readonly Span[] = state.latest;
+          for (const [first, end] of subtract(decidedRanges(current), state.ranges))
             await paintRange(first, end);
           done = current;
         }
@@ -77,11 +77,11 @@ export function TiledPicture({
     };
     let timer: ReturnType<typeof setTimeout> | undefined;
     void paint().then(() => {
-      if (state.mounted && subtract(decidedRanges(state.latest.spans), state.ranges).length > 0)
+      if (state.mounted && subtract(decidedRanges(state.latest), state.ranges).length > 0)
         timer = setTimeout(paintAgain, retryMs);
     });
     return () => clearTimeout(timer);
-  }, [job, overview, attempt]);
+  }, [job, spans, attempt]);
   return (
     <section className="card stack" aria-label="Picture">
       <div className="between">
