@@ -12,7 +12,8 @@ import math
 import types
 from typing import Any, Callable, NamedTuple
 
-from lull._calls.effects import WITH_EFFECTS
+from lull._calls.effects import WITH_EFFECTS, has_only
+from lull._calls.report import RAISED, Report
 from lull._errors import warn
 from lull._modules import is_own_module, is_standard_module
 from lull._values.budget import Budget
@@ -114,6 +115,14 @@ class ResultEncoder(WorkerEncoder):
     def _pickled(self, value: Any) -> Any:
         if not self._loader.pickles_results:
             return value
+        if has_only(value, RAISED):
+            # Pages read the rest, and they load no pickles.
+            report = Report(*value[RAISED])
+            arguments, attributes = (
+                self._pickled(report.arguments),
+                self._pickled(report.attributes),
+            )
+            return {RAISED: tuple(report._replace(arguments=arguments, attributes=attributes))}
         return _Pickled(dump_result(value, self._loader.numbers), label_of(value))
 
     def reduce(self, value: Any) -> Reduced | None:

@@ -35,6 +35,8 @@ def test_a_private_network_returns_library_objects(open_gateway, script, capsys)
     assert (str(address), type(model), model.restored.pattern) == ("0.0.0.1", main.Fit, "a+")
     assert alias is model and path == main.pathlib.Path("a")
     assert capsys.readouterr().out == "fitted\n" * 2
+    job = lull.job(open_gateway.jobs[0].id)
+    open_gateway.until(lambda: job.status()["progress"]["failed"] == 1)
 
 
 def test_map_returns_objects_that_hold_arrays(scientific, script):
