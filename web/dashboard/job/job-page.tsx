@@ -30,6 +30,7 @@ import { displayStateOf } from '../components/display-state.ts';
 import { otherNetworkHint } from '../formatting/network-names.ts';
 import { StatusNotice } from './status/status-notice.tsx';
 import { SourceCard } from './details/source-card.tsx';
+import { hasReleasedResults, isJobOfCalls } from './calls.ts';
 import { useJob, useOverview } from './use-job.ts';
 import { useGroupStatus } from './status/use-group-status.ts';
 import { formatWaitingMachines } from './status/waiting-reason.ts';
@@ -92,6 +93,12 @@ function MissingJob({ id, message }: { id: string; message: string }) {
               : ''}
             <Link to="/jobs">See your jobs.</Link>
           </p>
+          {isId && denied === undefined ? (
+            <p className="mute sm">
+              If your script printed this link, run <code>lull open</code> beside it: that brings
+              this browser into its network.
+            </p>
+          ) : null}
         </EmptyState>
       </div>
     </>
@@ -212,7 +219,9 @@ function FoundJob({ job }: { job: Job }) {
       {summary === undefined ? null : (
         <AuditCard summary={summary} checks={overview?.checks} own={own} />
       )}
-      {mine && job.open && job.state !== 'uploading' ? <AppendInputCard job={job} /> : null}
+      {mine && job.open && job.state !== 'uploading' && !isJobOfCalls(summary) ? (
+        <AppendInputCard job={job} />
+      ) : null}
       {picture === null && job.hasReduce && isDone ? <ReduceCard job={job} mine={mine} /> : null}
       {picture !== null || isDone ? null : (
         <div className="job-middle">
@@ -224,7 +233,7 @@ function FoundJob({ job }: { job: Job }) {
       <AnomaliesCard of={job} />
       {hasOutcomes ? <ResultsCard key={resultsKey} job={job} overview={overview} /> : null}
       {hasOutcomes ? <TimelineCard key={job.id} job={job.id} ended={ended} /> : null}
-      <LogsCard job={job} overview={overview} />
+      {hasReleasedResults(summary) ? null : <LogsCard job={job} overview={overview} />}
       {picture === null && isDone && overview !== null ? (
         <RunDetails overview={overview}>
           {itemsCard}

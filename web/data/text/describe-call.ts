@@ -3,7 +3,7 @@ import { callsOf, splitEffects, type PythonCall } from '../values/python/calls.t
 import { formatInline } from './format.ts';
 
 /** Undefined for an item that is not a call. A chunk lists its calls, as far as `max` allows. */
-export function describeCall(item: unknown, max = 90): string | undefined {
+export function describeCall(item: unknown, max = 400): string | undefined {
   const calls = callsOf(item)?.slice(0, max);
   return calls && formatInline(calls.map((call) => spell(call, max)).join(', '), max);
 }
@@ -15,6 +15,12 @@ export function returnedValue(item: unknown, result: unknown): unknown {
   const isChunkOfOne = callsOf(item)?.length === 1 && (item as unknown[])[2] === null;
   return isChunkOfOne && Array.isArray(value) && value.length === 1 ? value[0] : value;
 }
+
+/** The result with that value, if its item is a call. */
+export const withReturnedValue = <R extends object>(item: unknown, result: R): R =>
+  'value' in result && callsOf(item) !== undefined
+    ? { ...result, value: returnedValue(item, result.value) }
+    : result;
 
 function spell({ name, args, keywords }: PythonCall, max: number): string {
   const given = [

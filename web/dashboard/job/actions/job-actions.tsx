@@ -9,12 +9,14 @@ import { RerunWarning } from '../../components/rerun-warning.tsx';
 import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { Notice } from '../../shell/shell.tsx';
+import { hasReleasedResults, isJobOfCalls } from '../calls.ts';
 import { downloadResults, type DownloadKind } from '../results/download-results.ts';
 import { jobNotifications, type NotifyState } from './notify-when-done.ts';
 import { ShareJob } from './share-job.tsx';
 
 export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
-  const manifest = useJobSummary(job.id)?.manifest;
+  const summary = useJobSummary(job.id);
+  const manifest = summary?.manifest;
   const { run, busy, error } = useCommand();
   const { committed, failed } = job.progress;
   const usual = defaultDownloadKind(manifest);
@@ -64,7 +66,7 @@ export function JobActions({ job, mine }: { job: Job; mine: boolean }) {
           onDownload={download}
           onDelete={() => setDeleting(true)}
         />
-        {mainKinds(usual).map((kind) => (
+        {(hasReleasedResults(summary) ? [] : mainKinds(usual)).map((kind) => (
           <button
             key={kind}
             type="button"
@@ -147,7 +149,9 @@ function MoreMenu({
   onDelete: () => void;
 }) {
   const menu = useRef<HTMLDetailsElement>(null);
-  const priority = useJobSummary(job.id)?.priority ?? 0;
+  const summary = useJobSummary(job.id);
+  const priority = summary?.priority ?? 0;
+  const downloads = hasReleasedResults(summary) ? [] : otherKinds(usual);
   const { run, error } = useCommand();
   const [notifyState, setNotifyState] = useState<NotifyState>(() => jobNotifications.of(job.id));
   useEffect(() => {
@@ -174,7 +178,7 @@ function MoreMenu({
     <details ref={menu} className="menu">
       <summary className="btn ghost">More</summary>
       <div className="menu-body">
-        {otherKinds(usual).map((kind) => (
+        {downloads.map((kind) => (
           <button
             key={kind}
             type="button"
@@ -185,14 +189,16 @@ function MoreMenu({
             Download {kind.toUpperCase()}
           </button>
         ))}
-        <hr />
-        <button
-          type="button"
-          className="menu-item"
-          onClick={() => navigate(`/jobs/new?from=${job.id}`)}
-        >
-          Clone and edit
-        </button>
+        {downloads.length === 0 ? null : <hr />}
+        {isJobOfCalls(summary) ? null : (
+          <button
+            type="button"
+            className="menu-item"
+            onClick={() => navigate(`/jobs/new?from=${job.id}`)}
+          >
+            Clone and edit
+          </button>
+        )}
         <ShareJob job={job} />
         {mine && !hasEnded(job) && notifyState !== 'impossible' ? (
           <label className="menu-item">

@@ -1,6 +1,8 @@
 import { useEffect, useReducer, useState } from 'react';
 import type { Job, Overview } from '../../../client/api/types.ts';
-import { useCommand } from '../../shell/deps.ts';
+import { describeCall } from '../../../data/text/describe-call.ts';
+import { isJobOfCalls } from '../calls.ts';
+import { useCommand, useJobSummary } from '../../shell/deps.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { count, plural, formatInline } from '../../../data/text/format.ts';
 import { failedRanges } from '../../../client/api/decided-ranges.ts';
@@ -29,15 +31,17 @@ export function FailuresCard({
   const { failed } = job.progress;
   const found = useFailed(job, failedRanges(overview.spans, examinedMax));
   const { run, busy, error } = useCommand();
+  const isCalls = isJobOfCalls(useJobSummary(job.id));
   if (failed === 0) return null;
   const groups = failureGroups(found);
-  const mayRetry = mine && job.state !== 'cancelled';
+  const noun = isCalls ? 'call' : 'item';
+  const mayRetry = mine && !isCalls && job.state !== 'cancelled';
   return (
     <section className="card stack" aria-label="Failed items">
       <div className="between">
         <h2>
-          {plural(failed, 'item')} failed{formatCauses(failed, groups.length)}, after several
-          attempts
+          {plural(failed, noun)} failed{formatCauses(failed, groups.length)}
+          {isCalls ? '' : ', after several attempts'}
         </h2>
         {mayRetry ? (
           <div className="actions">
@@ -59,6 +63,8 @@ export function FailuresCard({
           <Group
             key={group.key}
             group={group}
+            noun={noun}
+            isOpen={isCalls && group === groups[0]}
             busy={busy}
             onRetry={
               mayRetry && groups.length > 1
@@ -70,7 +76,7 @@ export function FailuresCard({
       </ul>
       {failed > found.length && found.length >= examinedMax ? (
         <p className="mute sm">
-          The first {count(examinedMax)} are shown; the download lists them all.
+          The first {count(examinedMax)} are shown{isCalls ? '.' : '; the download lists them all.'}
         </p>
       ) : null}
     </section>
@@ -87,18 +93,22 @@ const formatCauses = (failed: number, reasons: number) =>
 
 function Group({
   group: { name, message, stack, items },
+  noun,
+  isOpen,
   busy,
   onRetry,
 }: {
   group: FailureGroup;
+  noun: string;
+  isOpen: boolean;
   busy: boolean;
   onRetry: (() => void) | null;
 }) {
   return (
     <li>
-      <details>
+      <details open={isOpen}>
         <summary>
-          <b>{plural(items.length, 'item')}</b> <span className="wrong">{name}:</span>{' '}
+          <b>{plural(items.length, noun)}</b> <span className="wrong">{name}:</span>{' '}
           {formatInline(message, 160)}
         </summary>
         <div className="failure-inputs">
@@ -109,12 +119,16 @@ function Group({
             {items.slice(0, inputsShown).map(({ index, error }) => (
               <li key={index} className="sm">
                 <span className="mute">#{count(index)}</span>{' '}
-                <code>{formatInline(error.input, 300)}</code>
+                <code>{describeCall(error.input) ?? formatInline(error.input, 300)}</code>
               </li>
             ))}
           </ul>
         </div>
-        {stack === '' ? null : <pre tabIndex={0}>{stack.slice(0, 4_000)}</pre>}
+        {stack === '' ? null : (
+          <pre tabIndex={0}>
+            {stack.startsWith('Traceback') ? stack.slice(-4_000) : stack.slice(0, 4_000)}
+          </pre>
+        )}
       </details>
       {onRetry === null ? null : (
         <button type="button" className="btn ghost small" disabled={busy} onClick={onRetry}>

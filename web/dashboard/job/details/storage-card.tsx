@@ -15,26 +15,28 @@ import { useDeps, useJobSummary } from '../../shell/deps.ts';
 import { Link } from '../../shell/router.tsx';
 import { formatResultHealth } from '../../sources/result-health.ts';
 import { expiryOf, retentionOf } from '../../../kernel/protocol/objects/retention.ts';
+import { hasReleasedResults } from '../calls.ts';
 import { ExtendButton } from '../actions/extend-button.tsx';
 
 const dayOf = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'long', year: 'numeric' });
 /** The expiry date and replication health of a job's results. */
 export function StorageCard({ job, mine }: { job: Job; mine: boolean }) {
   const { keeping } = useDeps();
-  const { manifest, release } = useJobSummary(job.id) ?? {};
+  const summary = useJobSummary(job.id);
+  const { manifest, release } = summary ?? {};
   const expires = manifest === undefined ? null : expiryOf(manifest, release);
   const { id } = job;
   const fetchHealth = useCallback(() => keeping.of(id), [keeping, id]);
   const { value, error } = usePolled(fetchHealth, 6_000);
   const now = useWallClock();
   if (job.progress.committed + job.progress.failed === 0 || expires === null) return null;
-  if (release?.received?.length)
+  if (hasReleasedResults(summary))
     return (
       <section className="card stack" aria-label="Result storage">
         <h2>Delivered to a program</h2>
         <p className="sm mute">
-          Each result is removed when its caller has it. To keep a job’s results, submit it with an
-          expiry date.
+          Each result is removed when its caller has it. To see and download them here, pass the
+          option <code>expiresAt</code>.
         </p>
       </section>
     );

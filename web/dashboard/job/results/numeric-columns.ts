@@ -1,6 +1,7 @@
 // Stores the numbers in results as typed columns, for plots, histograms and sorting. The values
 // themselves are not retained.
 import type { Result } from '../../../client/api/types.ts';
+import { withReturnedValue } from '../../../data/text/describe-call.ts';
 import { itemField, shownInputOf } from '../../../data/text/csv/input-fields.ts';
 import {
   ResultColumns,
@@ -67,7 +68,8 @@ export class NumericColumns {
   /** Adds new results with their inputs. Returns how many fitted. */
   add(results: readonly Result[], inputs: readonly unknown[] = []): number {
     const taken = results.slice(0, columnRowsMax - this.size);
-    for (const [i, result] of taken.entries()) {
+    for (const [i, stored] of taken.entries()) {
+      const result = withReturnedValue(inputs[i], stored);
       const row = this.size++;
       const input = shownInputOf(inputs[i]);
       this.#table.add({ input, result });

@@ -9,6 +9,7 @@ import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.t
 import { usePager } from '../../components/pager.tsx';
 import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
+import { hasReleasedResults } from '../calls.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
 import { layoutOf } from './table-layout.ts';
@@ -22,7 +23,9 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const [tab, setTab] = useState<Tab>('Table');
   const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
   const spans = overview?.spans ?? null;
-  const layout = layoutOf(useJobSummary(job.id)?.manifest.columns);
+  const summary = useJobSummary(job.id);
+  const [wasLive] = useState(() => !hasEnded(job));
+  const layout = layoutOf(summary?.manifest.columns);
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, layout);
   const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);
@@ -35,19 +38,17 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
+  // A page has only those of a pool's results that it fetched before they were released.
+  const isReleased = hasReleasedResults(summary);
+  if (isReleased && !wasLive) return null;
   const Figure = tab === 'Plot' ? ResultsPlot : ResultsHistogram;
   return (
     <section className="card stack results-card" aria-label="Results">
       <div className="between">
         <h2>{hasEnded(job) ? 'Results' : 'Results so far'}</h2>
-        <Tabs tab={tab} onTab={setTab} />
+        {isReleased && tab === 'Table' ? null : <Tabs tab={tab} onTab={setTab} />}
       </div>
-      <div
-        role="tabpanel"
-        id={`panel-${tab}`}
-        aria-labelledby={`tab-${tab}`}
-        className="results-panel"
-      >
+      <div role="tabpanel" id={`panel-${tab}`} aria-label={tab} className="results-panel">
         {overview === null ? (
           <Skeleton lines={6} label="Results are being fetched" />
         ) : tab === 'Table' ? (

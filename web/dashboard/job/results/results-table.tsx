@@ -2,7 +2,8 @@ import { useEffect, useReducer, useRef, useState, type CSSProperties } from 'rea
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
-import { useSnapshot } from '../../shell/deps.ts';
+import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
+import { isReleasedItem } from '../calls.ts';
 import { itemField } from '../../../data/text/csv/input-fields.ts';
 import {
   cellsAsWritten,
@@ -65,6 +66,7 @@ export function ResultsTable({
   onSort: (sorting: Sorting) => void;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
+  const summary = useJobSummary(job.id);
   const [cache] = useState(() => new RowCache(job, layout));
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   const [open, setOpen] = useState<number | null>(null);
@@ -187,6 +189,7 @@ export function ResultsTable({
                     <button
                       type="button"
                       className="link"
+                      disabled={row === undefined && isReleasedItem(summary, item)}
                       aria-expanded={open === item}
                       onClick={() => setOpen(open === item ? null : item)}
                     >
@@ -195,7 +198,7 @@ export function ResultsTable({
                   </span>
                   {row === undefined ? (
                     <span role="cell" className="mute row-waits">
-                      …
+                      {isReleasedItem(summary, item) ? 'delivered to its script' : '…'}
                     </span>
                   ) : (
                     <Cells row={row} own={own} columns={phone ? null : columns} />
@@ -355,11 +358,7 @@ function Detail({
           <div className="row-both">
             <div>
               <h4 className="h2">Input</h4>
-              <pre tabIndex={0}>
-                {formatMultiline(
-                  'error' in row.result ? (row.result.error.input ?? row.input) : row.input,
-                )}
-              </pre>
+              <pre tabIndex={0}>{formatMultiline(row.input)}</pre>
             </div>
             <div>
               <h4 className="h2">{'error' in row.result ? 'Error' : 'Result'}</h4>

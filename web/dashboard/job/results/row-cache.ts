@@ -7,7 +7,7 @@ import {
   type ResultColumn,
   type TableLayout,
 } from '../../../data/text/csv/result-columns.ts';
-import { tableRowOf, type ResultRow } from './result-row.ts';
+import { resultRowOf, tableRowOf, type ResultRow } from './result-row.ts';
 
 const fetchMax = 64;
 /**
@@ -88,7 +88,7 @@ export class RowCache {
           this.job.inputs(first, end - first).catch((): unknown[] => []),
         ]);
         for (const result of results)
-          this.#put(result.index, { result, input: inputs[result.index - first] });
+          this.#put(result.index, resultRowOf(result, inputs[result.index - first]));
         if (results.length > 0) this.#changed();
       }
     } finally {

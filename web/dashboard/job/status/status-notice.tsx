@@ -7,6 +7,7 @@ import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { ComputeAnywayButton, ComputingHereNotice } from '../actions/compute-anyway.tsx';
+import { isJobOfCalls } from '../calls.ts';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 
 /** Browsers' error messages have no final full stop. */
@@ -45,13 +46,14 @@ export function StatusNotice({
   const hasOtherGroups = useSnapshot(
     (snapshot) => (snapshot.groups?.value.neighbours.length ?? 0) > 0,
   );
+  const isCalls = isJobOfCalls(useJobSummary(job.id));
   const { items, committed, failed } = job.progress;
   const left = items - committed - failed;
   if (job.state === 'failed')
     return (
       <Notice tone="coral">
         {withFullStop(job.reason || 'The job failed.')}
-        {job.id === '' ? null : (
+        {job.id === '' || isCalls ? null : (
           <>
             {' '}
             <Link to={`/jobs/new?from=${job.id}`}>Edit and resubmit the job</Link>; finished results
@@ -62,7 +64,7 @@ export function StatusNotice({
     );
   if (job.state === 'uploading')
     return <Notice tone="tide">Uploading: keep this tab open until the job is submitted.</Notice>;
-  if (job.state === 'cancelled' && job.activity.kind !== 'removed')
+  if (job.state === 'cancelled' && job.activity.kind !== 'removed' && !isCalls)
     return (
       <Notice tone="dusk">
         The job is cancelled: nothing more is computed. Download the results that you want to keep,

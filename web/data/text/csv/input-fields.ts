@@ -2,6 +2,7 @@
 import { bytesIn } from '../../../kernel/lib/bytes/buffer-views.ts';
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import { isFile } from '../../../kernel/lib/encoding/file-values.ts';
+import { describeCall } from '../describe-call.ts';
 import { formatInline } from '../format.ts';
 import { unknownInput } from './missing-result.ts';
 
@@ -31,7 +32,11 @@ export function shownInputOf(input: unknown): ShownInput {
   if (input === undefined || input === unknownInput) return { fields: {}, isFlat: false };
   if (isRow(input)) return { fields: input, isFlat: true };
   if (isScalar(input)) return { fields: { [itemField]: input }, isFlat: true };
-  return { fields: nestedFieldsOf(input), isFlat: false };
+  const call = describeCall(input);
+  return {
+    fields: call === undefined ? nestedFieldsOf(input) : { [itemField]: call },
+    isFlat: false,
+  };
 }
 
 function nestedFieldsOf(input: unknown): Fields {

@@ -3,6 +3,7 @@
 import { estimateBytes } from '../../../kernel/lib/encoding/estimate-bytes.ts';
 import type { TableCell } from '../../values/table-cell.ts';
 import { cellsOf, rowOf } from '../../values/table-row-codec.ts';
+import { withReturnedValue } from '../describe-call.ts';
 import { isRow, shownInputOf } from './input-fields.ts';
 import { unknownInput } from './missing-result.ts';
 import type { TableResult, TableRow } from './result-columns.ts';
@@ -38,7 +39,7 @@ export async function pairedRows(
     }
     const input = page[result.index - first];
     lacksInputs ||= input === unknownInput;
-    rows.push({ input: shownInputOf(input), result });
+    rows.push({ input: shownInputOf(input), result: withReturnedValue(input, result) });
   }
   return { rows, lacksInputs };
 }

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
+import { openPage } from '../testing/test-page.ts';
+
+// Virtual time does not wait for the SDK's dynamic import.
+await import('../../client/sdk/runtimes/python-packages.ts');
+
+const traceback = 'Traceback:\n  File "study.py", line 3\nValueError: bad sample';
+const results = [
+  { 'lull:effects': ['six squared', {}] },
+  { 'lull:raised': [[[null, 'builtins', 'ValueError']], [], {}, null, traceback, false] },
+];
+
+test("a pool's page shows calls and tracebacks, and offers nothing that would be refused", async () => {
+  const script = (index: number) => ({ ms: 100, value: results[index] });
+  const net = await TestNetwork.open('pool', { groups: 1, size: 2, script });
+  const items = [6, 7].map((n) => ['<function analyse>', [n], {}]);
+  const job = await net.map(2, {
+    runtime: 'python',
+    open: true,
+    transient: true,
+    inputs: { items },
+  });
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page
+    .part('table', 'Results')
+    .shows(/analyse\(6\)six squared.*analyse\(7\)failed: bad sample/);
+  await page.part('region', 'Failed items').shows(`analyse(7)${traceback}`);
+  await page.shows('Download CSV');
+  await net.settle(job.close());
+  await net.settle(job.release([[0, 2]]));
+  await page.shows('1 of 2 items failed');
+  await page.shows('Delivered to a program');
+  expect(page.text).not.toMatch(/Download|Retry|rerun|Clone|lull:/);
+
+  const later = openPage(net, net.tabs[1]!, `/jobs/${job.id}`);
+  await later.part('region', 'Failed items').shows(`analyse(7)${traceback}`);
+});
