@@ -177,7 +177,7 @@ test(
     await running.lines(1);
     running.child.stdout.destroy();
     expect(await running.exitCode).toBe(141);
-    const [output, id] = /^lull: job ([0-9a-f]{64})\n$/.exec(running.complaints())!;
+    const [output, id] = /^lull: job ([0-9a-f]{64})\nlull: watch .*\n$/.exec(running.complaints())!;
     expect(running.complaints()).toBe(output);
     const status = lull('status', id!);
     await status.exitCode;

@@ -34,6 +34,7 @@ from lull._files.job_outputs import JobOutputs
 from lull._gateway import DefaultSite, current_gateway
 from lull._inputs import Inputs
 from lull._job import Job
+from lull._job_links import show_link
 from lull._results import Results
 from lull._resume.resumable_job import ResumableJob
 from lull._resume.saved_results import take_resume_option
@@ -94,10 +95,18 @@ def map(
     return submitted.wait_or_cancel(return_exceptions, progress)
 
 
-def submit(fn: Callable[..., Any] | str, rows: Iterable[Any] | None = None, **options: Any) -> Job:
+def submit(
+    fn: Callable[..., Any] | str,
+    rows: Iterable[Any] | None = None,
+    *,
+    progress: bool = True,
+    **options: Any,
+) -> Job:
     """Like `map`, but returns the job without waiting for it."""
-    with showing_uploads(current_gateway()):
+    with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, Inputs(rows, options), options, is_detached=True)
+    if progress:
+        show_link(current_gateway(), submitted.id)
     watch_copies(current_gateway(), submitted.id, is_job=True)
     return submitted
 

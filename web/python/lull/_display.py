@@ -53,10 +53,10 @@ class Display:
                 continue
             self._shown.add(line)
             if len(self._shown) <= _LOG_LINES_MAX:
-                self._print(f"item {result['index']}: {line}")
+                self.notify(f"item {result['index']}: {line}")
             else:
                 call = f'lull.job("{job_id}").logs()'
-                self._print(f"for the rest of the output, call {call}{self.logs_caveat}")
+                self.notify(f"for the rest of the output, call {call}{self.logs_caveat}")
 
     def write_output(self, data: bytes) -> None:
         """Passes on what a call printed: unchanged, unless a terminal would obey it."""
@@ -94,7 +94,7 @@ class Display:
             except LullError:
                 # The thread that waits for the job reports this, unless it can reconnect.
                 continue
-            show_expiry(status, self._print)
+            show_expiry(status, self.notify)
             if self._bar:
                 fraction, line = _progress_of(status)
                 with self._lock:
@@ -106,9 +106,9 @@ class Display:
                 if is_recent and activity_kind(status) in _TRANSFERS:
                     continue
                 reason, printed_at = _waiting_reason(status), time.monotonic()
-                self._print(reason)
+                self.notify(reason)
 
-    def _print(self, message: str) -> None:
+    def notify(self, message: str) -> None:
         with self._lock:
             if not self._closed.is_set():
                 if self._bar:

@@ -54,6 +54,11 @@ class Gateway:
         self._connect()
         return bool(self._info.get(feature))
 
+    def origin(self) -> str:
+        """That of the site, which has no key or password."""
+        self._connect()
+        return str(self._info["site"])
+
     def manage_storage(self, method: str, path: str) -> Any:
         if not self.has("releases"):
             raise LullError("The gateway is too old for this. Update it.", "not-built")

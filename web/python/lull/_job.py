@@ -13,6 +13,7 @@ from lull._display import Display, activity_kind
 from lull._errors import ItemError, LullError, notify, warn
 from lull._files.job_outputs import JobOutputs
 from lull._gateway import Gateway, current_gateway
+from lull._job_links import show_link
 from lull._lines import follow_results, read_lines
 from lull._result_decoder import ResultDecoder
 from lull._results import Results
@@ -158,6 +159,8 @@ class Job:
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
         """Like `results`, but Ctrl-C cancels the job."""
         try:
+            if progress:
+                show_link(self._gateway, self.id)
             return self.results(return_exceptions, progress)
         except KeyboardInterrupt:
             try:

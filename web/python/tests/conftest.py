@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import itertools
 import json
 import os
 import pathlib
@@ -44,6 +45,8 @@ def no_pip_for_the_environments_packages(monkeypatch):
 def no_reports_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(resume_suggestion, "_began_at", None)
     monkeypatch.setattr(lull._sole_copies, "_uncollected", {})
+    # As in a script that has shown all of its links.
+    monkeypatch.setattr(lull._job_links, "_numbers", itertools.count(100))
 
 
 @contextlib.contextmanager

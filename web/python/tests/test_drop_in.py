@@ -1,6 +1,7 @@
 """Scripts for other libraries print the same with one line changed."""
 
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -27,7 +28,8 @@ def compare(open_gateway, tmp_path):
         expected = run_python(path).stdout
         path.write_text(source.replace(before, after))
         changed = run_python(path)
-        notices = [line for line in changed.stderr.splitlines() if "default integer" not in line]
+        usual = re.compile("default integer|watch the job at|further jobs are listed")
+        notices = [line for line in changed.stderr.splitlines() if not usual.search(line)]
         assert (changed.stdout, notices) == (expected, [])
         assert all(job.ended_by for job in open_gateway.jobs)
 

@@ -38,7 +38,8 @@ def test_in_a_terminal_it_fits_one_line_and_is_erased(open_gateway):
         deliver(open_gateway, 1, 2, 3)
     while not shown.endswith(b" \r"):
         shown += os.read(screen, 4096)
-    assert b"\n" not in shown
+    # Only the job's link stays.
+    assert shown.count(b"\n") == 1 and b"/jobs/" in shown
 
 
 def test_a_long_text_replaces_the_bar_and_is_cut_to_one_line(monkeypatch, capsys):
@@ -59,6 +60,8 @@ def test_in_a_notebook_it_is_one_output_that_is_updated(open_gateway):
     with run_kernel(startup_timeout=120) as kernel:
 
         def watch(message):
+            if "watch the job at" in message["content"].get("text", ""):
+                return
             if message["msg_type"] in ("display_data", "update_display_data", "stream", "error"):
                 outputs.append((message["msg_type"], message["content"]["data"]["text/html"]))
                 if len(outputs) == 1:

@@ -87,7 +87,7 @@ def test_a_pool_outlasts_weeks_of_sleep_but_expiry_ends_every_wait(manual):
 def test_a_script_is_told_that_only_its_gateway_has_its_job(manual):
     manual.call("crashDonor")
     manual.call("advance", 60_000)
-    code = "import lull; lull.submit(abs, [0])"
+    code = "import lull; lull.submit(abs, [0], progress=False)"
     command = [sys.executable, "-B", "-W", "ignore", "-c", code]
     at_once, at_exit = subprocess.run(command, capture_output=True, text=True).stderr.splitlines()[
         -2:

@@ -20,7 +20,7 @@ export const identityFlag = {
 export const siteFlags = {
   ...urlFlag,
   ...identityFlag,
-  '--quiet': 'Do not print progress or the job id on standard error.',
+  '--quiet': "Do not print progress, or the job's id and link, on standard error.",
 };
 export const localFlag = {
   '--local': "Also compute on this machine's cores. They run only your own jobs.",

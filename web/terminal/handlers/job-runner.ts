@@ -196,7 +196,7 @@ class JobRunner {
       // Programs of long items are rewritten first, which takes a while.
       await this.#withProgress(job, () => (command.detach ? job.ready : untilStarted(job)));
       this.context.signal.throwIfAborted();
-      if (!command.detach && !command.quiet && !this.net.embedded) this.#report(`job ${job.id}`);
+      if (!command.quiet && !this.net.embedded) this.#announce(job, command);
       const fed = this.#isFeeding ? this.#feed(job, submission, parse) : Promise.resolve();
       const feeding = records && !earlier ? fed.then(() => this.#record(job, records)) : fed;
       try {
@@ -269,6 +269,12 @@ class JobRunner {
       }
       return exitCodes.success;
     });
+  }
+
+  /** The link has no network key, because standard error often ends up in a log. */
+  #announce({ id }: Job, { detach }: SubmitCommand): void {
+    if (!detach) this.#report(`job ${id}`);
+    this.#report(`watch the job at ${this.net.site}/jobs/${id} or control it with "lull open"`);
   }
 
   async #record(job: Job, records: RecordedJobs): Promise<void> {

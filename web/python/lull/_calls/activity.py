@@ -16,7 +16,7 @@ class Activity:
     """The time from a call until none is unsettled."""
 
     def __init__(self, unsettled: set[CallFuture], has_bar: bool, gateway: Gateway) -> None:
-        self.submitted = self.replayed = 0
+        self.submitted = self.replayed = self.failed = 0
         self.finished = threading.Event()
         self.current: OpenJob | None = None
         self.jobs: list[OpenJob] = []
@@ -38,6 +38,7 @@ class Activity:
         left = len(self._unsettled)
         done = self.submitted - left
         rate = max(0, done - self.replayed) / (time.monotonic() - self._began_at)
-        progress = {"items": self.submitted, "committed": done, "failed": 0, "ratePerSecond": rate}
-        eta = {"etaSeconds": left / rate if rate else None}
-        return {**status, "progress": {**status.get("progress", {}), **progress, **eta}}
+        failed = min(self.failed, done)
+        counts = {"items": self.submitted, "committed": done - failed, "failed": failed}
+        pace = {"ratePerSecond": rate, "etaSeconds": left / rate if rate else None}
+        return {**status, "progress": {**status.get("progress", {}), **counts, **pace}}

@@ -23,6 +23,7 @@ from lull._errors import ItemError, LullError, notify
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
 from lull._interruptible import wait_interruptibly
+from lull._job_links import show_link
 from lull._resume.saved_results import SavedResults, take_resume_option
 from lull._resume.suggestion import resume_suggestion
 from lull._submit import function_spec, wheel_names
@@ -69,7 +70,9 @@ class Dispatcher:
         self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
-        self._has_bar = bool(self._options.pop("progress", False))
+        # By default there is no bar, and `progress=False` also hides the links.
+        progress = self._options.pop("progress", None)
+        self._has_bar, self._shows_links = bool(progress), progress is None or bool(progress)
         self._owner = None if shares_jobs else object()
         self._gateway = current_gateway()
         self._settings = CallSettings(
@@ -238,6 +241,7 @@ class Dispatcher:
                 self._write_files(call, effects)
             except Exception as failure:
                 failure.__cause__, error = error, failure
+            activity.failed += error is not None
         call.future.resolve(value, error)
 
     def _write_files(self, call: Call, effects: Effects) -> None:
@@ -360,6 +364,8 @@ class Dispatcher:
                 if job is not None:
                     job.close()
                 job = OpenJob(key, batch)
+                if self._shows_links:
+                    show_link(self._gateway, job.id, activity.display.notify)
                 if self._saved:
                     self._saved.verify(self._saved.file_state(workspace))
             activity.current = job
