@@ -14,6 +14,7 @@ import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
 import { ErrorPage } from './error-page.tsx';
 import { InvitePrompt } from './settings/switch-network-dialog.tsx';
+import { ControlPrompt } from './settings/control-prompt.tsx';
 import { Shell } from './shell/shell.tsx';
 import { showStateInTitle } from './shell/tab-title.ts';
 import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
@@ -83,6 +84,7 @@ function Dashboard() {
     <Shell route={route}>
       <InvitePrompt />
       <TeamInvitePrompt />
+      <ControlPrompt />
       <DiscardNotice />
       {isOnForcedJob ? null : <ComputingHereNotice />}
       {/* One for all pages, so that the old page stays until the next one has loaded. */}

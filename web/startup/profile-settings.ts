@@ -17,6 +17,7 @@ import {
 import { publicNetwork } from '../kernel/lib/identity/network-key-derivation.ts';
 import { unwrap, type Outcome } from '../kernel/lib/outcome.ts';
 import type { Random } from '../kernel/platform.ts';
+import { controlLinks } from './control-links.ts';
 
 export interface ProfileSettings extends ProfileSource {
   /** The network options for this page's kernel. */
@@ -115,14 +116,16 @@ export function profileSettings(
       },
       refuse: () => setPending(null),
     },
+    control: controlLinks((invite) => store.look(invite)),
     identity: async () => {
       const { signer, persistent, others } = await own();
       return { identity: signer.identity, persistent, others: unwrap(await others()) };
     },
     secret: async () => unwrap(await (await own()).exportSeed()),
     identityOf: async (seed) => unwrap(await identityIdOf(seed)),
-    bringIn: async (seed) => {
+    bringIn: async (seed, to) => {
       unwrap(await (await own()).importSeed(seed));
+      if (to !== undefined) unwrap(store.moveTo(to));
       reloader.moved();
     },
     become: async (other) => {

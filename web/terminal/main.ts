@@ -142,6 +142,8 @@ async function dispatch(command: Command, context: CommandContext): Promise<numb
       return (await import('./handlers/usage.ts')).printUsage(command, context);
     case 'jobs':
       return (await import('./handlers/list-jobs.ts')).listJobs(command, context);
+    case 'open':
+      return (await import('./handlers/open.ts')).openDashboard(command, context);
     case 'storage':
       return (await import('./handlers/storage.ts')).listStorage(command, context);
     case 'delete':

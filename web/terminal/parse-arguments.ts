@@ -17,13 +17,14 @@ import { backup, newLink } from './commands/store-maintenance.ts';
 import { store } from './commands/store.ts';
 import { map, run } from './commands/submit.ts';
 import { usage } from './commands/usage.ts';
+import { open } from './commands/open.ts';
 import { version } from './version.ts';
 import { expandWildcards } from './input/expand-wildcards.ts';
 import { variableNames } from '../client/node/variable-names.ts';
 import { noticeUnknown } from '../client/sdk/option-names.ts';
 
 const sections = {
-  Jobs: [map, run, ...jobCommands, ...storageCommands, usage, prepare],
+  Jobs: [map, run, ...jobCommands, open, ...storageCommands, usage, prepare],
   Apps: appCommands,
   Services: [start, doctor, store, backup, newLink, donors, gateway, operator, checkPackages],
 };

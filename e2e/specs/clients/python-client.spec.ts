@@ -1,8 +1,8 @@
 // The site's /lull.py in desktop Python, through real gateways and donors, against a plain loop.
 import { execFile } from 'node:child_process';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from '../../harness/cluster.ts';
 
@@ -78,6 +78,60 @@ test('two scripts get exact values through their own gateways, and the CSV shows
   expect((await run('lull', 'results', job, '--csv')).stdout).toContain(
     '2,"[""1000000000000000001"",""2024-12-25""]"',
   );
+});
+
+const study = `
+import lull, time
+def analyse(n):
+    time.sleep(3600 if n == 99 else 0)
+    if n == 7:
+        raise ValueError("bad <b>sample</b>")
+    return n * n
+with lull.Pool() as pool:
+    for call in [pool.apply_async(analyse, (n,)) for n in (6, 7)]:
+        call.wait()
+    pool.apply(analyse, (99,))
+`;
+
+test("a script's link shows its exception, and `lull open` lets the browser cancel it", async ({
+  cluster,
+}) => {
+  await cluster.donor();
+  const { env, run } = await workspace(cluster.server.url, { 'study.py': study });
+  const script = run('python3', 'study.py');
+  const ended = script.catch(({ stderr }: { stderr: string }) => stderr);
+  let said = '';
+  script.child.stderr!.on('data', (text: string) => (said += text));
+  await expect.poll(() => said, { timeout: 90_000 }).toContain('watch the job at');
+  const link = /http\S+/.exec(said)![0];
+
+  const { page } = await cluster.join(new URL(link).pathname);
+  const failures = page.getByRole('region', { name: 'Failed items' });
+  await expect(failures).toContainText('analyse(7)', { timeout: 90_000 });
+  await expect(failures).toContainText(/study.py.*ValueError: bad <b>sample<\/b>/s);
+  await expect(page.getByRole('button', { name: /Pause|Retry|Download/ })).toHaveCount(0);
+
+  // The "browser" only notes the file that it is given.
+  const browser = test.info().outputPath('browser');
+  await writeFile(browser, '#!/bin/sh\nprintf %s "$1" > "$0.file"\n', { mode: 0o755 });
+  Object.assign(env, { BROWSER: browser });
+  await run('lull', 'open', link);
+  await page.goto(pathToFileURL(await readFile(`${browser}.file`, 'utf8')).href, {
+    waitUntil: 'commit',
+  });
+  const become = page.getByRole('dialog').getByRole('button', { name: 'Become' });
+  await expect(become).toBeVisible();
+  expect(page.url()).toBe(link);
+  await become.click();
+  await page.getByRole('button', { name: 'Pause' }).click();
+  await expect(page.getByRole('button', { name: 'Resume' })).toBeVisible();
+  await expect(page.getByRole('button', { name: /Retry|rerun/ })).toHaveCount(0);
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  expect(await ended).toContain('LullError');
+  expect(JSON.parse((await run('lull', 'jobs', '--json')).stdout)).toMatchObject({
+    state: 'cancelled',
+    progress: { committed: 1, failed: 1 },
+  });
 });
 
 const audited = `

@@ -1,5 +1,8 @@
 // Reads or creates the user's identity: a secret in a file that only its owner can read.
 import { join } from 'node:path';
+import { readIdentityFile } from '../../data/text/identity/identity-file.ts';
+import { hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { badInput } from '../sdk/errors.ts';
 import { configFolder, type Environment } from './folders.ts';
 import { SecretFile } from './secret-file.ts';
 
@@ -11,4 +14,10 @@ export const defaultIdentityFile = (env: Environment): string =>
  * @throws LullError 'bad-input' if it cannot be created, or has invalid content
  */
 export const readOrCreateIdentity = (file: string): Promise<string> =>
-  new SecretFile(file, 'identity').readOrCreate();
+  new SecretFile(file, 'identity', (text) => {
+    const read = readIdentityFile(text);
+    if (read.ok) return hexOf(read.seed);
+    throw badInput(
+      `${file} is not a valid identity file: it must contain 64 hex digits, or come from the Settings page. ${read.message}`,
+    );
+  }).readOrCreate();

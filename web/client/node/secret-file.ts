@@ -9,15 +9,20 @@ import { badInput, messageOf } from '../sdk/errors.ts';
 
 /** Every method throws LullError 'bad-input' if the file is inaccessible or invalid. */
 export class SecretFile {
-  /** @param kind names the secret in messages */
+  /**
+   * @param kind names the secret in messages
+   * @param parse reads a file of another form, or throws
+   */
   constructor(
     readonly path: string,
     private readonly kind: string,
+    private readonly parse?: (text: string) => string,
   ) {}
 
   async read(): Promise<string> {
     const text = await readFile(this.path, 'utf8').catch((error) => this.#fail('read', error));
     if (isHex64(text.trim())) return text.trim();
+    if (this.parse) return this.parse(text);
     throw badInput(`${this.path} is not a valid ${this.kind} file: it must contain 64 hex digits.`);
   }
 

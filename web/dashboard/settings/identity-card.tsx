@@ -7,13 +7,21 @@ import { save } from '../downloads/save-blob.ts';
 import { ConfirmDialog } from '../components/confirm-dialog.tsx';
 import { ErrorMessage } from '../components/form-fields.tsx';
 import { Skeleton } from '../components/widgets.tsx';
-import { userMessageOf, useCommand, useDeps, useSnapshot } from '../shell/deps.ts';
+import { userMessageOf, useCommand, useDeps } from '../shell/deps.ts';
 import { Notice } from '../shell/shell.tsx';
-import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
+import {
+  identityFileBytesMax,
+  identityFileOf,
+  readIdentityFile,
+} from '../../data/text/identity/identity-file.ts';
 import { DisplayNameField } from './display-name-field.tsx';
-import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
+import {
+  phraseOf,
+  phraseWordCount,
+  parsePhrase,
+} from '../../data/text/identity/recovery-phrase.ts';
 import type { IdentityState } from '../sources/profile-source.ts';
-import { identitySwitchMessages } from './messages.ts';
+import { BecomeDialog } from './become-dialog.tsx';
 
 /** The current identity, its export as a phrase or file, and this browser's other identities. */
 export function IdentityCard({
@@ -167,40 +175,6 @@ function OtherIdentities({ state, onChange }: { state: IdentityState; onChange: 
   );
 }
 
-function BecomeDialog({
-  from,
-  to,
-  yes,
-  onNo,
-}: {
-  from: string;
-  to: string;
-  yes: () => Promise<void>;
-  onNo: () => void;
-}) {
-  const unfinished = useSnapshot(
-    (snapshot) =>
-      snapshot.jobs?.filter(
-        ({ manifest, state }) =>
-          manifest.submitter === from && ['queued', 'running', 'paused'].includes(state),
-      ).length ?? 0,
-  );
-  return (
-    <ConfirmDialog
-      title={`Become ${nameOf(to)}?`}
-      action={`Become ${nameOf(to)}`}
-      yes={yes}
-      onNo={onNo}
-    >
-      <ul className="confirm-words sm">
-        {identitySwitchMessages(from, to, unfinished).map((line) => (
-          <li key={line}>{line}</li>
-        ))}
-      </ul>
-    </ConfirmDialog>
-  );
-}
-
 /** Imports a phrase or file: validates it, and asks for confirmation before anything changes. */
 export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
   const { profile } = useDeps();
@@ -241,7 +215,7 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
     <section className="card stack" aria-label="Bring in an identity">
       <h2>Bring in an identity</h2>
       <p className="sm mute">
-        From another browser, to see its jobs and collect their results here.
+        From another browser or a terminal, to see its jobs and collect their results here.
       </p>
       <form className="field" onSubmit={submit} noValidate>
         <label htmlFor={id}>Phrase</label>
@@ -273,7 +247,6 @@ export function ImportIdentityCard({ state }: { state: IdentityState | null }) {
             words="Choose a file"
             label="Identity file"
             className="btn ghost"
-            accept=".json,application/json"
             multiple={false}
             onFiles={([chosen]) =>
               void open(chosen!.file).catch(() => setError('The file could not be read.'))

@@ -3,9 +3,9 @@ import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
-import { identityFileOf } from './identity-file.ts';
-import type { ProfileSource } from '../sources/profile-source.ts';
-import { phraseOf } from './recovery-phrase.ts';
+import { identityFileOf } from '../../data/text/identity/identity-file.ts';
+import type { ControlRequest, ProfileSource } from '../sources/profile-source.ts';
+import { phraseOf } from '../../data/text/identity/recovery-phrase.ts';
 
 const lab = { name: 'Lab', key: 'a'.repeat(64), network: 'lab' };
 const club = { name: 'Club', key: 'b'.repeat(64), network: 'club' };
@@ -91,4 +91,24 @@ test('a network is created, left and forgotten only after a confirmation', async
   await card.fillAll({ 'Create a private network': 'Class' });
   await card.click('Create');
   expect(await confirm('Create and switch')).toEqual(['moveTo', { ...club, name: 'Class' }, false]);
+});
+
+const controlOf = (request: ControlRequest): ProfileSource['control'] => ({
+  state: () => request,
+  subscribe: () => () => undefined,
+  dismiss: () => undefined,
+});
+
+test('a link of `lull open` asks before it changes the identity and the network', async () => {
+  const control = controlOf({ seed: otherSeed, network: lab });
+  const { page, identity, confirm } = await openSettings('control', { control });
+  await page.part('dialog').shows('moves from the public network to Lab');
+  await page.part('dialog').shows(`The key of ${nameOf(identity)} stays in this browser`);
+  expect(await confirm(`Become ${nameOf(other)}`)).toEqual(['bringIn', otherSeed, lab]);
+});
+
+test('a link of `lull open` with the current identity asks only about the network', async () => {
+  const control = controlOf({ seed: ownSeed, network: lab });
+  const { confirm } = await openSettings('same identity', { control });
+  expect((await confirm('Switch'))!.slice(0, 2)).toEqual(['moveTo', lab]);
 });

@@ -14,6 +14,13 @@ export type PendingInvite =
   /** The link is truncated. */
   | { readonly kind: 'damaged' };
 
+/** What a link of `lull open` offers this browser. */
+export interface ControlRequest {
+  readonly seed: Uint8Array;
+  /** The terminal's private network, if it uses one. */
+  readonly network: SavedNetwork | undefined;
+}
+
 export interface IdentityState {
   readonly identity: string;
   /** False if the browser stores no data, so that the identity is lost with the page. */
@@ -49,11 +56,18 @@ export interface ProfileSource {
     refuse(): void;
   };
 
+  readonly control: {
+    state(): ControlRequest | 'damaged' | null;
+    subscribe(listener: () => void): () => void;
+    dismiss(): void;
+  };
+
   identity(): Promise<IdentityState>;
   secret(): Promise<Uint8Array>;
   /** The public key of a secret. */
   identityOf(seed: Uint8Array): Promise<string>;
-  bringIn(seed: Uint8Array): Promise<void>;
+  /** With `network`, also moves there. */
+  bringIn(seed: Uint8Array, network?: SavedNetwork): Promise<void>;
   become(other: string): Promise<void>;
   remove(other: string): Promise<void>;
 }

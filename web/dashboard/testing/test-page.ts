@@ -27,6 +27,7 @@ export const publicProfile = ({ lull }: Tab): ProfileSource => ({
   networks: () => [],
   linkOf: () => '',
   invite: { state: () => null, subscribe: noChanges, refuse: () => undefined },
+  control: { state: () => null, subscribe: noChanges, dismiss: () => undefined },
   identity: () => Promise.resolve({ identity: lull.self.identity, persistent: true, others: [] }),
   make: needsBrowser,
   moveTo: needsBrowser,

@@ -11,7 +11,8 @@ import tempfile
 
 # As in web/client/sdk/redact.ts.
 _SECRET = re.compile(
-    r"((?:join|team)(?:=|%3d)|lullkey_)[0-9a-f]{16,}|(\blull:)[\w-]{32}(?![\w-])|(://)[^/\s]+(?=@)",
+    r"((?:join|team|control)(?:=|%3d)|lullkey_)[0-9a-f]{16,}"
+    r"|(\blull:)[\w-]{32}(?![\w-])|(://)[^/\s]+(?=@)",
     re.IGNORECASE,
 )
 _pickled_secrets: dict[str, str] = {}

@@ -1,5 +1,8 @@
-// Reads and writes identity files: readable JSON that holds the 24-word phrase.
-import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+// Reads and writes identity files. A page saves readable JSON with the 24-word phrase, and a
+// terminal the secret as 64 hex digits. Each reads both.
+import { bytesOfHex } from '../../../kernel/lib/bytes/bytes.ts';
+import { isHex64 } from '../../../kernel/lib/ids.ts';
+import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { phraseOf, parsePhrase, type PhraseParseResult } from './recovery-phrase.ts';
 
 export const identityFileBytesMax = 16 * 1024;
@@ -10,7 +13,7 @@ export interface IdentityFile {
   /**
    * The public key that the file claims, as 64 hex digits. The caller checks it against the seed.
    */
-  readonly identity: string;
+  readonly identity?: string;
 }
 
 export function identityFileOf(
@@ -22,7 +25,7 @@ export function identityFileOf(
     version: 1,
     name: nameOf(identity),
     identity,
-    note: 'Keep this file secret: anyone who has it can act as you on Lull. Bring it in on the Settings page of another browser.',
+    note: 'Keep this file secret: anyone who has it can act as you on Lull. Bring it in on the Settings page of another browser, or pass it to --identity.',
     phrase: phraseOf(seed).join(' '),
   };
   return {
@@ -37,6 +40,7 @@ export function readIdentityFile(
   const invalid = (message: string) => ({ ok: false as const, message });
   if (text.length > identityFileBytesMax)
     return invalid('This file is too large to be a saved identity.');
+  if (isHex64(text.trim())) return { ok: true, seed: bytesOfHex(text.trim()) };
   let file: unknown;
   try {
     file = JSON.parse(text);
@@ -46,7 +50,7 @@ export function readIdentityFile(
   if (typeof file !== 'object' || file === null || !('file' in file) || file.file !== kind)
     return invalid('This is not a Lull identity file.');
   if (!('version' in file) || file.version !== 1)
-    return invalid('A newer version of Lull saved this file. Reload the page.');
+    return invalid('A newer version of Lull saved this file. Reload the page, or update Lull.');
   const { phrase, identity } = file as { phrase?: unknown; identity?: unknown };
   if (typeof phrase !== 'string' || typeof identity !== 'string')
     return invalid('Part of this file is missing.');

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytesOfHex, hexOf } from '../../kernel/lib/bytes/bytes.ts';
+import { bytesOfHex, hexOf } from '../../../kernel/lib/bytes/bytes.ts';
 import { identityFileBytesMax, identityFileOf, readIdentityFile } from './identity-file.ts';
 import { phraseOf, phraseWordCount, parsePhrase } from './recovery-phrase.ts';
 
@@ -97,7 +97,7 @@ describe('a file', () => {
     [
       'a later one',
       good.replace('"version": 1', '"version": 2'),
-      'A newer version of Lull saved this file. Reload the page.',
+      'A newer version of Lull saved this file. Reload the page, or update Lull.',
     ],
     ['half of one', good.replace('"identity"', '"identiti"'), 'Part of this file is missing.'],
     [
@@ -113,4 +113,9 @@ describe('a file', () => {
   ])('that is %s is rejected with a message', (_, text, message) => {
     expect(readIdentityFile(text)).toEqual({ ok: false, message });
   });
+});
+
+test("a terminal's file holds the bare secret", () => {
+  const seed = new Uint8Array(32).fill(7);
+  expect(readIdentityFile(`${'07'.repeat(32)}\n`)).toEqual({ ok: true, seed });
 });
