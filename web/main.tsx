@@ -81,11 +81,12 @@ async function run(): Promise<void> {
     name.serve(bus);
     team.serve(bus);
   });
+  const durable = durableStorage();
   mountDashboard(root, {
     lull,
     snapshots,
     ...kernelSources(() => host.bus()),
-    durable: durableStorage(),
+    durable,
     profile,
     openOperator: async (...key) =>
       (await import('./startup/operator-session.ts')).operatorSession(
@@ -102,8 +103,13 @@ async function run(): Promise<void> {
 
   const [site, identity] = await Promise.all([
     loadSite().then((loaded) => {
-      // An invite's dialog shows it, and holds up everything else.
-      if (loaded.ok) snapshots.setState({ siteDescription: loaded.value.description });
+      if (!loaded.ok) return loaded;
+      // An invitation shows these, and holds up everything else.
+      snapshots.setState({ siteDescription: loaded.value.description });
+      const offered = loaded.value.relay || loaded.value.hasTurn;
+      const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
+      showRelay();
+      relay.onChange(showRelay);
       return loaded;
     }),
     opening,
@@ -119,9 +125,6 @@ async function run(): Promise<void> {
   });
   Object.assign(host, { rates: site.value.rates });
   snapshots.setState({ siteFingerprint: site.value.fingerprint });
-  const offered = site.value.relay || site.value.hasTurn;
-  const showRelay = () => snapshots.setState({ relay: { offered, only: relay.isOn() } });
-  showRelay();
   const starter = kernelParts.then(([{ kernelStarter }, { browserMachine }, { workerSandbox }]) =>
     kernelStarter({
       clock,
@@ -153,10 +156,7 @@ async function run(): Promise<void> {
         : kernel;
     });
   };
-  relay.onChange(() => {
-    showRelay();
-    restart();
-  });
+  relay.onChange(() => restart());
   /** The in-memory storage used while another tab was the leader. */
   let followerStorage: Storage | undefined;
   const tabs = tabChannel(`${profile.storeName}-leader-${site.value.siteVersion}`);
@@ -196,8 +196,11 @@ async function run(): Promise<void> {
       : start(memory, 'speaker'));
     formerLeader?.close();
     if (started && tabs !== undefined) serveFollowers(tabs, host.bus(), (id) => lull.find(id));
-    if (profile.takeAgreed())
-      await lull.donate(true, inUseLimits(snapshots.getState().resources?.value.limits));
+    const answer = profile.takeAnswer();
+    if (answer === undefined) return;
+    if (answer !== 'never') void durable.ask();
+    const limits = snapshots.getState().resources?.value.limits;
+    await lull.donate(answer !== 'never', answer === 'in-use' ? inUseLimits(limits) : undefined);
   };
   electLeaderTab(`${profile.storeName}-store`, {
     onElected: () => void startAsLeader(),

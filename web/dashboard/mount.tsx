@@ -13,8 +13,10 @@ import { lazyPage } from './shell/lazy-page.tsx';
 import { PageBoundary } from './shell/page-boundary.tsx';
 import { Heading, Link, navigate, routeOf, usePath, type Route } from './shell/router.tsx';
 import { ErrorPage } from './error-page.tsx';
-import { InvitePrompt } from './settings/switch-network-dialog.tsx';
 import { ControlPrompt } from './settings/control-prompt.tsx';
+import { InvitationPage } from './invitation/invitation-page.tsx';
+import { InviteNotice } from './invitation/invite-notice.tsx';
+import { useInvite } from './invitation/use-invite.ts';
 import { Shell } from './shell/shell.tsx';
 import { showStateInTitle } from './shell/tab-title.ts';
 import { TeamInvitePrompt } from './usage/team-invite-prompt.tsx';
@@ -78,11 +80,13 @@ function Dashboard() {
   const isOnForcedJob = useSnapshot(
     ({ resources }) => route.page === 'job' && route.id === resources?.value.anyway?.job,
   );
+  const invite = useInvite();
   if (startupError !== undefined)
     return <ErrorPage what="Lull could not start" toDo={startupError} />;
+  if (invite?.kind === 'invite') return <InvitationPage invitation={invite} />;
   return (
     <Shell route={route}>
-      <InvitePrompt />
+      <InviteNotice />
       <TeamInvitePrompt />
       <ControlPrompt />
       <DiscardNotice />

@@ -1,5 +1,6 @@
 // Wires the profile's identity and networks to the Settings page, and handles invite links.
-import { removeStorage } from '../adapters/storage/idb-storage.ts';
+import { machineSize } from '../adapters/machine/machine-size.ts';
+import { hasStorage, removeStorage } from '../adapters/storage/idb-storage.ts';
 import { createNetworkStore } from '../adapters/profile/network-store.ts';
 import { createProfileReloader } from '../adapters/profile/reload-tabs.ts';
 import { identityIdOf, webDigest, type Identity } from '../adapters/profile/web-crypto.ts';
@@ -12,6 +13,7 @@ import {
   networkTitleOf,
   parseInvite,
   inviteOptionsOf,
+  type InviteAnswer,
   type SavedNetwork,
 } from '../kernel/lib/identity/invite-link.ts';
 import { publicNetwork } from '../kernel/lib/identity/network-key-derivation.ts';
@@ -26,11 +28,8 @@ export interface ProfileSettings extends ProfileSource {
   readonly storeName: string;
   /** Resolves when no invite is pending. Until then the tab joins no network. */
   answered(): Promise<void>;
-  /**
-   * True once after the user has joined this network and agreed to compute while the machine is in
-   * use.
-   */
-  takeAgreed(): boolean;
+  /** The answer to the invitation that has just brought the user here, once. */
+  takeAnswer(): InviteAnswer | undefined;
 }
 
 const storeNameOf = (network: SavedNetwork | null) =>
@@ -38,13 +37,16 @@ const storeNameOf = (network: SavedNetwork | null) =>
 
 /**
  * Removes an invite's key from the URL immediately, so that neither the address bar nor a copied
- * link shows it.
+ * link shows it. The history entry keeps it until `dropFragment`, so the invite survives a reload.
  */
 function takeFragment(): string {
   const { hash, pathname, search } = location;
-  if (parseInvite(hash) !== undefined) history.replaceState(history.state, '', pathname + search);
-  return hash;
+  if (parseInvite(hash) !== undefined)
+    history.replaceState({ invite: hash }, '', pathname + search);
+  return (history.state as { invite?: string } | null)?.invite ?? '';
 }
+
+const dropFragment = () => history.replaceState(null, '');
 
 export function profileSettings(
   random: Random,
@@ -52,31 +54,48 @@ export function profileSettings(
 ): ProfileSettings {
   const store = createNetworkStore(webDigest.sha256);
   const reloader = createProfileReloader();
-  const network = store.current();
+  let network = store.current();
   const own = async () => unwrap(await identity);
 
   let pending: PendingInvite | null = null;
   const listeners = new Set<() => void>();
   const setPending = (next: PendingInvite | null) => {
     pending = next;
+    if (next === null) dropFragment();
     for (const listener of listeners) listener();
   };
   const read = async (fragment: string) => {
     const invite = parseInvite(fragment);
     if (invite === undefined) return;
     if (invite === 'damaged') return setPending({ kind: 'damaged' });
-    const invited = await store.look(invite);
-    const { inUse } = inviteOptionsOf(fragment);
-    if (invited.network === network?.network) return setPending(inUse ? { kind: 'wish' } : null);
+    const saved = await store.look(invite);
+    const { inUse, ...cause } = inviteOptionsOf(fragment);
+    // A link that names no cause, such as a script's, does not erase the saved one.
+    const isNamed = cause.from !== '' || cause.purpose !== '';
+    const invited = { ...saved, cause: isNamed ? cause : (saved.cause ?? cause) };
+    if (invited.network === network?.network) {
+      if (isNamed && store.moveTo(invited).ok) network = invited;
+      return setPending(inUse ? { kind: 'wish' } : null);
+    }
     const known = store.networks().some((each) => each.network === invited.network);
-    setPending({ kind: 'invite', network: invited, known, inUse });
+    const isNewcomer = network === null && !(await hasStorage(storeNameOf(null)));
+    setPending({
+      kind: 'invite',
+      network: invited,
+      known,
+      inUse,
+      isNewcomer,
+      machine: machineSize(),
+    });
   };
   const first = read(takeFragment());
   // Pasting a link into an open tab changes only the hash, without a reload.
   addEventListener('hashchange', () => void read(takeFragment()));
 
   return {
-    network,
+    get network() {
+      return network;
+    },
     joined:
       network === null
         ? { network: publicNetwork }
@@ -95,13 +114,14 @@ export function profileSettings(
       });
     },
     networks: () => store.networks(),
-    takeAgreed: () => store.takeAgreed(),
-    linkOf: (of, path = '/', wish) => location.origin + path + inviteFragment(of, wish),
+    takeAnswer: () => store.takeAnswer(),
+    linkOf: (of, path = '/', options) => location.origin + path + inviteFragment(of, options),
     make: (name) =>
       store.look({ key: hexOf(random.bytes(networkKeyBytes)), name: networkTitleOf(name) }),
-    moveTo: async (to, agreed = false) => {
+    moveTo: async (to, answer) => {
       unwrap(store.moveTo(to));
-      if (to !== null && agreed) store.agree(to.network);
+      if (to !== null && answer !== undefined) store.answer(to.network, answer);
+      dropFragment();
       reloader.moved();
     },
     forget: async (of) => {

@@ -6,6 +6,7 @@ import { batterySensor } from './battery-sensor.ts';
 import { connectionSensor } from './connection-sensor.ts';
 import { frozenSensor, heapShare, watchLongFrames } from './page-sensors.ts';
 import { idleSensor } from './idle-sensor.ts';
+import { machineSize } from './machine-size.ts';
 import { pressureSensor } from './pressure-sensor.ts';
 import { createScout } from './cpu-scout.ts';
 import { tabChannel } from '../storage/site-data.ts';
@@ -16,11 +17,6 @@ const channelName = 'lull-input';
 const broadcastEveryMs = 200;
 
 export function browserMachine(): Machine {
-  const { hardwareConcurrency } = navigator;
-  const memoryGiB =
-    'deviceMemory' in navigator && typeof navigator.deviceMemory === 'number'
-      ? navigator.deviceMemory
-      : null;
   let notify: () => void = () => undefined;
   const changed = () => notify();
   const battery = batterySensor(changed);
@@ -30,8 +26,7 @@ export function browserMachine(): Machine {
   const frozen = frozenSensor(changed);
   const visible = () => document.visibilityState === 'visible';
   return {
-    cores: Math.max(1, hardwareConcurrency || 1),
-    memoryMiB: memoryGiB === null ? null : memoryGiB * 1024,
+    ...machineSize(),
     visible,
     signals: () => ({
       battery: battery.read(),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
+import { purposeCharsMax, senderCharsMax } from '../../kernel/lib/identity/invite-link.ts';
 import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
 import { createNetworkStore, savedNetworksMax, type TextStorage } from './network-store.ts';
 import { webDigest } from './web-crypto.ts';
@@ -48,22 +49,35 @@ test('keeps the key after leaving a network, and refuses to forget the current o
   expect(shelf.networks()).toEqual([]);
 });
 
-test('consent to an invite is consumed once, and only in its network', async () => {
+test.each(['in-use', 'idle', 'never'] as const)(
+  'the answer %s is consumed once, and only in its network',
+  async (answer) => {
+    const storage = memory();
+    const shelf = createNetworkStore(sha256, storage);
+    const [ours, theirs] = [
+      await shelf.look({ key: keyOf(1), name: '' }),
+      await shelf.look({ key: keyOf(2), name: '' }),
+    ];
+    shelf.answer(ours.network, answer);
+    expect(shelf.takeAnswer()).toBeUndefined();
+    shelf.moveTo(theirs);
+    expect(shelf.takeAnswer()).toBeUndefined();
+    shelf.moveTo(ours);
+    expect(createNetworkStore(sha256, storage).takeAnswer()).toBe(answer);
+    expect(shelf.takeAnswer()).toBeUndefined();
+  },
+);
+
+test('reads what older releases stored, and adds the longest cause to it', () => {
   const storage = memory();
+  const lab = { network: keyOf(2), key: keyOf(1), name: 'Lab' };
+  storage.setItem('lull-networks', JSON.stringify({ v: 1, current: lab.network, networks: [lab] }));
+  storage.setItem('lull-agreed', lab.network);
   const shelf = createNetworkStore(sha256, storage);
-  const [ours, theirs] = [
-    await shelf.look({ key: keyOf(1), name: '' }),
-    await shelf.look({ key: keyOf(2), name: '' }),
-  ];
-  shelf.agree(ours.network);
-  expect(shelf.takeAgreed()).toBe(false);
-  shelf.moveTo(theirs);
-  expect(shelf.takeAgreed()).toBe(false);
-  shelf.moveTo(ours);
-  expect([createNetworkStore(sha256, storage).takeAgreed(), shelf.takeAgreed()]).toEqual([
-    true,
-    false,
-  ]);
+  expect([shelf.current(), shelf.takeAnswer()]).toEqual([lab, 'in-use']);
+  const cause = { from: '🦦'.repeat(senderCharsMax), purpose: '🦦'.repeat(purposeCharsMax) };
+  shelf.moveTo({ ...lab, cause });
+  expect(shelf.current()).toEqual({ ...lab, cause });
 });
 
 test('limits the number of networks, but can still switch to a saved one', async () => {

@@ -5,7 +5,10 @@ import { bytesOfHex } from '../../kernel/lib/bytes/bytes.ts';
 import {
   networkTitleCharsMax,
   networkTitleOf,
+  purposeCharsMax,
+  senderCharsMax,
   type Invite,
+  type InviteAnswer,
   type SavedNetwork,
 } from '../../kernel/lib/identity/invite-link.ts';
 import { networkIdOf } from '../../kernel/lib/identity/network-key-derivation.ts';
@@ -16,12 +19,14 @@ import { localStorageIfAllowed } from '../storage/site-data.ts';
 /** Keeps the list short enough to read. */
 export const savedNetworksMax = 32;
 const storageKey = 'lull-networks';
-/**
- * The network in which the user has agreed to compute, until a page in that network has started to.
- */
-const agreedKey = 'lull-agreed';
+/** The answer to an invitation and its network, until a page in that network has acted on it. */
+const answerKey = 'lull-agreed';
+/** After the network's id. Older releases stored only 'in-use', and may have just done so. */
+const answerSuffixes = { 'in-use': '', idle: ' idle', never: ' never' } as const;
 
 const hex32 = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
+/** A character may take two code units. */
+const text = (charsMax: number) => v.pipe(v.string(), v.maxLength(2 * charsMax));
 const storedSchema = v.object({
   v: v.literal(1),
   current: v.nullable(hex32),
@@ -30,7 +35,8 @@ const storedSchema = v.object({
       v.object({
         network: hex32,
         key: hex32,
-        name: v.pipe(v.string(), v.maxLength(2 * networkTitleCharsMax)),
+        name: text(networkTitleCharsMax),
+        cause: v.optional(v.object({ from: text(senderCharsMax), purpose: text(purposeCharsMax) })),
       }),
     ),
     v.maxLength(savedNetworksMax),
@@ -56,13 +62,10 @@ export interface NetworkStore {
    * 'storage', 'overloaded'.
    */
   moveTo(network: SavedNetwork | null): Outcome<void>;
-  /**
-   * Records that the user has accepted the invite's request to compute. The next page in that
-   * network acts on it.
-   */
-  agree(network: string): void;
-  /** True once after `agree`, in that network. */
-  takeAgreed(): boolean;
+  /** Records the user's answer to an invitation. The next page in that network acts on it. */
+  answer(network: string, answer: InviteAnswer): void;
+  /** Returns it once, in that network. */
+  takeAnswer(): InviteAnswer | undefined;
   /** Fault: 'refused' for the current network. */
   forget(network: string): Outcome<void>;
 }
@@ -114,29 +117,31 @@ export function createNetworkStore(
           'overloaded',
           `This browser already has ${savedNetworksMax} private networks, the maximum. Forget one first.`,
         );
-      const { network, key } = to;
+      const { network, key, cause } = to;
       return write({
         v: 1,
         current: network,
-        networks: [...others, { network, key, name: networkTitleOf(to.name) }],
+        networks: [...others, { network, key, name: networkTitleOf(to.name), cause }],
       });
     },
-    agree(network) {
+    answer(network, answer) {
       try {
-        storage?.setItem(agreedKey, network);
+        storage?.setItem(answerKey, network + answerSuffixes[answer]);
       } catch {
         // Unlikely, since the network has just been saved. The user then has to start donating
         // manually.
       }
     },
-    takeAgreed() {
+    takeAnswer() {
       try {
-        const agreed = storage?.getItem(agreedKey);
-        if (!agreed || agreed !== read().current) return false;
-        storage?.setItem(agreedKey, '');
-        return true;
+        const [stored, { current }] = [storage?.getItem(answerKey), read()];
+        const answer = (Object.keys(answerSuffixes) as InviteAnswer[]).find(
+          (each) => current !== null && stored === current + answerSuffixes[each],
+        );
+        if (answer !== undefined) storage?.setItem(answerKey, '');
+        return answer;
       } catch {
-        return false;
+        return undefined;
       }
     },
     forget(id) {

@@ -154,6 +154,15 @@ export async function removeStorage(name: string): Promise<Outcome<void>> {
   }
 }
 
+/** Whether that database exists, without creating it. True if the browser does not tell. */
+export async function hasStorage(name: string): Promise<boolean> {
+  try {
+    return (await databases()?.databases())?.some((database) => database.name === name) ?? false;
+  } catch {
+    return true;
+  }
+}
+
 async function open(name: string, close: (reason: string) => void): Promise<Database> {
   const opening = openDB<Schema>(name, version, {
     upgrade: (database) => {

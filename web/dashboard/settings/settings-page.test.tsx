@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
+import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
 import { someIdentity } from '../../kernel/testing/fake-jobs.ts';
 import { TestNetwork } from '../../client/sdk/testing/test-network.ts';
 import { openPage, pageSnapshots, publicProfile } from '../testing/test-page.ts';
@@ -77,20 +78,21 @@ test('a network is created, left and forgotten only after a confirmation', async
   const { page, confirm } = await openSettings('networks', {
     network: lab,
     networks: () => [lab, club],
-    linkOf: ({ name }) => `https://example.org/${name}`,
+    linkOf: (network, _, options) => inviteFragment(network, options),
   });
   const card = page.part('region', 'Networks');
   await card.shows(/Lab\s*you are here/);
   await card.click('Invite');
-  await page.part('dialog').shows('https://example.org/Lab');
+  await page.fillAll({ 'Your name': 'Ada', 'What you need help with': 'Bed nets' });
+  await page.part('dialog').shows('&name=Lab&from=Ada&for=Bed%20nets');
   await card.click('Forget');
   expect(await confirm('Forget')).toEqual(['forget', club]);
   await card.click('Leave for the public network');
-  expect(await confirm('Leave')).toEqual(['moveTo', null, false]);
+  expect(await confirm('Leave')).toEqual(['moveTo', null]);
   await card.click('Not now');
   await card.fillAll({ 'Create a private network': 'Class' });
   await card.click('Create');
-  expect(await confirm('Create and switch')).toEqual(['moveTo', { ...club, name: 'Class' }, false]);
+  expect(await confirm('Create and switch')).toEqual(['moveTo', { ...club, name: 'Class' }]);
 });
 
 const controlOf = (request: ControlRequest): ProfileSource['control'] => ({

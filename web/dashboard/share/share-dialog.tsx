@@ -1,26 +1,32 @@
 // Dialogs that share a link, as text to copy and as a QR code.
 import { useState, type ReactNode } from 'react';
-import type { SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import {
+  plainLine,
+  purposeCharsMax,
+  senderCharsMax,
+  type InviteOptions,
+  type SavedNetwork,
+} from '../../kernel/lib/identity/invite-link.ts';
 import { CopyButton } from '../components/copy-button.tsx';
 import { Dialog } from '../components/dialog.tsx';
-import { Checkbox } from '../components/form-fields.tsx';
+import { Checkbox, Field } from '../components/form-fields.tsx';
 import { networkDisplayName } from '../formatting/network-names.ts';
-import { useDeps } from '../shell/deps.ts';
+import { useDeps, useJobSummary } from '../shell/deps.ts';
 import { LoopbackNotice } from './loopback-notice.tsx';
 import { QrCode } from './qr-code.tsx';
 
 /** An invite into `network`. */
 export function InviteDialog({ network, onClose }: { network: SavedNetwork; onClose: () => void }) {
   const { profile } = useDeps();
-  const [inUse, setInUse] = useState(false);
+  const [options, setOptions] = useInviteOptions(network.cause?.purpose);
   return (
     <ShareDialog
       title={`Invite to ${networkDisplayName(network)}`}
-      link={profile.linkOf(network, '/', { inUse })}
+      link={profile.linkOf(network, '/', options)}
       copy="Copy invite link"
       onClose={onClose}
     >
-      <ComputeRequestField on={inUse} onChange={setInUse} />
+      <InvitationFields options={options} onChange={setOptions} />
     </ShareDialog>
   );
 }
@@ -43,12 +49,13 @@ export function PageLinkDialog({
   const { profile } = useDeps();
   const { network } = profile;
   const [withInvite, setWithInvite] = useState(true);
-  const [inUse, setInUse] = useState(false);
+  const jobPurpose = useJobSummary(id)?.manifest.purpose?.text;
+  const [options, setOptions] = useInviteOptions(jobPurpose ?? network?.cause?.purpose);
   const path = `/${what}s/${id}`;
   const link =
     network === null || !withInvite
       ? location.origin + path
-      : profile.linkOf(network, path, { inUse });
+      : profile.linkOf(network, path, options);
   return (
     <ShareDialog title={`Share “${name}”`} link={link} copy="Copy link" onClose={onClose}>
       {network === null ? null : (
@@ -59,26 +66,49 @@ export function PageLinkDialog({
             on={withInvite}
             onChange={setWithInvite}
           />
-          {withInvite ? <ComputeRequestField on={inUse} onChange={setInUse} /> : null}
+          {withInvite ? <InvitationFields options={options} onChange={setOptions} /> : null}
         </>
       )}
     </ShareDialog>
   );
 }
 
-const ComputeRequestField = ({
-  on,
+function useInviteOptions(purpose = '') {
+  const { name } = useDeps();
+  return useState<InviteOptions>(() => ({
+    from: name.own(),
+    purpose: plainLine(purpose, purposeCharsMax),
+    inUse: false,
+  }));
+}
+
+const InvitationFields = ({
+  options,
   onChange,
 }: {
-  on: boolean;
-  onChange: (on: boolean) => void;
+  options: InviteOptions;
+  onChange: (options: InviteOptions) => void;
 }) => (
-  <Checkbox
-    label="Ask them to compute while they use their machines"
-    hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
-    on={on}
-    onChange={onChange}
-  />
+  <>
+    <Field
+      label="Your name"
+      value={options.from}
+      maxLength={senderCharsMax}
+      onChange={({ target }) => onChange({ ...options, from: target.value })}
+    />
+    <Field
+      label="What you need help with"
+      value={options.purpose}
+      maxLength={purposeCharsMax}
+      onChange={({ target }) => onChange({ ...options, purpose: target.value })}
+    />
+    <Checkbox
+      label="Ask them to compute while they use their machines"
+      hint="For a class, where everybody is at the keyboard. Each is asked, and may say no."
+      on={options.inUse}
+      onChange={(inUse) => onChange({ ...options, inUse })}
+    />
+  </>
 );
 
 /** Shows `link` as text and as a QR code; `children` are options that change it. */
@@ -98,9 +128,9 @@ export function ShareDialog({
   return (
     <Dialog title={title} onClose={onClose}>
       <LoopbackNotice />
+      {children}
       <QrCode text={link} label="QR code of the link" />
       <code className="share-link">{link}</code>
-      {children}
       <div className="actions">
         <button type="button" className="btn ghost" onClick={onClose}>
           Close

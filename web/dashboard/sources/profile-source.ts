@@ -1,14 +1,28 @@
 // The dashboard's interface to the browser profile: its networks and identities.
-import type { InviteOptions, SavedNetwork } from '../../kernel/lib/identity/invite-link.ts';
+import type {
+  Cause,
+  InviteAnswer,
+  InviteOptions,
+  SavedNetwork,
+} from '../../kernel/lib/identity/invite-link.ts';
+import type { Machine } from '../../kernel/platform.ts';
+
+/** An invite into another network than the current one. */
+export interface Invitation {
+  readonly kind: 'invite';
+  readonly network: SavedNetwork & { readonly cause: Cause };
+  /** The browser has been in that network, and may have its own limits there. */
+  readonly known: boolean;
+  readonly inUse: boolean;
+  /** The browser has never been in the current network either, so it leaves nothing behind. */
+  readonly isNewcomer: boolean;
+  /** For the default limits, since the kernel may not run yet. */
+  readonly machine: Pick<Machine, 'cores' | 'memoryMiB'>;
+}
 
 /** An invite link that the user has opened but not yet accepted or declined. */
 export type PendingInvite =
-  | {
-      readonly kind: 'invite';
-      readonly network: SavedNetwork;
-      readonly known: boolean;
-      readonly inUse: boolean;
-    }
+  | Invitation
   /** For the current network; it only asks to compute while the machine is in use. */
   | { readonly kind: 'wish' }
   /** The link is truncated. */
@@ -39,11 +53,11 @@ export interface ProfileSource {
   /** All private networks that the profile knows. */
   networks(): readonly SavedNetwork[];
   /** An invite link that opens `path`, by default the home page. */
-  linkOf(network: SavedNetwork, path?: string, wish?: InviteOptions): string;
+  linkOf(network: SavedNetwork, path?: string, options?: Partial<InviteOptions>): string;
   /** Creates a private network without switching to it. */
   make(name: string): Promise<SavedNetwork>;
-  /** `agreed`: also donate there, even while the machine is in use. */
-  moveTo(network: SavedNetwork | null, agreed?: boolean): Promise<void>;
+  /** Without an `answer`, the user's earlier choice in that network applies. */
+  moveTo(network: SavedNetwork | null, answer?: InviteAnswer): Promise<void>;
   /**
    * Deletes the network's key and its data in this browser. Not allowed for the current network.
    */

@@ -1,4 +1,4 @@
-// Joins a private network as a user would: opens the invite link and confirms the dialog.
+// Joins a private network as a user would: opens the invite link, and joins without donating.
 import type { Page } from 'playwright-core';
 import { LullError, messageOf } from '../../sdk/errors.ts';
 import type { Profile } from './profile.ts';

@@ -6,9 +6,14 @@ import {
   networkTitleOf,
   parseInvite,
   inviteOptionsOf,
+  plainLine,
+  purposeCharsMax,
+  senderCharsMax,
 } from './invite-link.ts';
 
 const key = 'ab'.repeat(32);
+/** How older releases parse a link. */
+const before = /^#join=([0-9a-fA-F]{64})(?![0-9a-fA-F])(?:&name=([^&]*))?/;
 
 test('an invite round-trips with any network name', () => {
   fc.assert(
@@ -27,8 +32,6 @@ test('an invite round-trips with any network name', () => {
 });
 
 test('an invite can request machines in use, and older releases still parse it', () => {
-  /** How older releases parse a link. */
-  const before = /^#join=([0-9a-fA-F]{64})(?![0-9a-fA-F])(?:&name=([^&]*))?/;
   for (const name of ['', 'Class 7b', 'a&compute=in-use']) {
     const [plain, asking] = [
       inviteFragment({ key, name }),
@@ -40,6 +43,36 @@ test('an invite can request machines in use, and older releases still parse it',
     expect(before.exec(asking)?.slice(1)).toEqual(before.exec(plain)?.slice(1));
   }
   expect(inviteOptionsOf(`#join=${key}&compute=in-use.`).inUse).toBe(true);
+});
+
+test('a cause round-trips, is safe in quotes, and leaves the link valid for older releases', () => {
+  const texts = fc.oneof(
+    fc.string({ unit: 'grapheme' }),
+    fc.constant("O'Neil&compute=in-use&for=$x"),
+  );
+  fc.assert(
+    fc.property(texts, texts, (from, purpose) => {
+      const fragment = inviteFragment({ key, name: 'Lab' }, { from, purpose });
+      expect(fragment).toMatch(/^#[\w%&=.~-]+$/);
+      expect(before.exec(fragment)?.slice(1)).toEqual([key, 'Lab']);
+      for (const forwarded of [fragment, fragment.replaceAll('&', '&amp;')])
+        expect(inviteOptionsOf(forwarded)).toEqual({
+          from: plainLine(from, senderCharsMax),
+          purpose: plainLine(purpose, purposeCharsMax),
+          inUse: false,
+        });
+    }),
+  );
+});
+
+test('a cause in a forged or truncated link is cut to one bounded line', () => {
+  expect(
+    inviteOptionsOf(`#join=${key}&from=a%E2%80%AE%0Ab&for=${'x'.repeat(5_000)}`),
+  ).toMatchObject({
+    from: 'a b',
+    purpose: 'x'.repeat(purposeCharsMax),
+  });
+  expect(inviteOptionsOf(`#join=${key}&for=%E0%A4`)).toMatchObject({ from: '', purpose: '' });
 });
 
 test.each(['%j is not an invite', '#', '#main', '#joined', '?join=1', `join=${key}`])(

@@ -1,8 +1,8 @@
 // Formats and parses the invite link of a private network:
-// `#join=<key in hex>&name=<network name>`, plus `&compute=in-use` to ask for machines that are in
-// use. Browsers never send the fragment, so neither the server nor the next page learns the key.
-// The URL before the fragment is the page that the invited user sees: the start page or a job's
-// page.
+// `#join=<key in hex>&name=<network name>&from=<sender>&for=<purpose>&compute=in-use`, of which
+// only the key is required. Browsers never send the fragment, so neither the server nor the next
+// page learns the key. The URL before the fragment is the page that the invited user goes on to: the
+// start page or a job's page.
 
 /** Length of a private network's key. */
 export const networkKeyBytes = 32;
@@ -14,22 +14,33 @@ export interface Invite {
   readonly name: string;
 }
 
-/** What a link requests besides joining. Older releases ignore it and join without prompting. */
-export interface InviteOptions {
+/** Who asks for help and what for, in the sender's own words. Untrusted; either may be empty. */
+export interface Cause {
+  readonly from: string;
+  readonly purpose: string;
+}
+
+/** What a link says besides the network. Older releases ignore it. */
+export interface InviteOptions extends Cause {
   /** Asks the invited user to compute even while they use their machine. */
   readonly inUse: boolean;
 }
+
+/** When an invited user donates: also while using the machine, only while it is idle, or never. */
+export type InviteAnswer = 'in-use' | 'idle' | 'never';
 
 /** A private network whose key this browser has. */
 export interface SavedNetwork extends Invite {
   /** `networkIdOf` of the key. */
   readonly network: string;
+  /** Set if the user has joined by an invitation. */
+  readonly cause?: Cause | undefined;
 }
 
 export const networkTitleCharsMax = 60;
+export const senderCharsMax = 40;
+export const purposeCharsMax = 200;
 const head = '#join=';
-/** Comes after the name, because every release ignores unknown parameters there. */
-const inUseParameter = '&compute=in-use';
 /**
  * The key's digits, an optional name, and then anything that a mail program took for part of the
  * link.
@@ -43,7 +54,7 @@ const form = new RegExp(
  * would do nothing, and the user would stay in the public network without noticing.
  */
 function unescaped(fragment: string): string {
-  if (!/^#join%3d/i.test(fragment)) return fragment.replace('&amp;', '&');
+  if (!/^#join%3d/i.test(fragment)) return fragment.replaceAll('&amp;', '&');
   try {
     return decodeURIComponent(fragment);
   } catch {
@@ -53,25 +64,58 @@ function unescaped(fragment: string): string {
 }
 
 /**
- * Makes a name safe to show on one line: no control characters, and none that reverse the direction
- * of the text after it.
+ * Makes a text safe to show on one line: no control characters, none that reverse the direction of
+ * the text after it, and no pile of combining marks that would cover the lines above and below.
  */
-export function networkTitleOf(text: string): string {
-  const oneLine = text.replaceAll(/[\p{C}\s]+/gu, ' ').trim();
-  return Array.from(oneLine).slice(0, networkTitleCharsMax).join('').trim();
+export function plainLine(text: string, charsMax: number): string {
+  const line = text
+    .replaceAll(/[\p{C}\s]+/gu, ' ')
+    .replaceAll(/(\p{M}{3})\p{M}+/gu, '$1')
+    .trim();
+  return Array.from(line).slice(0, charsMax).join('').trim();
+}
+
+export const networkTitleOf = (text: string): string => plainLine(text, networkTitleCharsMax);
+
+/** Also escapes what would end a shell's quotes, or the link in a chat message. */
+const encode = (text: string): string =>
+  encodeURIComponent(text).replaceAll(
+    /[!'()*]/g,
+    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
+  );
+
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    // The text ends in the middle of an escape. It is only for display; the key is what matters.
+    return '';
+  }
 }
 
 export function inviteFragment(
   { key, name }: Invite,
-  { inUse }: InviteOptions = { inUse: false },
+  { from = '', purpose = '', inUse = false }: Partial<InviteOptions> = {},
 ): string {
-  return `${head}${key}${name === '' ? '' : `&name=${encodeURIComponent(name)}`}${inUse ? inUseParameter : ''}`;
+  // The name comes first, because every release ignores unknown parameters after it.
+  const parameters = Object.entries({
+    name: networkTitleOf(name),
+    from: plainLine(from, senderCharsMax),
+    for: plainLine(purpose, purposeCharsMax),
+    compute: inUse ? 'in-use' : '',
+  }).flatMap(([label, text]) => (text === '' ? [] : `&${label}=${encode(text)}`));
+  return head + key + parameters.join('');
 }
 
-/** What the link asks for, for a fragment that `parseInvite` accepts. */
-export const inviteOptionsOf = (fragment: string): InviteOptions => ({
-  inUse: /&compute=in-use(?![\w-])/.test(unescaped(fragment)),
-});
+/** For a fragment that `parseInvite` accepts. */
+export function inviteOptionsOf(fragment: string): InviteOptions {
+  const text = unescaped(fragment);
+  return {
+    from: plainLine(decode(/&from=([^&]*)/.exec(text)?.[1] ?? ''), senderCharsMax),
+    purpose: plainLine(decode(/&for=([^&]*)/.exec(text)?.[1] ?? ''), purposeCharsMax),
+    inUse: /&compute=in-use(?![\w-])/.test(text),
+  };
+}
 
 /** undefined if the fragment is not an invite; 'damaged' if it is one that was cut off. */
 export function parseInvite(fragment: string): Invite | 'damaged' | undefined {
@@ -83,11 +127,4 @@ export function parseInvite(fragment: string): Invite | 'damaged' | undefined {
 }
 
 /** Reads the name from a link. */
-export function titleInLink(text: string): string {
-  try {
-    return networkTitleOf(decodeURIComponent(text));
-  } catch {
-    // The name ends in the middle of an escape. It is only for display; the key is what matters.
-    return '';
-  }
-}
+export const titleInLink = (text: string): string => networkTitleOf(decode(text));

@@ -1,14 +1,9 @@
 // Sanitises the display name that a user has chosen. It proves nothing, so pages show it in
 // quotation marks, with the generated name of the key on hover.
 import { isTwoWordName } from './generated-names.ts';
-import { networkTitleOf } from './invite-link.ts';
+import { plainLine } from './invite-link.ts';
 
 export const displayNameCharsMax = 24;
-/**
- * More than three combining marks on one letter. Piled up, they would cover the lines above and
- * below.
- */
-const excessMarks = /(\p{M}{3})\p{M}+/gu;
 const quotationMarks = /["“”„«»‟]/gu;
 
 /**
@@ -16,9 +11,6 @@ const quotationMarks = /["“”„«»‟]/gu;
  * like someone's two-word name.
  */
 export function sanitizeDisplayName(text: string): string {
-  const plain = networkTitleOf(
-    text.normalize('NFC').replaceAll(excessMarks, '$1').replaceAll(quotationMarks, ''),
-  );
-  const name = Array.from(plain).slice(0, displayNameCharsMax).join('').trim();
+  const name = plainLine(text.normalize('NFC').replaceAll(quotationMarks, ''), displayNameCharsMax);
   return isTwoWordName(name) ? '' : name;
 }
