@@ -1,6 +1,12 @@
 // Defines `lull start` and `lull operator`.
 import { settingNames } from '../../../signaling/setting-names.ts';
-import { UsageError, type CommandDefinition } from './definition.ts';
+import {
+  networkTitleCharsMax,
+  purposeCharsMax,
+  senderCharsMax,
+  type Cause,
+} from '../../kernel/lib/identity/invite-link.ts';
+import { UsageError, type CommandDefinition, type Flags } from './definition.ts';
 import { storeFlags, storeSettingsOf, type StoreSettings } from './store.ts';
 
 export type StoredNetwork = 'public' | 'private';
@@ -12,6 +18,8 @@ export interface ServeCommand {
   /** The origin at which visitors reach the site. Implies `store`. */
   readonly publicUrl: string | undefined;
   readonly store: (StoreSettings & { readonly networks: readonly StoredNetwork[] }) | undefined;
+  /** The texts in the invite link. */
+  readonly invitation: Cause & { readonly name: string };
 }
 
 export const start: CommandDefinition<ServeCommand> = {
@@ -24,6 +32,7 @@ export const start: CommandDefinition<ServeCommand> = {
     'lull start --lan',
     'lull start --store --quota 50000',
     'lull start --public https://lull.example --invite',
+    'lull start --lan --invite --from Ada --purpose Malaria',
   ],
   flags: {
     Site: {
@@ -40,6 +49,11 @@ export const start: CommandDefinition<ServeCommand> = {
         'Create a private network, store it on disk, and print its invite link, which is the same at every start. This server then knows its key.',
       ...storeFlags,
     },
+    Invitation: {
+      '--from <name>': `Who asks, in at most ${senderCharsMax} characters.`,
+      '--purpose <text>': `What for, in at most ${purposeCharsMax} characters.`,
+      '--name <name>': `The network's name, in at most ${networkTitleCharsMax} characters.`,
+    },
   },
   parse({ words, flags, ignore }) {
     if (words.length > 0)
@@ -50,12 +64,26 @@ export const start: CommandDefinition<ServeCommand> = {
     const networks: StoredNetwork[] = [];
     if (flags.has('store') || publicUrl !== undefined) networks.push('public');
     if (flags.has('invite')) networks.push('private');
+    else ignore(['from', 'purpose', 'name'], 'without --invite');
     const hasStore = networks.length > 0;
     if (!hasStore) ignore(['directory', 'quota'], 'without --store');
     const store = hasStore ? { ...storeSettingsOf(flags), networks } : undefined;
-    return { kind: 'start', port: flags.last('port'), lan, publicUrl, store };
+    const invitation = {
+      from: textOf(flags, 'from', senderCharsMax),
+      purpose: textOf(flags, 'purpose', purposeCharsMax),
+      name: textOf(flags, 'name', networkTitleCharsMax),
+    };
+    return { kind: 'start', port: flags.last('port'), lan, publicUrl, store, invitation };
   },
 };
+
+/** @throws UsageError */
+function textOf(flags: Flags, name: string, charsMax: number): string {
+  const text = flags.last(name) ?? '';
+  if (Array.from(text).length > charsMax)
+    throw new UsageError(`--${name} may have at most ${charsMax} characters.`);
+  return text;
+}
 
 /** @throws UsageError */
 function parsePublicUrl(text: string): string {

@@ -2,9 +2,10 @@
 import { serve } from '../../../signaling/serve.ts';
 import { builtFile } from '../../client/node/built-files.ts';
 import { labelFolder } from '../../client/node/network-folder.ts';
-import { defaultSiteUrl, parseSiteUrl, siteLinkOf } from '../../client/node/site.ts';
+import { defaultSiteUrl, parseSiteUrl } from '../../client/node/site.ts';
 import { openNetworkKey } from '../../client/node/store/network-key.ts';
 import { privateFolder } from '../../client/node/store/store-folder.ts';
+import { inviteFragment } from '../../kernel/lib/identity/invite-link.ts';
 import type { ServeCommand, StoredNetwork } from '../commands/site.ts';
 import { untilInterrupted, exitCodes, type CommandContext } from '../command-context.ts';
 import { publicSite } from './public-site.ts';
@@ -40,7 +41,7 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
       // The server's own certificate is valid only for the public name.
       const address = parseSiteUrl(site?.isBehindProxy === false ? publicUrl! : server.url);
       const key = store.networks.includes('private') ? await openNetworkKey(folder) : null;
-      if (key !== null) printInvite(publicUrl ?? server.printedUrl, key, lan);
+      if (key !== null) printInvite(publicUrl ?? server.printedUrl, key, command);
       const runStoreOf = async (network: StoredNetwork) => {
         const networkKey = network === 'private' ? key : null;
         const opened = await waitForSite({ ...address, networkKey }, storeContext);
@@ -65,8 +66,10 @@ export async function runSite(command: ServeCommand, context: CommandContext): P
   return exitCodes.success;
 }
 
-function printInvite(origin: string, networkKey: string, isForLan: boolean): void {
-  if (isForLan) console.log('That address and its QR code lead to the public network.');
-  console.log(`Invite link, for donors and as LULL_URL: ${siteLinkOf({ origin, networkKey })}`);
+function printInvite(origin: string, key: string, { lan, invitation }: ServeCommand): void {
+  const fragment = inviteFragment({ key, name: invitation.name }, invitation);
+  if (lan) console.log('That address and its QR code lead to the public network.');
+  console.log(`Invite link, for donors and as LULL_URL: ${origin}/${fragment}`);
+  if (fragment.includes('&')) console.log('In a shell, put the link in quotes.');
   console.log("This server knows the network's key, so it can read its jobs and files.");
 }

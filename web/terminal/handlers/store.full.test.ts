@@ -130,8 +130,12 @@ test('a full store is named by the log and /health', async () => {
 
 test('an invite link outlives a crash and a new port, until it is replaced', async () => {
   const keyAndStoreOf = (site: ReturnType<typeof lull>) =>
-    Promise.all([site.says(/#join=\w{64}/), site.says(/The store .+ keeps/)]);
-  const first = await startSite('--invite');
+    Promise.all([
+      site.says(/#join=\w{64}&from=Ada&for=Bed%20nets/),
+      site.says(/The store .+ keeps/),
+    ]);
+  const flags = ['--invite', '--from', 'Ada', '--purpose', 'Bed nets'];
+  const first = await startSite(...flags);
   const [key, store] = await keyAndStoreOf(first);
   const refusal = await lull('new-link').ended;
   expect(refusal).toMatch(/^exit 2.*Stop its site first/);
@@ -140,12 +144,12 @@ test('an invite link outlives a crash and a new port, until it is replaced', asy
   expect(await first.health()).toMatchObject({ status: 'ok', stores: { private: 'ok' } });
   await first.stop();
 
-  const second = await startSite('--invite');
+  const second = await startSite(...flags);
   expect(await keyAndStoreOf(second)).toEqual([key, store]);
   await second.stop();
 
   expect(await lull('new-link').ended).toMatch(/^exit 0/);
-  const third = await startSite('--invite');
+  const third = await startSite(...flags);
   expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
 });
 
