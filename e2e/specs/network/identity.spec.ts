@@ -3,14 +3,13 @@
 import type { Page } from 'playwright';
 import {
   busyCode,
-  waitForCommitted,
   expect,
   waitUntilClosable,
   submitRange,
   test,
   type Peer,
 } from '../../harness/cluster.ts';
-import { followInvite } from '../../../web/client/node/chromium/follow-invite.ts';
+import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { donate, waitForMembers, type Profile } from '../../harness/profile.ts';
 import {
   readStoreContents,
@@ -141,6 +140,8 @@ test('after the submitter and the uploader leave, another browser imports the id
 async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
   await profile.context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await page.getByRole('button', { name: 'Invite' }).click();
+  await page.getByLabel('Your name').fill('Ada');
+  await page.getByLabel('What you need help with').fill('Where <b>bed nets</b> save lives');
   await expect(page.getByRole('img', { name: 'QR code of the link' })).toBeVisible();
   // The test site is reachable only from this machine.
   await expect(page.getByRole('dialog')).toContainText('Only this machine can open this link');
@@ -177,26 +178,37 @@ test('a private network is joined by link and isolated; returning to the public 
   expect(await founder.page.evaluate(() => globalThis.lull.metrics().resources.consent)).toBeNull();
   const link = await inviteLinkOn(founder.page, founder.profile);
 
-  // In a new browser, nothing happens until the user responds, and Escape counts as a response.
+  // A newcomer reads the invitation, which survives a reload, and donates with one click.
   const profile = await cluster.profile();
-  const asked = await profile.context.newPage();
-  await asked.goto(link);
-  await expect(
-    asked.getByRole('dialog', { name: 'You are invited to a private network' }),
-  ).toBeVisible();
-  expect(asked.url()).toBe(`${cluster.server.url}/`);
-  await expect(asked.getByLabel('Network name')).toHaveValue('Class 10b');
-  await asked.keyboard.press('Escape');
-  await asked.evaluate(() => globalThis.lull.ready);
-  await expect(asked.getByText('private:')).toBeHidden();
-  await asked.close();
-  const page = await followInvite(profile, link);
+  let page = await profile.context.newPage();
+  await page.goto(link);
+  const invitation = page.getByRole('dialog', { name: 'Invitation' });
+  await expect(invitation).toContainText('Where <b>bed nets</b> save lives');
+  expect(page.url()).toBe(`${cluster.server.url}/`);
+  await page.reload();
+  await expect(invitation).toContainText('From “Ada”');
+  await expect(invitation).not.toContainText('This browser leaves');
+  const { look, wrong } = await createAccessibilityChecker(page);
+  await look('an invitation');
+  expect(wrong).toEqual([]);
+  await page.getByRole('button', { name: 'Accept and donate' }).click();
+  await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
   await waitForMembers(founder.page, 2);
-  await waitForMembers(page, 2);
-  await donate(page);
 
   const job = await submitRange(founder.page, 'Ours', busyCode(5), 100);
-  await waitForCommitted(page, job, 100);
+  const cause = () => page.getByRole('region', { name: 'Your cause' });
+  await expect(async () => {
+    // Default settings yield to other tests that keep this machine busy.
+    if (await page.getByRole('heading', { name: 'Lull is waiting' }).isVisible())
+      await page.getByLabel('Even while I use this machine').click();
+    expect(await cause().textContent()).toContain('Finished');
+  }).toPass();
+  await page.close();
+  page = await profile.tab(cluster.server.url);
+  await expect(cause()).toContainText(
+    /bed nets.*Finished: 100 of 100 items done.*You computed 100 items/,
+  );
+
   const inside = [await selfOn(founder.page), await selfOn(page)].toSorted();
   const publicOnes = [await selfOn(outside.page), await selfOn(another.page)].toSorted();
   for (const each of [founder.page, page]) {
@@ -237,14 +249,16 @@ test('a private network is joined by link and isolated; returning to the public 
   expect(await founder.page.evaluate(() => globalThis.lull.jobs().length)).toBe(0);
   expect(await peersOn(page)).not.toContain(await selfOn(founder.page));
 
-  // Joining does not imply consent to compute: the dialog asks, and has no default.
+  // Someone who has used the public network is warned, and may decline. This link is an old one.
+  await another.page.goto(link.replace(/&from=.*/, ''));
+  await expect(another.page.getByRole('dialog')).toContainText('leaves the public network');
+  await another.page.getByRole('button', { name: 'No, thanks' }).click();
+  await expect(another.page.getByRole('navigation')).toBeVisible();
+  await expect(another.page.getByText('private:')).toBeHidden();
+
   await outside.page.goto(toJob);
   await expect(outside.page.getByRole('dialog')).toContainText('Counting primes');
-  const join = outside.page.getByRole('dialog').getByRole('button', { name: 'Join' });
-  await join.click();
-  await expect(outside.page.getByRole('alert')).toHaveText('Choose Yes or No first.');
-  await outside.page.getByRole('radio', { name: 'Yes.' }).check();
-  await join.click();
+  await outside.page.getByRole('button', { name: 'Accept and donate while I work' }).click();
   await expect(outside.page.getByRole('heading', { level: 1, name: 'Ours' })).toBeVisible();
   await expect
     .poll(() =>

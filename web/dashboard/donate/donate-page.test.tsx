@@ -269,6 +269,26 @@ test('a donor can exclude strangers, and block a submitter from the history or a
   );
 });
 
+test('the remedy beside a reason for waiting lets the work start', async () => {
+  const net = await TestNetwork.open('remedy', { groups: 1, size: 1, viewers: 0 });
+  await net.setLimits(net.tabs, { memoryMiB: 64 });
+  const job = await net.map(5);
+  const page = openPage(net, net.tabs[0]!, '/');
+  await page.shows('Your memory limit is too low');
+  await page.click('Allow 512 MB');
+  await page.eventually(() => expect(job.state).toBe('done'));
+});
+
+test('a phone gets no advice about a desktop browser’s settings', async () => {
+  using _agent = vi.spyOn(navigator, 'userAgent', 'get').mockReturnValue('Android Mobile');
+  Object.assign(document, { wasDiscarded: true });
+  onTestFinished(() => void Reflect.deleteProperty(document, 'wasDiscarded'));
+  const net = await TestNetwork.open('phone', { groups: 1, size: 1, viewers: 0 });
+  const page = openPage(net, net.tabs[0]!, '/');
+  await page.shows(/The browser unloaded this tab.*Keep this page in front and the screen on/);
+  expect(page.text).not.toContain('Always keep these sites active');
+});
+
 test('a slider shows a limit that a script has set between its steps', async () => {
   const net = await TestNetwork.open('steps', { groups: 1, size: 1 });
   await net.settle(net.tabs[0]!.lull.donate(true, { storageMiB: 12 }));

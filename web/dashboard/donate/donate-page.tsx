@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import type { Running } from '../../kernel/protocol/contracts/executor.ts';
 import type { ResourceState } from '../../kernel/protocol/contracts/resources.ts';
+import { CauseCard } from './cause-card.tsx';
 import { LocalAppsCard } from './local-apps-card.tsx';
 import { ComputeAnywayButton } from '../job/actions/compute-anyway.tsx';
 import { canComputeAnyway } from '../job/status/waiting-reason.ts';
@@ -23,6 +24,8 @@ import { JobDialog } from '../moderation/job-dialog.tsx';
 import { LimitsCard } from './limits/limits-card.tsx';
 import { MemorySaverHint } from './memory-saver-notices.tsx';
 import { MemoryNote } from './memory-note.tsx';
+import { remedyOf } from './remedies.ts';
+import { isMobile } from '../shell/is-mobile.ts';
 import { startDonating } from '../shell/start-donating.ts';
 import { donationStatusOf, secondTabHeading } from './donation-status.ts';
 
@@ -37,7 +40,7 @@ export function DonatePage() {
     running.some(({ phase }) => phase !== 'paused') ||
     typeof resources?.value.resumesInMs === 'number';
   const now = useNow(showsSeconds ? 1_000 : 30_000);
-  const { lull, durable, donor } = useDeps();
+  const { lull, durable, donor, profile } = useDeps();
   const { run, busy, error } = useCommand();
   const start = () => run(() => startDonating({ lull, durable }));
   if (resources === null) {
@@ -74,6 +77,7 @@ export function DonatePage() {
               ? 'Only that tab can donate, and it does not respond. Reload it, or close it and this one takes over.'
               : status.message}
           </p>
+          {on ? <RemedyLine resources={resources.value} /> : null}
           {on ? <Reasons reasons={status.otherReasons} /> : null}
           {on ? <OwnJob resources={resources.value} /> : null}
         </div>
@@ -124,7 +128,10 @@ export function DonatePage() {
       <StorageErrorNotice />
       {on && running.length === 0 ? <UnreachableNotice /> : null}
       {on || secondTab ? null : (
-        <RestartCard resources={resources.value} busy={busy} onStart={start} />
+        <StartCard resources={resources.value} busy={busy} onStart={start} />
+      )}
+      {profile.network?.cause && (
+        <CauseCard name={profile.network.name} cause={profile.network.cause} />
       )}
       <section className="card now-card" aria-label="Now">
         <div className="now">
@@ -155,6 +162,31 @@ export function DonatePage() {
         </>
       )}
     </>
+  );
+}
+
+/** Above the other reasons, which a touch changes, so that the button does not move away. */
+function RemedyLine({ resources }: { resources: ResourceState }) {
+  const { donor } = useDeps();
+  const { run, busy, error } = useCommand();
+  const remedy = remedyOf(resources, isMobile());
+  if (remedy === null) return null;
+  const { button, advice } = remedy;
+  return (
+    <p className="remedy sm">
+      {button && (
+        <button
+          type="button"
+          // Waiting for the user is normal, so it gets no call to action.
+          className={resources.state === 'constrained' ? 'btn' : 'link'}
+          disabled={busy}
+          onClick={() => run(() => donor.limit(button.change))}
+        >
+          {button.label}
+        </button>
+      )}
+      {error === '' ? advice : <span className="wrong">{error}</span>}
+    </p>
   );
 }
 
@@ -199,8 +231,8 @@ function StorageErrorNotice() {
   return error === '' ? null : <Notice tone="dusk">{error}</Notice>;
 }
 
-/** For a donor who has consented before and then stopped. */
-function RestartCard({
+/** For someone who has stopped donating, or has joined without donating. */
+function StartCard({
   resources: { limits },
   busy,
   onStart,
@@ -210,10 +242,10 @@ function RestartCard({
   onStart: () => void;
 }) {
   return (
-    <section className="card consent short" aria-label="Start again">
+    <section className="card consent short" aria-label="Start">
       <p>
-        As before: while you leave this tab alone, Lull uses at most {plural(limits.cores, 'core')}{' '}
-        and {bytes(limits.storageMiB * 2 ** 20)}.
+        While you leave this tab alone, Lull uses at most {plural(limits.cores, 'core')} and{' '}
+        {bytes(limits.storageMiB * 2 ** 20)} of storage.
       </p>
       <button className="btn" type="button" disabled={busy} onClick={onStart}>
         Start donating

@@ -56,9 +56,8 @@ describe('the Donate page', () => {
     );
     expect(status.heading).toBe('Somebody is using this machine, so Lull waits');
     expect(status.now).toEqual({ text: 'waiting', below: 'resumes in 6 s' });
-    expect(status.message).toBe(
-      'Somebody was here a moment ago. Work resumes 15 s after the last touch.',
-    );
+    expect(status.message).toBe('Work resumes 15 s after the last touch.');
+    expect(status.otherReasons).toEqual(['Somebody was here a moment ago.']);
   });
 
   it('does not repeat the heading while in use, and shows ready without work', () => {

@@ -37,7 +37,7 @@ export function donationStatusOf(
     resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
   const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : waitingFor);
   const otherReasons = others.map(({ sentence }) => sentence);
-  return { ...status, otherReasons };
+  return { otherReasons, ...status };
 }
 
 function mainStatus(
@@ -45,7 +45,7 @@ function mainStatus(
   running: readonly Running[],
   ageMs: number,
   waitingFor: string,
-): Omit<DonationStatus, 'otherReasons'> {
+): Omit<DonationStatus, 'otherReasons'> & Partial<DonationStatus> {
   const { state, limits, reason } = resources;
   const busy = countBusyCores(running);
   const max = Math.min(limits.cores, resources.coresOfMachine);
@@ -84,16 +84,15 @@ function mainStatus(
 
       const wait = limits.idleAfterSeconds * 1000;
       const heading = 'Somebody is using this machine, so Lull waits';
-      // Skip a reason that only repeats the heading.
-      const cause = reason.sentence === `${heading}.` ? '' : reason.sentence;
+      // The same message while in use and just after, so that a touch moves nothing below it.
+      const isCause = left !== null && reason.sentence !== `${heading}.`;
       return {
         heading,
-        message: [
-          cause,
-          left === null ? '' : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`,
-        ]
-          .filter((each) => each !== '')
-          .join(' '),
+        message:
+          left === null
+            ? reason.sentence
+            : `Work resumes ${formatWholeSeconds(wait)} after the last touch.`,
+        ...(isCause && { otherReasons: [reason.sentence] }),
         tone: 'dusk',
         now: {
           text: 'waiting',

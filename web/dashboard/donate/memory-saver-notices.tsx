@@ -1,12 +1,19 @@
-// Chrome and Edge discard background tabs to save memory. A page cannot prevent that, but its donor
-// can.
+// Chrome and Edge discard background tabs to save memory, and phones suspend them. A page cannot
+// prevent that, but its donor can.
 import { useState } from 'react';
 import { useSnapshot } from '../shell/deps.ts';
+import { isMobile } from '../shell/is-mobile.ts';
 import { Notice } from '../shell/shell.tsx';
 
 const howToExempt = `To prevent that, add ${location.host} to “Always keep these sites active” in the browser’s settings, under Performance.`;
 
 export function MemorySaverHint() {
+  if (isMobile())
+    return (
+      <p className="sm mute">
+        Keep this page in front and the screen on: this device suspends pages that it does not show.
+      </p>
+    );
   if (!('wasDiscarded' in document)) return null;
   return (
     <p className="sm mute">
@@ -23,7 +30,7 @@ export function DiscardNotice() {
   return (
     <Notice tone="dusk">
       The browser unloaded this tab to save memory, so it donated nothing until you opened it again.{' '}
-      {howToExempt}{' '}
+      {isMobile() ? 'To prevent that, keep it in front.' : howToExempt}{' '}
       <button type="button" className="link" onClick={() => setDismissed(true)}>
         Dismiss
       </button>

@@ -2,6 +2,7 @@
 import { abuseClient } from '../../kernel/clients/abuse.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { resourcesClient } from '../../kernel/clients/resources.ts';
+import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 import { schedulerClient } from '../../kernel/clients/scheduler.ts';
 import type { Receipt } from '../../kernel/protocol/contracts/scheduler.ts';
@@ -32,11 +33,22 @@ export interface DonorSource {
   handOver(): Promise<void>;
   /** This machine's receipts, the latest job first. */
   receipts(): Promise<readonly Receipt[]>;
+  /** Unfinished jobs, then those that this machine has worked on, then other recent ones. */
+  recentJobs(max: number): Promise<readonly RecentJob[]>;
   /**
    * Blocks the job here and reports it to the operator. Resolves with '' once the report is
    * delivered, or with why it is pending.
    */
   report(job: JobId, report: JobReportInput): Promise<string>;
+}
+
+export interface RecentJob {
+  readonly id: JobId;
+  readonly name: string;
+  /** Undefined once the job has expired or was deleted. */
+  readonly summary: JobSummary | undefined;
+  /** Undefined if this machine has not worked on it. */
+  readonly receipt: Receipt | undefined;
 }
 
 export interface JobReportInput {
@@ -48,6 +60,11 @@ export interface JobReportInput {
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function donorSource(bus: () => Bus): DonorSource {
+  const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
+  const jobIds = async (selection: JobSelection) =>
+    unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
+  const summaryOf = async (job: JobId) =>
+    unwrap(await ledgerClient.listJobs(bus(), { job })).body.jobs.find(({ id }) => id === job);
   return {
     async limit(change) {
       unwrap(await resourcesClient.setLimits(bus(), change));
@@ -61,13 +78,23 @@ export function donorSource(bus: () => Bus): DonorSource {
     async handOver() {
       await schedulerClient.handOverStates(bus());
     },
-    async receipts() {
-      const reply = await schedulerClient.listReceipts(bus());
-      return unwrap(reply).body.receipts;
+    receipts,
+    async recentJobs(max) {
+      const [unfinished, own, all] = await Promise.all([
+        jobIds({ unfinished: true }),
+        receipts(),
+        jobIds({}),
+      ]);
+      const ids = [...new Set([...unfinished, ...own.map(({ job }) => job), ...all])].slice(0, max);
+      const summaries = await Promise.all(ids.map(summaryOf));
+      return ids.flatMap((id, i) => {
+        const [summary, receipt] = [summaries[i], own.find(({ job }) => job === id)];
+        const name = summary?.manifest.name ?? receipt?.name;
+        return name === undefined ? [] : { id, name, summary, receipt };
+      });
     },
     async report(job, report) {
-      const jobsReply = await ledgerClient.listJobs(bus(), { job });
-      const manifest = unwrap(jobsReply).body.jobs.find(({ id }) => id === job)?.manifest;
+      const manifest = (await summaryOf(job))?.manifest;
       if (manifest === undefined) throw new Error('This job is no longer available in this tab.');
       const reply = await abuseClient.reportJob(
         bus(),

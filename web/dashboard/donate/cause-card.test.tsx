@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { archiveAfterMs } from '../../kernel/limits.ts';
+import { openPage, publicProfile } from '../testing/test-page.ts';
+
+const cause = { from: 'Ada', purpose: 'Bed nets' };
+const network = { name: 'Lab', key: 'a'.repeat(64), network: 'lab', cause };
+
+const openCause = (net: TestNetwork, tab: Tab) =>
+  openPage(net, tab, '/', { profile: { ...publicProfile(tab), network } }).part(
+    'region',
+    'Your cause',
+  );
+
+test('a friend sees progress and her share, the end after being away, and her share after that', async () => {
+  const net = await TestNetwork.open('cause', { groups: 1, size: 3, script: tripleIn(2_000) });
+  let friend = net.tabs[1]!;
+  let card = openCause(net, friend);
+  await card.shows(/Bed netsFrom “Ada”.*No job is running/);
+  const job = await net.map(30, { name: 'Triples' });
+  await card.shows(/Triples\d+ of 30 items doneYou computed \d+ items? \([\d.]+\s%\)/);
+
+  await net.settle(friend.lull.donate(false));
+  await net.kill([friend]);
+  await net.eventually(() => job.state === 'done', 600_000);
+  // Long enough for every tab to archive the job.
+  await net.clock.advance(3 * archiveAfterMs);
+  friend = await net.join(friend.name, false);
+  card = openCause(net, friend);
+  await card.shows(/Finished: 30 of 30 items doneYou computed .* Thank you!/);
+
+  await net.settle(job.delete());
+  await card.shows(/TriplesEnded, and since removedYou computed \d+ items? in/);
+});
+
+test('someone who has joined without donating sees the cause, and no welcome page', async () => {
+  const net = await TestNetwork.open('watching', { groups: 1, size: 3, viewers: 2 });
+  const job = await net.map(5, { name: 'Triples' });
+  await net.eventually(() => job.state === 'done');
+  await net.clock.advance(3 * archiveAfterMs);
+  const card = openCause(net, net.tabs[1]!);
+  await card.shows('Finished: 5 of 5 items done');
+  expect(card.text).not.toContain('You computed');
+});

@@ -1,0 +1,32 @@
+// Describes a job's progress and this donor's share of it, for someone who has only lent a machine.
+import { count, duration, percent, plural } from '../../data/text/format.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import type { Receipt } from '../sources/donor-source.ts';
+
+type Counts = Pick<JobSummary, 'state' | 'items' | 'committed' | 'failed' | 'open'>;
+
+export function progressMessage({ state, items, committed, failed, open }: Counts): string {
+  const done = `${count(committed)} of ${plural(items, 'item')} done${failed > 0 ? `, ${count(failed)} failed` : ''}`;
+  switch (state) {
+    case 'done':
+      return `Finished: ${done}`;
+    case 'failed':
+    case 'cancelled':
+      return `Stopped: ${done}`;
+    case 'paused':
+      return `Paused: ${done}`;
+    case 'queued':
+    case 'running':
+      return open ? `${done}, and more may follow` : done;
+  }
+}
+
+export function shareMessage(
+  { items, cpuMs }: Pick<Receipt, 'items' | 'cpuMs'>,
+  job: Counts | undefined,
+): string {
+  if (items === 0) return `You have given ${duration(cpuMs)}.`;
+  const share = job === undefined ? '' : ` (${percent(items / job.items)})`;
+  const thanks = job === undefined || job.state === 'done' ? ' Thank you!' : '';
+  return `You computed ${plural(items, 'item')}${share} in ${duration(cpuMs)}.${thanks}`;
+}
