@@ -75,6 +75,19 @@ test.each<[string, Inputs]>([
   expect(await itemsOf(await run(codeOf(3, 'false'), { job: fixed.id }))).toEqual(expected);
 });
 
+test('an input of several segments is cloned whole, and rerun in part', async () => {
+  const { net, run } = await open('large');
+  const lines = upTo(2_100).map((i) => String(i).padEnd(1_100));
+  const code = 'export default (line, { index }) => index % 500 === 499 ? line.x.y : Number(line)';
+  const first = await run(code, { lines: new Blob([lines.join('\n')]) });
+  const clone = await run(code, { job: first.id });
+  expect(await net.settle(clone.inputs(0, 2_100))).toEqual(lines);
+  for (const { id } of [first, clone]) {
+    const fixed = await run('export default (line) => Number(line)', { job: id, failed: true });
+    expect(await net.settle(fixed.values())).toEqual(upTo(2_100));
+  }
+});
+
 test('appended items, and those that a failed job never reached, are rerun', async () => {
   const { net, lull, rerun } = await open('appended');
   const first = await net.settle(
