@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryStorage } from '../memory-storage.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
-import { ExpiryClock, pendingJump } from './expiry-clock.ts';
+import { ExpiryClock } from './expiry-clock.ts';
 
 const day = 86_400_000;
 
@@ -31,11 +31,14 @@ test.each([
 });
 
 test('a jump is reported until it is undone', async () => {
-  const storage = memoryStorage(seededRandom(''));
-  await timesOn([10, 40], storage);
-  expect(await pendingJump(storage)).toMatchObject({ from: 10 * day, to: 40 * day });
-  await timesOn([11], storage);
-  expect(await pendingJump(storage)).toBeUndefined();
+  let today = 10;
+  const clock = Object.assign(new VirtualClock(), { earliestWall: () => today * day });
+  const expiryClock = new ExpiryClock({ clock, storage: memoryStorage(seededRandom('')) });
+  await expiryClock.load();
+  today = 40;
+  expect(expiryClock.pendingJump()).toEqual({ from: 10 * day, to: 40 * day });
+  today = 11;
+  expect(expiryClock.pendingJump()).toBeUndefined();
 });
 
 test('data of an earlier format waits as after a jump', async () => {

@@ -3,7 +3,7 @@
 // looks like a jump too, which gives a returning store time to learn of extensions.
 import * as v from 'valibot';
 import { clockJumpWaitMs, expiryGraceMs } from '../limits.ts';
-import type { Platform, Storage } from '../platform.ts';
+import type { Platform } from '../platform.ts';
 
 const key = 'expiry-clock';
 const saveEveryMs = 3_600_000;
@@ -14,7 +14,6 @@ const historySchema = v.strictObject({
   jumps: v.array(v.strictObject({ from: v.number(), to: v.number(), waitedMs: v.number() })),
 });
 type History = v.InferOutput<typeof historySchema>;
-type Jump = History['jumps'][number];
 
 /**
  * A step within the grace period is no jump. Setting the clock back undoes one, and a further jump
@@ -33,13 +32,6 @@ function withReading({ last, jumps }: History, reading: number): History {
       ({ from, to, waitedMs }) => to - from > expiryGraceMs && waitedMs < clockJumpWaitMs,
     ),
   };
-}
-
-/** The latest jump that the clock of this storage is waiting out. Not that of an upgrade. */
-export async function pendingJump(storage: Storage): Promise<Jump | undefined> {
-  const stored = await storage.get('meta', key);
-  if (!stored.ok || !v.is(historySchema, stored.value)) return undefined;
-  return stored.value.jumps.findLast(({ from }) => from > 0);
 }
 
 export class ExpiryClock {
@@ -64,6 +56,13 @@ export class ExpiryClock {
       void this.platform.storage.write([{ table: 'meta', key, value: this.#history }]);
     }
     return this.#history.jumps[0]?.from ?? reading;
+  }
+
+  /** Reads the clock, and returns the latest jump that it is waiting out. Not that of an upgrade. */
+  pendingJump(): { from: number; to: number } | undefined {
+    this.time();
+    const jump = this.#history?.jumps.findLast(({ from }) => from > 0);
+    return jump && { from: jump.from, to: jump.to };
   }
 
   #reading(): number | undefined {

@@ -9,7 +9,6 @@ import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { manifestsMax } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { resourcesClient } from '../../../kernel/clients/resources.ts';
-import { pendingJump } from '../../../kernel/runtime/expiry-clock.ts';
 import { badInput } from '../../sdk/errors.ts';
 import type { OpenedSite } from '../open-site.ts';
 import { startPeer, type Peer } from '../peer/peer.ts';
@@ -56,10 +55,7 @@ export class StoreNode {
       const status = this.#storage.status();
       throw 'reason' in status ? new StoreError(status.state, status.reason) : error;
     });
-    const report = () => {
-      this.emit({ kind: 'status', status: this.#status() });
-      void this.#warnOfClockJump();
-    };
+    const report = () => this.emit({ kind: 'status', status: this.#status() });
     this.#statusTimer = setInterval(report, statusEveryMs);
     report();
     return name;
@@ -73,22 +69,27 @@ export class StoreNode {
     await peer.lull.ready;
     const bus = peer.kernel.bus();
     unwrap(await resourcesClient.setLimits(bus, { storageMiB: quotaMiB }));
-    bus.watch(blocksContract, 'usage', ({ usedBytes, allowedBytes, objects, problem }) => {
-      if (problem !== '') {
-        this.#warnThrottled(problem);
-        this.#refusedAt = performance.now();
-      }
-      this.#isNearlyFull =
-        Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
-      if (usedBytes > warningThreshold * allowedBytes)
-        this.#warnThrottled(
-          `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
-        );
-      if (objects > warningThreshold * manifestsMax)
-        this.#warnThrottled(
-          `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
-        );
-    });
+    bus.watch(
+      blocksContract,
+      'usage',
+      ({ usedBytes, allowedBytes, objects, problem, clockJump }) => {
+        if (clockJump) this.#warnOfClockJump(clockJump);
+        if (problem !== '') {
+          this.#warnThrottled(problem);
+          this.#refusedAt = performance.now();
+        }
+        this.#isNearlyFull =
+          Math.max(usedBytes / allowedBytes, objects / manifestsMax) > warningThreshold;
+        if (usedBytes > warningThreshold * allowedBytes)
+          this.#warnThrottled(
+            `The store is running out of ${allowedBytes < quotaMiB * 2 ** 20 ? 'disk space' : 'quota'}, and may refuse data.`,
+          );
+        if (objects > warningThreshold * manifestsMax)
+          this.#warnThrottled(
+            `The store is nearing its limit of ${manifestsMax} objects, and may refuse data.`,
+          );
+      },
+    );
     return peer.lull.self.name;
   }
 
@@ -141,9 +142,8 @@ export class StoreNode {
   }
 
   /** Only the operator can tell a wrong date from a long absence. */
-  async #warnOfClockJump(): Promise<void> {
-    const jump = await pendingJump(this.#storage);
-    if (jump === undefined || jump.from === this.#reportedJumpFrom) return;
+  #warnOfClockJump(jump: { from: number; to: number }): void {
+    if (jump.from === this.#reportedJumpFrom) return;
     this.#reportedJumpFrom = jump.from;
     const [from, to] = [jump.from, jump.to].map((time) =>
       new Date(time).toISOString().slice(0, 10),

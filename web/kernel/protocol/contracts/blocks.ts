@@ -550,6 +550,8 @@ export const blocksContract = contract({
       objects: natural,
       /** What is wrong with the store; '' if nothing is. */
       problem: text(300),
+      /** A change of the date that holds up expiry. */
+      clockJump: v.optional(v.strictObject({ from: amount, to: amount })),
       /** False if the store is in memory only. */
       durable: v.boolean(),
       repair: v.strictObject({

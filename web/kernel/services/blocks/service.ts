@@ -47,6 +47,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
     context.publish('usage', {
       ...usage,
       ...(refusal !== '' && { problem: refusal }),
+      clockJump: context.expiryClock.pendingJump(),
       durable: own.store() !== null,
       repair: repairStatus,
       forgers: [...members.lastForgers()],
@@ -90,7 +91,7 @@ export const blocksService: ServiceFactory<typeof blocksContract> = (context) =>
 
   const sweep = () => {
     // An empty store reads the clock too, or its first data would seem to come after a jump.
-    context.expiryClock.time();
+    if (context.expiryClock.pendingJump()) publishSoon();
     void store.sweep();
     releases.sweep();
     if (isLoaded) void reclaimer.sweep();
