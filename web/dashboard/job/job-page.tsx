@@ -143,7 +143,7 @@ function FoundJob({ job }: { job: Job }) {
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
   const progressCard = isDone ? null : (
-    <ProgressCard job={job} overview={overview} mine={mine} idle={idle} />
+    <ProgressCard job={job} overview={overview} mine={mine && !isJobOfCalls(summary)} idle={idle} />
   );
   const itemsCard = (
     <section className="card stack" aria-label="Items in order">

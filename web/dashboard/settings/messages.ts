@@ -22,7 +22,7 @@ export function identitySwitchMessages(
     unfinished === 0
       ? `Jobs of ${before} and their results stay in the network until they expire, but only ${before} can change them or accept their results.`
       : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept until they expire; only ${before} can change them or accept the results.`,
-    `The key of ${before} stays in this browser, on this page, until you remove it. Clearing the browser’s data removes it too, so save its phrase.`,
+    `The key of ${before} stays in this browser, under Settings, until you remove it. Clearing the browser’s data removes it too, so save its phrase.`,
   ];
 }
 

@@ -8,6 +8,7 @@ import type { ResultBlob } from '../../../kernel/lib/jobs/result-blob.ts';
 import { roundValues } from '../../../kernel/lib/verification/rounded-values.ts';
 import { isWellFormed } from '../../../kernel/lib/encoding/value-codec.ts';
 import { decodeForPython, decodeValue } from '../../../data/values/decode-value.ts';
+import { unknownInput } from '../../../data/text/csv/missing-result.ts';
 import { slowTransferMsMax } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import type { DecidedSpan } from '../../../kernel/protocol/contracts/ledger.ts';
@@ -305,14 +306,12 @@ export class ResultReader {
       const { name, message, stack } = span.checked?.nondeterministic
         ? nondeterministic
         : (error ?? { name: 'Error', message: 'The item failed.', stack: '' });
+      // A released result may still be cached after its input has gone.
+      const stored = await this.#input(index);
+      const input = stored === unknownInput ? (span.raised?.details?.call ?? stored) : stored;
       return {
         index,
-        error: {
-          name,
-          message,
-          stack,
-          input: await this.#input(index),
-        },
+        error: { name, message, stack, input },
         ...origin,
         tookMs,
         ...logs,

@@ -53,10 +53,13 @@ test.each([
 test('a call that raised runs once, and its traceback outlives its release', async () => {
   const { net, job, watched, failureOf } = await runPool(90, { groups: 1, size: 2 });
   expect(net.tabs[1]!.started).toHaveLength(90);
+  // Leaves the result in the reader's cache.
+  await failureOf(job, 3);
   await net.settle(job.release([[0, 90]]));
   await net.eventually(async () => !(await net.settle(job.inputs(3, 1))).some(Array.isArray));
-  expect(await failureOf(watched, 3)).toMatchObject({
-    error: { message: 'bad 3', stack: traceback(3), input: 'analyse(3)' },
-  });
+  for (const reader of [job, watched])
+    expect(await failureOf(reader, 3)).toMatchObject({
+      error: { message: 'bad 3', stack: traceback(3), input: 'analyse(3)' },
+    });
   expect(await failureOf(watched, 87)).toMatchObject({ error: { name: 'ValueError', stack: '' } });
 });

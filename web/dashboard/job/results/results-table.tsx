@@ -242,6 +242,10 @@ const inPageOrder = (columns: readonly ResultColumn[]): readonly ResultColumn[] 
     ? columns
     : columns.toSorted((a, b) => Number(a.source === 'input') - Number(b.source === 'input'));
 
+/** A failure whose result is gone has no time. */
+const tookText = (result: ResultRow['result']) =>
+  'error' in result && result.tookMs === 0 ? '' : duration(Math.max(result.tookMs, shownMsMin));
+
 const labelOf = ({ source, key, name }: ResultColumn) =>
   source === 'value' && key === ''
     ? 'Result'
@@ -317,7 +321,7 @@ function Cells({
         {result.by.length > 1 ? <span className="mute"> +{result.by.length - 1}</span> : null}
       </span>
       <span role="cell" className="num row-took">
-        {duration(Math.max(result.tookMs, shownMsMin))}
+        {tookText(row.result)}
       </span>
     </>
   );
@@ -348,7 +352,7 @@ function Detail({
       ) : (
         <>
           <p className="sm mute">
-            {duration(Math.max(row.result.tookMs, shownMsMin))} by{' '}
+            {tookText(row.result)} by{' '}
             {row.result.by.flatMap((identity, position) => [
               position > 0 ? ', ' : '',
               <PeerName key={identity} identity={identity} self={own} />,
