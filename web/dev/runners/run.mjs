@@ -8,6 +8,7 @@ import { ensureInstalled, ensureReady, orExit } from '../../terminal/prepare.mjs
 // Demos and benchmarks download nothing unless a mirror is named.
 process.env['PYTHON_MIRROR'] ||= 'off';
 
+const parent = process.ppid;
 const argv = process.argv.slice(2);
 // These benchmarks are simulations, unlike the others.
 if (argv[0] === 'e2e/bench/main.ts' && /^(scaling|volunteers|files)$/.test(argv[1] ?? ''))
@@ -29,4 +30,7 @@ const child = spawn(
 );
 for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM']))
   process.on(signal, () => child.kill(signal));
+// npm passes SIGTERM to the shell that it has started, and dash exits without passing it on.
+if (process.env['npm_lifecycle_event'] !== undefined)
+  setInterval(() => process.ppid !== parent && child.kill('SIGTERM'), 1_000);
 child.on('exit', (code, signal) => process.exit(signal === null ? (code ?? 1) : 1));
