@@ -20,6 +20,7 @@ export const formats = new Map([
   [10, '6634567b'],
   [11, 'ef48a945'],
   [12, '8c116dcd'],
+  [13, 'cbad8978'],
 ]);
 
 /** The first format that has each of these. */
