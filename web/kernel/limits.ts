@@ -3,7 +3,7 @@
 
 /** Tabs of different wire versions never meet: the server gives each version its own groups. */
 export const wireVersion = 13;
-export const wireVersionMin = 12;
+export const wireVersionMin = 13;
 export const manifestVersion = 4;
 /**
  * The wire version and the latest manifest version. A kernel in Node joins only a site with the
