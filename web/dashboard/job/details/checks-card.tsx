@@ -2,6 +2,8 @@ import { intervalsMax } from '../../../kernel/limits.ts';
 import type { JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { PeerName } from '../../components/widgets.tsx';
+import { useJobSummary } from '../../shell/deps.ts';
+import { isJobOfCalls } from '../calls.ts';
 import { Link } from '../../shell/router.tsx';
 import { count, plural } from '../../../data/text/format.ts';
 
@@ -21,10 +23,15 @@ export function ChecksCard({
   overview: { checks, caught = [], nearlyEqual = 0 },
   own,
 }: Props) {
+  const isCalls = isJobOfCalls(useJobSummary(job.id));
   if (checks === undefined || checks.audit !== undefined) return null;
   const isDone = job.state === 'done';
   const name = (identity: string) => <PeerName identity={identity} self={own} />;
-  const resubmitLink = <Link to={`/jobs/new?from=${job.id}`}>Submit it again</Link>;
+  const resubmitLink = isCalls ? (
+    'Run the script again'
+  ) : (
+    <Link to={`/jobs/new?from=${job.id}`}>Submit it again</Link>
+  );
   return (
     <section className="card stack" aria-label="Checks">
       <h2>Checks</h2>
