@@ -65,7 +65,7 @@ def _parse_effects(fields: dict[str, Any], encoded_bytes: int) -> Effects:
     require_type(stdout, bytes)
     lengths = [len(require_type(p, str)) for paths in path_lists for p in require_sequence(paths)]
     written = sum(_written_bytes(file) for file in require_sequence(files))
-    saved = written + sum(map(len, effects.uses))
+    saved = written + sum(len(use) for use in effects.uses)
     if max(lengths, default=0) > PATH_CHARS_MAX or saved > encoded_bytes:
         raise ValueError("Its list of files is malformed.")
     return effects

@@ -130,7 +130,7 @@ class OutputChanges:
         walked = []
         while head not in self._verdicts:
             link = self._journal.get(_LINK_PREFIX + head)
-            if link is None or any(map(self._is_conflict, link[1:])):
+            if link is None or any(self._is_conflict(use) for use in link[1:]):
                 self._verdicts[head] = True
             else:
                 walked.append(head)
