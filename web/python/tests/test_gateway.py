@@ -249,6 +249,6 @@ def test_shows_table_notes_and_the_output_of_items(lull, gateway, capsys):
     gateway.readings = [[{"index": 0, "logs": logs}]]
     with pytest.warns(lull.LullWarning, match="Row 9 was left out"):
         lull.map(abs, [1])
-    shown = capsys.readouterr().err.splitlines()
+    _link, *shown = capsys.readouterr().err.splitlines()
     assert shown[:2] == ["lull: item 0: no \ufffd[2Jfit", "lull: item 0: 0"]
     assert shown[20:] == ['lull: for the rest of the output, call lull.job("j").logs()']
