@@ -33,6 +33,16 @@ test('a friend sees progress and her share, the end after being away, and her sh
   await card.shows(/TriplesEnded, and since removedYou computed \d+ items? in/);
 });
 
+test('her share counts an item once, however often it failed', async () => {
+  const script = (index: number) =>
+    index === 0 ? { ms: 10, error: 'No.' } : { ms: 10, value: index };
+  const net = await TestNetwork.open('attempts', { groups: 1, size: 2, script });
+  const friend = net.tabs[1]!;
+  await net.settle((await net.map(5)).done);
+  expect(friend.started.length).toBeGreaterThan(5);
+  await openCause(net, friend).shows(/Finished.*You computed 5 items \(100\s%\)/);
+});
+
 test('someone who has joined without donating sees the cause, and no welcome page', async () => {
   const net = await TestNetwork.open('watching', { groups: 1, size: 3, viewers: 2 });
   const job = await net.map(5, { name: 'Triples' });

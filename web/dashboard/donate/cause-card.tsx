@@ -32,7 +32,7 @@ export function CauseCard({ name, cause }: { name: string; cause: Cause }) {
 }
 
 function JobProgress({
-  job: { id, name, summary, receipt },
+  job: { id, name, summary, share },
   cause,
 }: {
   job: RecentJob;
@@ -59,7 +59,7 @@ function JobProgress({
       {counts && (
         <SegmentedBar label={name} value={counts.committed / Math.max(1, counts.items)} thick />
       )}
-      {receipt && <p className="sm mute">{shareMessage(receipt, counts)}</p>}
+      {share && <p className="sm mute">{shareMessage(share, counts)}</p>}
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import type { IdentityId } from '../../kernel/lib/ids.ts';
 import { isBarred, type DonorWork } from '../../kernel/protocol/contracts/ledger.ts';
-import { count, plural } from '../../data/text/format.ts';
+import { plural } from '../../data/text/format.ts';
 import { formatDateTime } from '../formatting/date-time.ts';
 import { useSnapshot } from '../shell/deps.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
@@ -35,7 +35,7 @@ export function PeerRecord({
               {recent.slice(0, jobsShown).map(({ job, succeeded, failed }) => (
                 <li key={job}>
                   <JobLink job={job} />: {plural(succeeded, 'item')} done
-                  {failed === 0 ? null : <span className="wrong">, {count(failed)} failed</span>}
+                  {failed === 0 ? null : <span className="wrong">, {plural(failed, 'failed attempt')}</span>}
                   {isCaughtIn(job) ? (
                     <span className="wrong">, barred for wrong results</span>
                   ) : null}

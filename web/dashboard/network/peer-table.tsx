@@ -26,7 +26,7 @@ export function PeerTable({ machines, work, ways, chosen, onSelect }: PeerTableP
             'State',
             ['Cores busy', 'num wide'],
             ['Items done', 'num wide'],
-            ['Failed', 'num wide'],
+            ['Failed attempts', 'num wide'],
             ['Link', 'num wide'],
           ]}
         />

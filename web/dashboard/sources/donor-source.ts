@@ -48,7 +48,7 @@ export interface RecentJob {
   /** Undefined once the job has expired or was deleted. */
   readonly summary: JobSummary | undefined;
   /** Undefined if this machine has not worked on it. */
-  readonly receipt: Receipt | undefined;
+  readonly share: Pick<Receipt, 'items' | 'cpuMs'> | undefined;
 }
 
 export interface JobReportInput {
@@ -65,6 +65,14 @@ export function donorSource(bus: () => Bus): DonorSource {
     unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
   const summaryOf = async (job: JobId) =>
     unwrap(await ledgerClient.listJobs(bus(), { job })).body.jobs.find(({ id }) => id === job);
+  /** A receipt counts repeated runs too. The ledger does not, but credits a shard to its group. */
+  const shareOf = async ({ job, items, cpuMs }: Receipt, summary: JobSummary | undefined) => {
+    if (summary === undefined || summary.partial) return { items, cpuMs };
+    const fold = summary.sharding ? undefined : await ledgerClient.getFold(bus(), { job });
+    if (!fold?.ok) return { items: Math.min(items, summary.committed + summary.failed), cpuMs };
+    const own = fold.value.body.contributors.find(({ identity }) => identity === bus().self.identity);
+    return { items: own?.items ?? 0, cpuMs };
+  };
   return {
     async limit(change) {
       unwrap(await resourcesClient.setLimits(bus(), change));
@@ -86,12 +94,15 @@ export function donorSource(bus: () => Bus): DonorSource {
         jobIds({}),
       ]);
       const ids = [...new Set([...unfinished, ...own.map(({ job }) => job), ...all])].slice(0, max);
-      const summaries = await Promise.all(ids.map(summaryOf));
-      return ids.flatMap((id, i) => {
-        const [summary, receipt] = [summaries[i], own.find(({ job }) => job === id)];
-        const name = summary?.manifest.name ?? receipt?.name;
-        return name === undefined ? [] : { id, name, summary, receipt };
-      });
+      const jobs = await Promise.all(
+        ids.map(async (id) => {
+          const [summary, receipt] = [await summaryOf(id), own.find(({ job }) => job === id)];
+          const name = summary?.manifest.name ?? receipt?.name;
+          const share = receipt && (await shareOf(receipt, summary));
+          return name === undefined ? [] : [{ id, name, summary, share }];
+        }),
+      );
+      return jobs.flat();
     },
     async report(job, report) {
       const manifest = (await summaryOf(job))?.manifest;
