@@ -33,6 +33,9 @@ describe('the Donate page', () => {
     expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').message).toMatch(
       /Every part is claimed\.$/,
     );
+    expect(donationStatusOf(state({}), [{ ...run, phase: 'fetching' }], 0, '').message).toMatch(
+      /waiting to start\.$/,
+    );
   });
 
   it('says that it pauses for the share of time, and not that there is no work', () => {

@@ -35,7 +35,9 @@ export function donationStatusOf(
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
   const isPausing =
     resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
-  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : waitingFor);
+  const hasWork = running.some(({ phase }) => phase === 'waiting' || phase === 'fetching');
+  const wait = waitingFor || (hasWork ? 'Its next work is waiting to start.' : '');
+  const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : wait);
   const otherReasons = others.map(({ sentence }) => sentence);
   return { otherReasons, ...status };
 }

@@ -35,7 +35,9 @@ export function PeerRecord({
               {recent.slice(0, jobsShown).map(({ job, succeeded, failed }) => (
                 <li key={job}>
                   <JobLink job={job} />: {plural(succeeded, 'item')} done
-                  {failed === 0 ? null : <span className="wrong">, {plural(failed, 'failed attempt')}</span>}
+                  {failed === 0 ? null : (
+                    <span className="wrong">, {plural(failed, 'failed attempt')}</span>
+                  )}
                   {isCaughtIn(job) ? (
                     <span className="wrong">, barred for wrong results</span>
                   ) : null}

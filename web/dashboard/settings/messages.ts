@@ -18,11 +18,11 @@ export function identitySwitchMessages(
 ): readonly string[] {
   const [before, after] = [nameOf(from), nameOf(to)];
   return [
-    `All tabs of this browser reload as ${after}. Any handover in progress in one of them is lost.`,
+    `All tabs of this browser reload as ${after}, and lose any work that they have not sent yet.`,
     unfinished === 0
       ? `Jobs of ${before} and their results stay in the network until they expire, but only ${before} can change them or accept their results.`
       : `${plural(unfinished, 'job')} of ${before} ${unfinished === 1 ? 'is' : 'are'} not finished. ${unfinished === 1 ? 'It continues' : 'They continue'} without you, and the results are kept until they expire; only ${before} can change them or accept the results.`,
-    `The key of ${before} stays in this browser, under Settings, until you remove it. Clearing the browser’s data removes it too, so save its phrase.`,
+    `The key of ${before} stays in this browser, under Settings, until you remove it. Clearing the browser’s data removes it too, so export it if it has jobs.`,
   ];
 }
 
@@ -36,7 +36,7 @@ export function networkSwitchMessages(
   donating: boolean,
 ): readonly string[] {
   return [
-    `All tabs of this browser reload in ${networkDisplayName(to)}. Any handover in progress in one of them is lost.`,
+    `All tabs of this browser reload in ${networkDisplayName(to)}, and lose any work that they have not sent yet.`,
     `The data that this browser stores for ${networkDisplayName(from)} stays on this disk, but nobody can fetch it from here until you come back. Your jobs there continue without you.`,
     donating
       ? `This browser stops donating to ${networkDisplayName(from)}. Donating to ${networkDisplayName(to)} is a separate choice.`

@@ -70,7 +70,9 @@ export function donorSource(bus: () => Bus): DonorSource {
     if (summary === undefined || summary.partial) return { items, cpuMs };
     const fold = summary.sharding ? undefined : await ledgerClient.getFold(bus(), { job });
     if (!fold?.ok) return { items: Math.min(items, summary.committed + summary.failed), cpuMs };
-    const own = fold.value.body.contributors.find(({ identity }) => identity === bus().self.identity);
+    const own = fold.value.body.contributors.find(
+      ({ identity }) => identity === bus().self.identity,
+    );
     return { items: own?.items ?? 0, cpuMs };
   };
   return {
