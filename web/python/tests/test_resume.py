@@ -261,6 +261,15 @@ def test_a_stage_runs_again_if_an_earlier_one_writes_other_files(donor, folder, 
     assert [stages("a", b"1"), stages("a", b"1"), stages(name, b"2")] == [(1, 2), (1, 2), (3, 4)]
 
 
+def test_a_call_with_a_changed_input_in_its_outputs_appends_again(donor, rerun, folder):
+    (folder / "out").mkdir()
+    donor.effects = {"written": [(0, "log", b"line\n", True)]}
+    for content, runs in [("1", 1), ("1", 1), ("22", 2), ("22", 2)]:
+        (folder / "out/input").write_text(content)
+        assert rerun(outputs=["out"], shared=["out"]) == [runs]
+        assert (folder / "out/log").read_text() == "line\n" * runs
+
+
 def test_a_file_that_a_lost_call_has_cached_still_counts(open_gateway, pyodide, rerun, script):
     work = script(
         """

@@ -72,6 +72,8 @@ class SavedResults:
         self._numbered: list[tuple[str, int]] = []
         self._files: FileState | None = None
         self._changes: dict[tuple[str, str, str], OutputChanges | None] = {}
+        self._with_new_input: set[str] = set()
+        """The keys of saved calls that must run again because the user has changed a file."""
 
     def identify(self, *parts: Any) -> str:
         """Numbers equal calls, because each may draw its own random numbers."""
@@ -139,7 +141,10 @@ class SavedResults:
             journal.put(files.listing_key, files.in_outputs)
         kept = {name: line[name] for name in ("index", "value", "logs") if name in line}
         chain = link_digest(effects.uses)
-        record = {"job": job, "line": kept, "listing": files.listing_key, "chain": chain}
+        # With new input a call appends anew, even the same text.
+        epoch = files.listing_key if key.text in self._with_new_input else self._epoch(key)
+        record = {"job": job, "line": kept, "listing": files.listing_key}
+        record.update(chain=chain, epoch=epoch)
         try:
             return journal.put(key.text, record)
         except RecursionError:
@@ -158,12 +163,17 @@ class SavedResults:
     def apply(self, key: ResultKey, files: FileEffects, effects: Effects, subject: str) -> None:
         """Writes a call's files, and those of its appends that the files lack."""
         appends = self._folder.appends
+        author = key.text
         with contextlib.ExitStack() as stack:
             if any(is_appended for *_, is_appended in effects.written):
+                author += self._epoch(key)
                 stack.enter_context(self._folder.lock)
                 stack.enter_context(appends.locked())
-            begin_append = functools.partial(appends.begin_append, key.text)
+            begin_append = functools.partial(appends.begin_append, author)
             files.apply(effects, key.files.workspace, subject, begin_append)
+
+    def _epoch(self, key: ResultKey) -> str:
+        return str((self.journal.get(key.text) or {}).get("epoch", ""))
 
     def _holds(self, key: ResultKey, listing_key: str, chain: str | None) -> bool:
         if listing_key == key.files.listing_key:
@@ -175,4 +185,6 @@ class SavedResults:
                 changes = None if before is None else compare(key.context, before, key.files)
                 self._changes[case] = changes
             changes = self._changes[case]
+            if changes is None and listing_key in self.journal:
+                self._with_new_input.add(key.text)
             return changes is not None and chain is not None and not changes.affect(chain)
