@@ -21,6 +21,7 @@ from lull._calls.effects import SKIPPED, WORKSPACE_FILE
 from lull._calls.use_chain import UseChain
 from lull._modules import is_installed
 from lull._revision import REVISION
+from lull._shipping.loader import Loader
 from lull._values.registry import Reduced
 from lull._warning_filters import ignore_pyodide_warnings, import_filters
 from lull_worker.blocking_loop import run_blocking
@@ -36,7 +37,6 @@ from lull_worker.effect_recorder import EffectLogger, EffectRecorder, ItemRecord
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.linalg_errors import raise_linalg_errors
-from lull_worker.loader import Loader
 from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.notices import log_once
 from lull_worker.numerics.adaptation import adapt_numpy

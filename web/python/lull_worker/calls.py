@@ -12,12 +12,12 @@ from typing import Any, Callable
 
 from lull._calls.report import RAISED, Report
 from lull._generators import default_generators, generator_state
+from lull._shipping.loader import Loader
 from lull._values.instances import attributes_of, content_of
 from lull._values.registry import UnsupportedValue
 from lull_worker.codecs import ResultEncoder
 from lull_worker.diagnostics.error_notes import add_error_notes
 from lull_worker.effect_recorder import EffectRecorder
-from lull_worker.loader import Loader
 from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.streams import same_state

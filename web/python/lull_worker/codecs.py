@@ -16,6 +16,7 @@ from lull._calls.effects import WITH_EFFECTS, has_only
 from lull._calls.report import RAISED, Report
 from lull._errors import warn
 from lull._modules import is_own_module, is_standard_module
+from lull._shipping.loader import Loader
 from lull._values.budget import Budget
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder, label_of
@@ -26,7 +27,6 @@ from lull._values.result_pickles import dump_result
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath
-from lull_worker.loader import Loader
 from lull_worker.notices import log_once
 
 register("input-path", InputPath, str)

@@ -23,11 +23,11 @@ from typing import Any
 
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
+from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
 from lull._values.instances import set_attribute
 from lull._values.nans import nan_for
 from lull._values.registry import build
-from lull_worker.classes import ClassLoader
 
 
 class _Unpickler(pickle.Unpickler):
