@@ -9,8 +9,7 @@ interface Entries {
   readonly embed: string;
 }
 
-const source = (path: string) =>
-  normalizePath(fileURLToPath(new URL(`../../${path}`, import.meta.url)));
+const source = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
 export function chunkGroups(entries: Entries): Rolldown.CodeSplittingGroup[] {
   const [isInMain, isInEmbed] = [importedBy(entries.main), importedBy(entries.embed)];
@@ -48,7 +47,8 @@ function importedBy(entry: string): (id: string, context: Rolldown.ChunkingConte
   let found: Set<string> | undefined;
   return (id, context) => {
     if (found === undefined) {
-      found = new Set([entry]);
+      // Vite's ids have forward slashes on Windows too.
+      found = new Set([normalizePath(entry)]);
       for (const importer of found)
         for (const imported of context.getModuleInfo(importer)?.importedIds ?? [])
           found.add(imported);
