@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { readFile, utimes } from 'node:fs/promises';
+import { readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeSite, serverUnderTest } from '../testing/server-under-test.ts';
+import { zipWheel } from './wheel.ts';
 
 const version = '1.2.3+b0a1b2c3d';
 const npmPackagePath = `/lull-${version}.tgz`;
@@ -58,6 +59,27 @@ test.each([
 ])("%s leads to this build's package", async (path, current) => {
   const response = await (await serveFrom(await makeClone())).get(path);
   expect([response.status, new URL(response.url).pathname]).toEqual([200, current]);
+});
+
+test.each(['0.2.0', '1.2.3+b99999999'])('uv gets this build as version %s', async (named) => {
+  const wheelAs = (as: string, level?: 0) =>
+    zipWheel(
+      {
+        'lull/__init__.py': Buffer.from('code'),
+        [`lull-${as}.dist-info/METADATA`]: Buffer.from(`Name: lull\nVersion: ${as}\n`),
+      },
+      as,
+      level,
+    );
+  const site = await makeSite({ 'index.html': '' });
+  onTestFinished(() => site.remove());
+  await writeFile(join(site.directory, `lull-${version}-py3-none-any.whl`), wheelAs(version));
+  const server = await serverUnderTest({}, { siteDirectory: site.directory });
+  onTestFinished(() => server.close());
+  const response = await server.get(`/lull-${encodeURIComponent(named)}-py3-none-any.whl`, {
+    headers: { 'User-Agent': 'uv/0.12.21' },
+  });
+  expect(new Uint8Array(await response.arrayBuffer())).toEqual(wheelAs(named, 0));
 });
 
 test('a build that is newer than the running site is not served', async () => {

@@ -13,3 +13,7 @@ export function currentPackagePath(path: string, version: string): string | unde
   if (wheelPath.test(path)) return `/lull-${version}-py3-none-any.whl`;
   return tarballPath.test(path) ? `/lull-${version}.tgz` : undefined;
 }
+
+/** The version that `path` names, if it is a wheel's. */
+export const wheelVersionIn = (path: string): string | undefined =>
+  /^\d[\w.+]{0,63}$/.exec(wheelPath.exec(path)?.[1]?.replace(/%2B/i, '+') ?? '')?.[0];

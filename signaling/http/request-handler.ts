@@ -14,9 +14,10 @@ import {
 } from './security-headers.ts';
 import type { OperatorApi } from '../operator/operator-api.ts';
 import type { NpmPackage } from './npm-package.ts';
-import { currentPackagePath } from './package-paths.ts';
+import { currentPackagePath, wheelVersionIn } from './package-paths.ts';
 import type { PythonPackageServer } from './python-package-server.ts';
 import type { BuiltSite, SiteFile } from './site-files.ts';
+import { withVersion } from './wheel.ts';
 
 export interface RequestHandlerContext {
   readonly site: BuiltSite;
@@ -142,7 +143,7 @@ export class RequestHandler {
     const packagePath = currentPackagePath(path, this.context.packageVersion);
     // Installation scripts and older clients have the addresses of earlier builds.
     if (packagePath !== undefined && packagePath !== path)
-      return this.#sendText(request, response, 302, '', 'text/plain', { Location: packagePath });
+      return this.#sendCurrentPackage(request, response, path, packagePath);
     if (packagePath?.endsWith('.tgz'))
       return void this.#sendNpmPackage(request, response, path).catch(() => response.destroy());
     const file = this.#find(path);
@@ -166,6 +167,24 @@ export class RequestHandler {
     )
       return undefined;
     return { path: '/index.html', file: index };
+  }
+
+  /** pip upgrades only to another version, whereas uv insists on the one in the address. */
+  #sendCurrentPackage(
+    request: IncomingMessage,
+    response: ServerResponse,
+    path: string,
+    currentPath: string,
+  ): void {
+    const [version, wheel] = [wheelVersionIn(path), this.context.site.files.get(currentPath)];
+    if (
+      version === undefined ||
+      wheel === undefined ||
+      !request.headers['user-agent']?.startsWith('uv/')
+    )
+      return this.#sendText(request, response, 302, '', 'text/plain', { Location: currentPath });
+    const renamed = withVersion(wheel.bytes, version);
+    this.#sendText(request, response, 200, renamed, 'application/octet-stream');
   }
 
   async #sendNpmPackage(
@@ -233,7 +252,7 @@ export class RequestHandler {
     request: IncomingMessage,
     response: ServerResponse,
     status: number,
-    text: string,
+    text: string | Uint8Array,
     type: string,
     extraHeaders: Record<string, string> = {},
   ): void {

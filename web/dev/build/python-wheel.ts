@@ -1,9 +1,9 @@
 /// <reference types="node" />
 // The Python client as a wheel (PEP 427). It is zipped here, so that building the site needs no
 // Python.
-import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
-import { strToU8, zipSync } from 'fflate';
+import { strToU8 } from 'fflate';
+import { zipWheel } from '../../../signaling/http/wheel.ts';
 import { buildVersion } from './build-version.ts';
 
 const folder = `${import.meta.dirname}/../../python`;
@@ -37,15 +37,5 @@ export function clientWheel(): { readonly fileName: string; readonly source: Uin
       'Tag: py3-none-any',
     ),
   };
-  const record = `${name}.dist-info/RECORD`;
-  const entries = Object.entries(files).map(
-    ([path, bytes]) =>
-      `${path},sha256=${createHash('sha256').update(bytes).digest('base64url')},${bytes.length}`,
-  );
-  // A fixed time, because the site's version is a hash of its files.
-  const source = zipSync(
-    { ...files, [record]: lines(...entries, `${record},,`) },
-    { mtime: new Date(2020, 0, 1) },
-  );
-  return { fileName: `${name}-py3-none-any.whl`, source };
+  return { fileName: `${name}-py3-none-any.whl`, source: zipWheel(files, version) };
 }
