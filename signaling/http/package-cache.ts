@@ -6,7 +6,10 @@ import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, open, rename, rm, type FileHandle } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
-import type { LockedPackage } from '../../web/data/values/python/pyodide-lock-file.ts';
+import {
+  packageFolderUrl,
+  type LockedPackage,
+} from '../../web/data/values/python/pyodide-lock-file.ts';
 import type { ServerLimits } from '../limits.ts';
 import { getThrough } from './outbound-proxy.ts';
 
@@ -22,7 +25,7 @@ export interface MirrorOptions {
 /** Its message is shown to visitors, so it names neither the mirror nor a path. */
 export class DownloadError extends Error {}
 
-type Package = Pick<LockedPackage, 'file_name' | 'sha256'>;
+type Package = Pick<LockedPackage, 'file_name' | 'sha256' | 'release_url'>;
 
 export class PackageCache {
   /** By file name: verified files, and downloads in progress. */
@@ -52,7 +55,7 @@ export class PackageCache {
   /** Whether the mirror has this file, or had it if it cannot be reached now. Downloads nothing. */
   async has(wanted: Package, signal: AbortSignal): Promise<boolean> {
     try {
-      (await this.#open(this.#urlOf(wanted.file_name), signal)).destroy();
+      (await this.#open(this.#urlOf(wanted), signal)).destroy();
       return true;
     } catch (error) {
       return !(error instanceof DownloadError) && existsSync(this.#cachedPath(wanted));
@@ -73,12 +76,15 @@ export class PackageCache {
     return join(this.mirror.cacheDirectory, `${sha256.slice(0, 16)}-${name}`);
   }
 
-  #urlOf(name: string): URL {
-    return new URL(this.mirror.url + encodeURIComponent(name));
+  #urlOf(wanted: Package): URL {
+    return new URL(
+      packageFolderUrl(wanted, this.mirror.url) + encodeURIComponent(wanted.file_name),
+    );
   }
 
   async #load(requested: Package): Promise<string> {
-    const { cacheDirectory, url } = this.mirror;
+    const { cacheDirectory } = this.mirror;
+    const url = packageFolderUrl(requested, this.mirror.url);
     const path = this.#cachedPath(requested);
     if ((await digestOf(path).catch(() => undefined)) === requested.sha256) return path;
     // Several servers may share the folder.
@@ -109,27 +115,27 @@ export class PackageCache {
     }
   }
 
-  async #download({ file_name: name, sha256 }: Package, file: FileHandle): Promise<void> {
+  async #download(requested: Package, file: FileHandle): Promise<void> {
     const hash = createHash('sha256');
     let bytes = 0;
-    for await (const chunk of this.#chunksOf(name)) {
+    for await (const chunk of this.#chunksOf(this.#urlOf(requested))) {
       if ((bytes += chunk.length) > this.limits.packageBytesMax)
         throw new DownloadError('the mirror sent a file that is too large');
       hash.update(chunk);
       await file.appendFile(chunk);
     }
-    if (hash.digest('hex') !== sha256)
+    if (hash.digest('hex') !== requested.sha256)
       throw new DownloadError("the file's SHA-256 differs from the lock file's");
   }
 
-  async *#chunksOf(name: string): AsyncGenerator<Uint8Array> {
+  async *#chunksOf(url: URL): AsyncGenerator<Uint8Array> {
     const request = new AbortController();
     const abort = () => request.abort();
     const stall = setTimeout(abort, this.limits.packageStallMs);
     this.#closed.signal.addEventListener('abort', abort);
     try {
       this.#closed.signal.throwIfAborted();
-      for await (const chunk of await this.#open(this.#urlOf(name), request.signal)) {
+      for await (const chunk of await this.#open(url, request.signal)) {
         stall.refresh();
         yield chunk as Buffer;
       }

@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { loadPyodide, version } from 'pyodide';
 import type { PyBuffer } from 'pyodide/ffi';
+import { formerPackagesUrl, type LockFile } from '../../data/values/python/pyodide-lock-file.ts';
 import { amalgamate } from './amalgamate.ts';
 import { compileNumpyLibrary, numpyLibrarySources } from './numpy-library.ts';
 import { toSparse } from '../../../worker/engines/python/sparse-snapshot.ts';
@@ -58,12 +59,21 @@ export async function pythonAssets(): Promise<Record<string, Uint8Array>> {
 
 /**
  * Lists the packages that sites serve. They are those of an earlier Pyodide with the same ABI, whose
- * wheels the tests can get (e2e/harness/python-wheels.ts). The wheels are not part of the site.
+ * wheels the tests can get (e2e/harness/python-wheels.ts), and those that only the interpreter's own
+ * release has. The wheels are not part of the site.
  */
-export const pythonLockFile = async (): Promise<Record<string, Uint8Array>> => ({
-  'packages/pyodide-lock.json': await readFile(resolve('pyodide-packages/pyodide-lock.json')),
-  'packages/former-lock.json': await readFile(resolve('pyodide/pyodide-lock.json')),
-});
+export async function pythonLockFile(): Promise<Record<string, Uint8Array>> {
+  const parse = (bytes: Buffer) => JSON.parse(bytes.toString()) as LockFile;
+  const tested = parse(await readFile(resolve('pyodide-packages/pyodide-lock.json')));
+  const former = await readFile(resolve('pyodide/pyodide-lock.json'));
+  const packages = { ...tested.packages };
+  for (const [name, one] of Object.entries(parse(former).packages))
+    packages[name] ??= { ...one, release_url: formerPackagesUrl };
+  return {
+    'packages/pyodide-lock.json': Buffer.from(JSON.stringify({ ...tested, packages })),
+    'packages/former-lock.json': former,
+  };
+}
 
 /** The path of a file with the output of `make`, which depends only on Pyodide and `inputs`. */
 async function cachedFile(

@@ -1,7 +1,7 @@
 // Resolves the packages that a Python script needs, from the submitter's wheels and the site's.
 // Missing ones are reported before anything runs, with the file to add.
 import {
-  officialPackagesUrl,
+  packageFolderUrl,
   type LockedPackage,
 } from '../../../data/values/python/pyodide-lock-file.ts';
 import { badInput } from '../errors.ts';
@@ -134,11 +134,8 @@ export async function someModule(
   return test(code);
 }
 
-function remedyFor(
-  { file_name: fileName }: LockedPackage,
-  { problem }: UnavailablePackage,
-): string {
-  const download = `${officialPackagesUrl}${fileName} and add it to the job's packages`;
+function remedyFor(locked: LockedPackage, { problem }: UnavailablePackage): string {
+  const download = `${packageFolderUrl(locked)}${locked.file_name} and add it to the job's packages`;
   return problem === undefined
     ? `and this site does not have it. Download ${download}.`
     : `and this site could not download it: ${problem}. Try again later, or download ${download}. ` +

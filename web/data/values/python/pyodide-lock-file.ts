@@ -23,7 +23,15 @@ export interface LockedPackage {
   readonly sha256: string;
   readonly imports: readonly string[];
   readonly depends: readonly string[];
+  /** Lull's addition: its folder, if it belongs to another release than the lock file. */
+  readonly release_url?: string;
 }
+
+/** `folderUrl` is a mirror's, or that of the lock file's own release. */
+export const packageFolderUrl = (
+  { release_url: own }: Pick<LockedPackage, 'release_url'>,
+  folderUrl = officialPackagesUrl,
+): string => (folderUrl === officialPackagesUrl ? (own ?? folderUrl) : folderUrl);
 
 export interface LockFile {
   readonly info: PythonBuild;
