@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._errors import LullError
-from lull._files.paths import JOURNAL_FOLDER
+from lull._files.paths import JOURNAL_FOLDER, is_link
 from lull._hidden_files import report_links, screen_hidden_files, skips_hidden_files
 
 _SHARED_FILES_MAX = 100_000
@@ -30,8 +30,8 @@ def expand_folders(shared: dict[str, Any], hidden_default: str = "send") -> dict
             raise LullError(f"A job may share at most {_SHARED_FILES_MAX} files.", "too-large")
         folder = os.path.abspath(source)
         # A link may lead out of the folder.
-        report_links(folder, [path for path in found if found[path].is_symlink()])
-        for path in screen_hidden_files(folder, [p for p in found if not found[p].is_symlink()]):
+        report_links(folder, [path for path in found if _is_link(found[path])])
+        for path in screen_hidden_files(folder, [p for p in found if not _is_link(found[p])]):
             files[posixpath.normpath(posixpath.join(name, path))] = found[path].path
     return files
 
@@ -43,15 +43,19 @@ def _files_below(
         if entry.name == JOURNAL_FOLDER or (entry.name.startswith(".") and not with_hidden):
             continue
         path = posixpath.join(name, entry.name)
-        if entry.is_dir(follow_symlinks=False):
+        if entry.is_dir(follow_symlinks=False) and not _is_link(entry):
             yield from _files_below(entry.path, path, with_hidden)
-        elif entry.is_symlink() or entry.is_file():
+        elif _is_link(entry) or entry.is_file():
             yield path, entry
+
+
+def _is_link(entry: os.DirEntry[str]) -> bool:
+    return entry.is_symlink() or (os.name == "nt" and is_link(entry.stat(follow_symlinks=False)))
 
 
 def _shared_name(path: pathlib.Path) -> str:
     name = posixpath.normpath(path.as_posix())
-    is_outside = path.is_absolute() or name.split("/")[0] == ".."
+    is_outside = path.anchor or name.split("/")[0] == ".."
     return os.path.basename(os.path.abspath(path)) if is_outside else name
 
 

@@ -9,8 +9,8 @@ import { causeOf, OutputError } from './stdout-writer.ts';
 import type { ItemOutputFile } from './formatted-result-stream.ts';
 
 const nameBytesMax = 255;
-/** Drives, streams, devices, and aliases of other names. */
-const specialOnWindows = /:|[. ]$|^(con\w*\$|con|prn|aux|nul|com\d|lpt\d) *(\.|$)/i;
+/** Drives, streams, wildcards, devices, and aliases of other names. */
+const specialOnWindows = /[:<>"|?*]|[. ]$|^(con\w*\$|con|prn|aux|nul|(com|lpt)[\d¹²³]) *(\.|$)/i;
 /** What a file's name can cause, unlike a full disk. */
 const nameErrors = new Set([
   'EEXIST',

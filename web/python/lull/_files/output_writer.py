@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Any, Callable
 
 from lull._errors import LullError, warn
-from lull._files.paths import is_within
+from lull._files.paths import is_link, is_within
 from lull._files.quarantine import Quarantine, quarantined_path
 from lull._values.registry import require_type
 
@@ -19,8 +19,10 @@ _FILES_PER_CALL_MAX = 100_000
 _WARNINGS_PER_CALL_MAX = 5
 _PATH_BYTES_MAX = 1024
 _SPECIAL_CHARACTER = re.compile(r"[\\\x00-\x1f\x7f-\x9f]")
-# Drives, streams, devices, and aliases of other names.
-_SPECIAL_ON_WINDOWS = re.compile(r":|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|com.|lpt.) *(\.|$)", re.I)
+# Drives, streams, wildcards, devices, and aliases of other names.
+_SPECIAL_ON_WINDOWS = re.compile(
+    r'[:<>"|?*]|~\d|[. ]$|^(con\w*\$|con|prn|aux|nul|(com|lpt)[\d\xb9\xb2\xb3]) *(\.|$)', re.I
+)
 _PYTHON_CODE = (".py", ".pyc", ".pyd", ".pyw", ".pth", ".so", ".ipynb")
 # A shell runs a script without "#!" too.
 _PROGRAM_SUFFIXES = ("", ".bash", ".bat", ".cmd", ".com", ".command", ".exe", ".ps1", ".sh", ".zsh")
@@ -49,7 +51,7 @@ class OutputWriter:
             path = _checked_path(output, below)
             # A file or folder that is named beside "." is exempt, whichever the donor refers to.
             nearest = max((top for top in outputs if is_within(path, top)), key=len)
-            names = [name for name in path.removeprefix(nearest).split(os.sep) if name]
+            names = [name for name in path[len(nearest) :].split(os.sep) if name]
             if (
                 any(
                     name.startswith(".") or name.casefold().endswith(_PYTHON_CODE) for name in names
@@ -122,7 +124,7 @@ def _file_fault(path: str) -> str:
     if not os.path.lexists(path):
         return ""
     found = os.lstat(path)
-    if stat.S_ISLNK(found.st_mode) or getattr(found, "st_reparse_tag", None):
+    if is_link(found):
         return "it would follow a link"
     if stat.S_ISDIR(found.st_mode):
         return ""
