@@ -16,7 +16,9 @@ from typing import Any, Callable
 from lull._calls.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
 from lull._cross_check import mismatches, run_of_module
 from lull._errors import LullError, LullWarning
+from lull._files.caller_platform import PLATFORM_REVISION, platform_files
 from lull._files.job_outputs import JobOutputs
+from lull._revision import revision_check
 from lull._shipping.local_packages import local_wheels
 from lull._typed_json import load_typed
 from lull._values.decoder import Decoder
@@ -43,6 +45,14 @@ def _cross_check(_: Send, file: str, source: str, args: str, cases: list[Any]) -
     unwrap = Decoder({}).unwrap
     by_index = {index: (unwrap(item), unwrap(value)) for index, item, value in cases}
     return mismatches(run, json.loads(args), by_index)
+
+
+def _describe_platform(_: Send, folder: str, mirrors: bool) -> dict[str, Any]:
+    files = {}
+    for name, data in platform_files(mirrors).items():
+        files[name] = os.path.join(folder, os.path.basename(name))
+        pathlib.Path(files[name]).write_bytes(data)
+    return {"files": files, "code": f"\n{revision_check(PLATFORM_REVISION)}" if files else ""}
 
 
 class _Outputs:
@@ -78,6 +88,7 @@ def _serve() -> None:
     commands: dict[str, Callable[..., Any]] = {
         "pack": _pack,
         "cross-check": _cross_check,
+        "platform": _describe_platform,
         "open-outputs": outputs.open,
         "share": outputs.share,
         "apply-effects": outputs.apply,

@@ -26,6 +26,7 @@ from lull._values.registry import Reduced
 from lull._warning_filters import ignore_pyodide_warnings, import_filters
 from lull_worker.blocking_loop import run_blocking
 from lull_worker.call_files import CallFiles
+from lull_worker.caller_emulation import emulate_caller, take_job_file
 from lull_worker.calls import CallRunner
 from lull_worker.codecs import CheckpointEncoder, InputDecoder, PeerDecoder, ResultEncoder
 from lull_worker.diagnostics.kept_generators import KeptGenerators
@@ -132,29 +133,32 @@ def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **l
 
 
 def _item_recorder(inputs: InputFiles) -> EffectRecorder:
-    if not os.path.exists(WORKSPACE_FILE):
+    if (description := take_job_file(WORKSPACE_FILE)) is None:
         return EffectLogger(_call_files, inputs.folders)
-    settings = json.loads(pathlib.Path(WORKSPACE_FILE).read_bytes())
-    os.unlink(WORKSPACE_FILE)
-    with contextlib.suppress(OSError):
-        os.rmdir(".lull")
+    settings = json.loads(description)
     _arrange_files(**settings)
     refuse_programs()
     return ItemRecorder(_call_files, settings["outputs"])
 
 
 class Worker:
-    """Created before the job's module runs. `seeded` and `checked` describe the job."""
+    """Created before the job's module runs. `seeded` and `checked` describe the job.
+
+    `sandbox` has the functions of program.ts.
+    """
 
     def __init__(
         self,
         reduce_foreign: Callable[[Any], Reduced | None],
         seeded: bool,
         checked: bool,
-        open_file_journal: Callable[[], Any] | None = None,
+        sandbox: Any = None,
     ) -> None:
         global _call_files, _overflows
-        _call_files = CallFiles(open_file_journal()) if open_file_journal else None
+        if sandbox is not None:
+            # First, so that it sees paths after their translation.
+            journal = sandbox.fileJournal()
+            _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
         self._seeded, self._checked = seeded, checked
         self._files = InputFiles(_call_files)
         self.decode_input = InputDecoder(_loader, self._files).decode

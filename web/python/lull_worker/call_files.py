@@ -31,15 +31,17 @@ _EXECUTABLE_NOTICE = "Lull: outputs are never executable. Call os.chmod in your 
 
 
 class CallFiles:
-    def __init__(self, journal: Any) -> None:
+    def __init__(self, journal: Any, as_on_caller: Callable[[str], str]) -> None:
+        self._as_on_caller, self._scratch = as_on_caller, as_on_caller(_SCRATCH)
         self._journal, self._take_entries = journal, journal.take
         self.use_chain: UseChain | None = None
         self.configure([], reports_reads=False)
-        os.makedirs(_SCRATCH, exist_ok=True)
-        os.environ.update(TMPDIR=_SCRATCH, XDG_CACHE_HOME=_SCRATCH, XDG_CONFIG_HOME=_SCRATCH)
+        scratch = self._scratch
+        os.makedirs(scratch, exist_ok=True)
+        os.environ.update(TMPDIR=scratch, XDG_CACHE_HOME=scratch, XDG_CONFIG_HOME=scratch)
         # Matplotlib follows those only on Linux.
-        os.environ["MPLCONFIGDIR"] = _SCRATCH
-        tempfile.tempdir, sys.dont_write_bytecode = _SCRATCH, True
+        os.environ["MPLCONFIGDIR"] = scratch
+        tempfile.tempdir, sys.dont_write_bytecode = scratch, True
         self._ignore_own_lookups()
         replace_mmap()
 
@@ -47,13 +49,14 @@ class CallFiles:
         self._cwd, self._reports_reads = os.getcwd(), reports_reads
         self._outputs = [os.path.realpath(path) for path in outputs]
         if outputs:
-            vars(builtins)["open"] = vars(io)["open"] = staticmethod(_open_watching_position)
+            vars(builtins)["open"] = vars(io)["open"] = staticmethod(_watching_position(open))
 
     @property
     def has_written_outputs(self) -> bool:
         save_mappings()
         return bool(self._outputs) and any(
-            self._output_of(path) is not None for path in self._journal.changedFiles()
+            self._output_of(self._as_on_caller(path)) is not None
+            for path in self._journal.changedFiles()
         )
 
     def unrecorded(self, function: Callable[..., Any]) -> Callable[..., Any]:
@@ -74,20 +77,24 @@ class CallFiles:
         if not (text := self._take_entries()):
             return NO_EFFECTS
         entries = json.loads(text)
+        changes = sorted(
+            (self._as_on_caller(path), *rest) for path, *rest in entries.pop("changes")
+        )
+        entries = {kind: [self._as_on_caller(p) for p in paths] for kind, paths in entries.items()}
         missing = [path for path in entries["missing"] if not _is_present(path)]
         removed = [path for path in entries["removed"] if not os.path.lexists(path)]
         written, left_behind = [], []
-        for path, offset, is_open in sorted(entries["changes"]):
+        for path, offset, is_open in changes:
             index = self._output_of(path)
             if index is not None and not os.path.islink(path):
-                below = path[len(self._outputs[index]) :].lstrip("/")
+                below = path[len(self._outputs[index]) :].replace(os.sep, "/").lstrip("/")
                 written.append((index, below, _take(path, offset, is_open), offset is not None))
             elif not os.path.isdir(path):
                 left_behind.append(path)
             elif not os.listdir(path) and self._reported([path]):
                 log_once(_EMPTY_FOLDER_NOTICE)
         if self.use_chain is not None:
-            created = {path for path, *_ in entries["changes"]}
+            created = {path for path, *_ in changes}
             absent = [path for path in missing if os.path.realpath(path) not in created]
             uses = {"read": entries["read"], "listed": entries["listed"], "missing": absent}
             self.use_chain.add(self._uses_in_outputs(uses))
@@ -127,47 +134,53 @@ class CallFiles:
 
     def _output_of(self, path: str) -> int | None:
         found = (at for at, output in enumerate(self._outputs) if is_within(path, output))
-        return None if is_within(path, _SCRATCH) else next(found, None)
+        return None if is_within(path, self._scratch) else next(found, None)
 
     def _reported(self, paths: list[str]) -> list[str]:
         """System calls put the working folder before a relative path, and keep its `..`."""
-        own = (_SCRATCH, f"{self._cwd}/.lull")
-        ignored = [f for f in (*own, *_SYSTEM_FOLDERS) if not is_within(self._cwd, f)]
+        own = (self._scratch, os.path.join(self._cwd, ".lull"))
+        system = (self._as_on_caller(folder) for folder in _SYSTEM_FOLDERS)
+        ignored = [f for f in (*own, *system) if not is_within(self._cwd, f)]
         return sorted(
-            os.path.normpath(f"{path}/".removeprefix(f"{self._cwd}/"))
+            os.path.normpath(_relative_to(self._cwd, path)).replace(os.sep, "/")
             for path in paths
             if 0 < len(path) <= PATH_CHARS_MAX
             and not any(is_within(path, folder) for folder in ignored)
         )
 
 
+def _relative_to(folder: str, path: str) -> str:
+    return (path + os.sep).removeprefix(folder + os.sep)
+
+
 def _is_present(path: str) -> bool:
     """Modules need no bytecode, and the user's need no files, though code may resolve those."""
     if not path.endswith(".py"):
-        return "/__pycache__/" in path or os.path.isdir(path)
-    names = path, path.removeprefix(f"{os.getcwd()}/")
+        return "__pycache__" in path.split(os.sep)[1:-1] or os.path.isdir(path)
+    names = [os.path.normcase(name) for name in (path, path.removeprefix(os.getcwd() + os.sep))]
     modules = [module for module in sys.modules.values() if type(module) is types.ModuleType]
-    return any(vars(module).get("__file__") in names for module in modules)
+    return any(os.path.normcase(str(vars(module).get("__file__"))) in names for module in modules)
 
 
-_plain_open: Any = open
-
-
-def _open_watching_position(*args: Any, **kwargs: Any) -> Any:
+def _watching_position(plain_open: Any) -> Any:
     """`tell` reveals the size of an appended file. Below Python it looks like any flush."""
-    file = _plain_open(*args, **kwargs)
-    if "a" in file.mode:
-        # A cycle would keep a dropped file from being flushed.
-        reference, name = weakref.ref(file), file.name
 
-        def tell() -> Any:
-            if (alive := reference()) is None:
-                return os.stat(name).st_size
-            os.fstat(alive.fileno())
-            return type(alive).tell(alive)
+    def open_file(*args: Any, **kwargs: Any) -> Any:
+        file = plain_open(*args, **kwargs)
+        if "a" in file.mode:
+            # A cycle would keep a dropped file from being flushed.
+            reference, name = weakref.ref(file), file.name
 
-        file.tell = tell
-    return file
+            def tell() -> Any:
+                if (alive := reference()) is None:
+                    return os.stat(name).st_size
+                os.fstat(alive.fileno())
+                return type(alive).tell(alive)
+
+            file.tell = tell
+        return file
+
+    return open_file
 
 
 def _take(path: str, offset: int | None, is_open: bool) -> bytes | None:

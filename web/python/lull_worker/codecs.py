@@ -26,10 +26,10 @@ from lull._values.registry import Reduced, UnsupportedValue, register
 from lull._values.result_pickles import dump_result
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
-from lull_worker.input_files import InputFiles, InputPath
+from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
 
-register("input-path", InputPath, str)
+register("input-path", input_path, str)
 
 _HOOKS_NOTICE = "Lull: {} is returned with all its attributes. Only unpickle=True calls its {}."
 

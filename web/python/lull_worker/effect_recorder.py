@@ -6,6 +6,7 @@ import io
 import os
 import sys
 from collections.abc import Container
+from io import TextIOWrapper
 from typing import Any, NamedTuple
 
 from lull._calls.effects import NO_EFFECTS, Effects
@@ -108,7 +109,8 @@ class OutputRecorder(EffectRecorder):
     def __init__(self, files: CallFiles | None) -> None:
         super().__init__(files)
         self._printed = _Printed()
-        self._stdout = sys.stdout = io.TextIOWrapper(self._printed, "utf-8", "surrogateescape")
+        # Not `io.TextIOWrapper`, which may write CRLF. The caller's own stream does that.
+        self._stdout = sys.stdout = TextIOWrapper(self._printed, "utf-8", "surrogateescape")
 
     def _take(self) -> Effects:
         for stream in (self._stdout, sys.stdout):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import builtins
+import os
 import pathlib
 
 from lull._file import File
 from lull_worker.call_files import CallFiles
 
 
-class InputPath(pathlib.PosixPath, File):  # type: ignore[override]
+class InputPath(pathlib.Path, File):  # type: ignore[override]
     """A path that also has the interface of a `lull.File`."""
 
     type = ""
@@ -28,6 +29,18 @@ class InputPath(pathlib.PosixPath, File):  # type: ignore[override]
         return repr(pathlib.Path(self))
 
 
+class _PosixInputPath(InputPath, pathlib.PosixPath):  # type: ignore[override]
+    pass
+
+
+class _WindowsInputPath(InputPath, pathlib.WindowsPath):  # type: ignore[override]
+    pass
+
+
+def input_path(text: str) -> InputPath:
+    return _PosixInputPath(text) if os.sep == "/" else _WindowsInputPath(text)
+
+
 class InputFiles:
     def __init__(self, watched: CallFiles | None) -> None:
         self._created: list[InputPath] = []
@@ -35,7 +48,7 @@ class InputFiles:
         self.add = watched.unrecorded(self._add) if watched else self._add
 
     def _add(self, text: str, data: bytes) -> InputPath:
-        path = InputPath(text)
+        path = input_path(text)
         if not path.exists():
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(data)

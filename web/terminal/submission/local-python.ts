@@ -10,6 +10,10 @@ import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { CommandContext } from '../command-context.ts';
+import type { Workspace } from './python-outputs.ts';
+
+/** Environments on Windows have no python3, so that name would find another Python or none. */
+const defaultCommands = process.platform === 'win32' ? ['python', 'py'] : ['python3', 'python'];
 
 export class LocalPythonError extends Error {}
 
@@ -69,7 +73,7 @@ export class LocalPython {
     context: Pick<CommandContext, 'env' | 'stderr' | 'signal'>,
   ): Promise<LocalPython | undefined> {
     const { env } = context;
-    for (const command of env['PYTHON'] ? [env['PYTHON']] : ['python3', 'python']) {
+    for (const command of env['PYTHON'] ? [env['PYTHON']] : defaultCommands) {
       const probe = spawn(
         command,
         ['-S', '-c', 'import sys; sys.exit(sys.version_info < (3, 9))'],
@@ -90,7 +94,7 @@ export class LocalPython {
     const python = await LocalPython.find(files, context);
     if (python !== undefined) return python;
     throw new UsageError(
-      `${flag} needs Python 3.9 or later: put python3 on the PATH, or set PYTHON.`,
+      `${flag} needs Python 3.9 or later: put ${defaultCommands[0]} on the PATH, or set PYTHON.`,
     );
   }
 
@@ -104,11 +108,16 @@ export class LocalPython {
     siteHas: (name: string) => Promise<boolean>,
   ): Promise<File[]> {
     const folder = await this.files.folder();
-    const names = await this.#request(
+    const names = await this.#request<string[]>(
       { command: 'pack', modules, given: ownWheels, folder },
       siteHas,
     );
     return Promise.all(names.map((name) => this.files.add(join(folder, name))));
+  }
+
+  /** What makes donors treat paths and text files as this Python does. */
+  async platform(mirrors: boolean): Promise<Workspace> {
+    return this.#request({ command: 'platform', folder: await this.files.folder(), mirrors });
   }
 
   /** Recomputes each case. Returns a message for each result that differs. */
@@ -118,11 +127,14 @@ export class LocalPython {
     args: string,
     cases: readonly (readonly [index: number, item: unknown, value: unknown])[],
   ) {
-    return this.#request({ command: 'cross-check', file, source, args, cases });
+    return this.#request<string[]>({ command: 'cross-check', file, source, args, cases });
   }
 
   /** @throws LocalPythonError */
-  async #request(request: object, siteHas?: (name: string) => Promise<boolean>): Promise<string[]> {
+  async #request<Answer>(
+    request: object,
+    siteHas?: (name: string) => Promise<boolean>,
+  ): Promise<Answer> {
     const session = await this.start(this.context.signal);
     try {
       return await session.request(request, siteHas);
@@ -135,7 +147,10 @@ export class LocalPython {
     const { env, stderr } = this.context;
     const script = join(await this.files.folder(), 'lull_terminal.py');
     await writeFile(script, (await import('virtual:lull-terminal')).source);
-    const child = spawn(this.command, [script], { env, signal });
+    const child = spawn(this.command, [script], {
+      env: { ...env, PYTHONIOENCODING: 'utf-8' },
+      signal,
+    });
     // An early exit is reported as a missing response.
     child.stdin.on('error', () => undefined);
     child.stderr

@@ -23,6 +23,9 @@ import {
 } from '../input/item-source.ts';
 import { stderrReporter, type CommandContext } from '../command-context.ts';
 
+/** There, the user's Python spells paths and encodes text differently from donors. */
+const isWindows = process.platform === 'win32';
+
 export const pythonReduceRefusal = 'A Python reduce step cannot run in the terminal.';
 
 /** A validated job that is ready to submit. */
@@ -50,7 +53,12 @@ export async function prepareSubmission(
     throw new UsageError(
       `Missing inputs. ${command.kind === 'map' ? 'Pass a file, pipe lines in, or use --range' : 'List them after :::, or pipe lines in'}.`,
     );
-  const program = await loadProgram({ ...command, workspace }, files, context);
+  const loaded = await loadProgram({ ...command, workspace }, files, context);
+  const python = await pythonFor(command, loaded, files, context);
+  const program =
+    python !== undefined && isWindows
+      ? await withAdditions(loaded, await python.platform(workspace !== undefined), files)
+      : loaded;
   if (
     descriptorOf(program.runtime).reducesIn !== 'js' &&
     program.reduce !== undefined &&
@@ -62,7 +70,6 @@ export async function prepareSubmission(
   const spec = await specOf(command, program);
   const error = jobSpecError({ ...spec, inputs: { items: [] } });
   if (error !== undefined) throw new UsageError(error);
-  const python = await pythonFor(command, program, files, context);
   const warn = stderrReporter(context);
   const source = await openItemSource(
     command.input,
@@ -85,10 +92,22 @@ async function pythonFor(
   files: InputFiles,
   context: CommandContext,
 ) {
-  if (crossCheck === undefined)
-    return libraries?.length ? LocalPython.find(files, context) : undefined;
+  if (crossCheck === undefined) {
+    const isNeeded = libraries !== undefined && (libraries.length > 0 || isWindows);
+    return isNeeded ? LocalPython.find(files, context) : undefined;
+  }
   if (libraries === undefined) throw new UsageError('--cross-check works only with Python jobs.');
   return LocalPython.require('--cross-check', files, context);
+}
+
+async function withAdditions(
+  program: JobProgram,
+  additions: Workspace,
+  files: InputFiles,
+): Promise<JobProgram> {
+  const shared = { ...program.shared };
+  for (const [name, path] of Object.entries(additions.files)) shared[name] = await files.add(path);
+  return { ...program, shared, code: program.code + additions.code };
 }
 
 async function specOf(

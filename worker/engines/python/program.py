@@ -474,7 +474,7 @@ def open_job(source, functions, version, checked, seeded):
         if preparation_error:
             raise preparation_error
         if version >= 3:
-            worker = Worker(reduce_foreign, seeded, checked, outside.fileJournal)
+            worker = Worker(reduce_foreign, seeded, checked, outside)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

@@ -12,6 +12,7 @@ import { Environment } from './redirect-time-and-entropy.ts';
 import type { Interpreter } from './interpreter.ts';
 import { PackedMount } from './packed-mount.ts';
 import { encodedInputOf, forPython } from './values.ts';
+import { WindowsPaths } from './windows-paths.ts';
 import { Meter } from '../../item/usage-meter.ts';
 
 /** The part of an item's task that this engine uses. */
@@ -196,6 +197,7 @@ async function programIn(
       environment.onLocalTime = () => functions.log(line);
     },
     fileJournal: () => new FileJournal(python),
+    windowsPaths: (drive: string) => new WindowsPaths(python, drive),
     encode: encodeValue,
     now: () => task?.now() ?? 0,
     random: () => task?.random() ?? 0,

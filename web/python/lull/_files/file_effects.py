@@ -56,7 +56,9 @@ class FileEffects:
         begin_append: BeginAppend | None = None,
     ) -> None:
         for message, path in _file_differences(effects, workspace):
-            wording = _with_safe_advice(message, path.removeprefix(workspace.cwd))
+            wording = _with_safe_advice(
+                message, path.removeprefix(workspace.cwd.replace(os.sep, "/"))
+            )
             text = printable(f"{subject} {wording.format(path[:300])}")
             # Most listings are filtered, so the entry is often of no interest.
             if workspace.rules.is_strict and message != _NOT_LISTED:
@@ -120,4 +122,5 @@ def _why_unseen(path: str, workspace: Workspace) -> str | None:
 
 
 def _resolved(paths: Sequence[str], workspace: Workspace) -> Iterator[tuple[str, str]]:
-    return ((path, workspace.resolve(path)) for path in paths if is_safe_to_look_up(path))
+    safe = (path for path in paths if is_safe_to_look_up(path, workspace.drives))
+    return ((path, workspace.resolve(path)) for path in safe)

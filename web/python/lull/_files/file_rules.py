@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from typing import Any
 
 FILE_OPTIONS = ("mirror", "outputs", "strict")
@@ -13,7 +12,7 @@ class FileRules:
         # Existing scripts may depend on each of these defaults, with outputs= and without.
         has_outputs = "outputs" in options
         self.hidden_default = "skip" if has_outputs else "send"
-        self.mirrors = bool(options.get("mirror", has_outputs)) and os.name != "nt"
+        self.mirrors = bool(options.get("mirror", has_outputs))
         """Donors have the user's working folder, and the files at their absolute paths."""
         self.is_strict = bool(options.get("strict", has_outputs))
         """A call sees the files as a local process would, or fails."""

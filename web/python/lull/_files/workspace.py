@@ -9,7 +9,7 @@ from typing import Any
 
 from lull._errors import LullError
 from lull._files.file_rules import FileRules
-from lull._files.paths import JOURNAL_FOLDER, is_within
+from lull._files.paths import JOURNAL_FOLDER, drive_of, is_within, relative_path
 from lull._shared_files import expand_folders, files_by_name
 
 
@@ -57,6 +57,9 @@ class Workspace:
         tops = (*self._places.values(), *self._given_outputs)
         self._folders = list(dict.fromkeys(folder for top in tops for folder in _folders_of(top)))
         self._real_roots = roots = [self.resolve(top) for top in self._places.values()]
+        named = (self.cwd, *tops, *roots, *self.outputs)
+        self.drives = {drive_of(str(path)) for path in named} - {""}
+        """Those that the user has named, including network shares."""
         self.folders = {self.resolve(folder) for folder in self._folders}
         # A hidden folder is on donors only if a file below it is.
         for folder in {os.path.dirname(path) for path in self.versions}:
@@ -85,7 +88,7 @@ class Workspace:
         """Whether donors would see this existing path after another scan."""
         roots = self._real_roots if self.rules.is_strict else ()
         tops = [*roots, *(self.outputs if os.path.isdir(path) else ())]
-        rests = [path.removeprefix(top.rstrip(os.sep)) for top in tops if is_within(path, top)]
+        rests = [path[len(top.rstrip(os.sep)) :] for top in tops if is_within(path, top)]
         return any(f"{os.sep}." not in rest for rest in rests) and not os.path.islink(path)
 
     def _layout(self) -> dict[str, Any]:
@@ -100,11 +103,8 @@ class Workspace:
         return pathlib.Path(self.cwd, name) == pathlib.Path(path)
 
     def _on_donors(self, path: Any) -> str:
-        absolute = pathlib.Path(os.path.abspath(path))
-        is_relative = not self.rules.mirrors and absolute.drive == pathlib.Path(self.cwd).drive
-        return (
-            pathlib.Path(os.path.relpath(absolute, self.cwd)) if is_relative else absolute
-        ).as_posix()
+        absolute = os.path.abspath(path).replace(os.sep, "/")
+        return absolute if self.rules.mirrors else relative_path(absolute, self.cwd)
 
     def _add(self, root: str, source: Any) -> None:
         for name, file in expand_folders({root: source}, self.rules.hidden_default).items():
@@ -138,8 +138,9 @@ def _shared_roots(shared: Any, mirrors: bool) -> dict[str, Any]:
         return files_by_name(shared)
     roots = {}
     for at, path in enumerate(_as_paths(shared)):
-        name = os.path.relpath(path)
-        roots[f".lull/outside/{at}" if name.split("/")[0] == ".." else name] = path
+        name = relative_path(os.path.abspath(path), os.getcwd())
+        is_outside = os.path.isabs(name) or name.split("/")[0] == ".."
+        roots[f".lull/outside/{at}" if is_outside else name] = path
     return roots
 
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from lull._calls.effects import Effects
 from lull._calls.use_chain import CHAIN_START, link_digest
-from lull._files.paths import is_safe_to_look_up, is_within
+from lull._files.paths import is_safe_to_look_up, is_within, relative_path
 from lull._files.workspace import Workspace
 from lull._resume.journal import Journal
 from lull._resume.keys import content_digest, digest_of
@@ -57,7 +57,7 @@ class FileState:
             if workspace.is_output(path):
                 self.in_outputs[path] = _FOLDER_ENTRY
             elif not any(is_within(output, path) for output in workspace.outputs):
-                fixed[os.path.relpath(path, workspace.cwd)] = _FOLDER_ENTRY
+                fixed[relative_path(path, workspace.cwd)] = _FOLDER_ENTRY
         layout = {name: value for name, value in workspace.layout.items() if name != "folders"}
         self.digest = digest_of(sorted(fixed.items()), layout, workspace.rules.is_strict)
         self.listing_key = digest_of(sorted(self.in_outputs.items()))
@@ -104,7 +104,8 @@ class FileUses:
         written = self._written_by[context]
 
         def others(paths: Any, is_own: Any) -> list[str]:
-            return [p for p in paths if is_safe_to_look_up(p) and not is_own(workspace.resolve(p))]
+            safe = (path for path in paths if is_safe_to_look_up(path, workspace.drives))
+            return [path for path in safe if not is_own(workspace.resolve(path))]
 
         return effects._replace(
             missing=others(effects.missing, written.__contains__),

@@ -63,6 +63,7 @@ class Bundle:
         while True:
             job = JobPickler(wheels, reimported, is_stable)
             job.namespaces.mirrors_folders = files is not None and files.rules.mirrors
+            job.requirements.add_platform(job.namespaces.mirrors_folders)
             try:
                 self._pickle(job, function, items, args)
                 break

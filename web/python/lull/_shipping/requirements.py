@@ -10,6 +10,7 @@ import zlib
 import zoneinfo
 
 from lull._errors import is_lull_module
+from lull._files.caller_platform import PLATFORM_REVISION, platform_files
 from lull._modules import is_installed, is_standard_module
 from lull._revision import revision_check
 from lull._shipping.local_packages import local_version
@@ -58,6 +59,11 @@ class Requirements:
     def add_revision(self, revision: int) -> None:
         """Only jobs that use its additions are kept from older donors."""
         self._revision = max(self._revision, revision)
+
+    def add_platform(self, mirrors: bool) -> None:
+        if files := platform_files(mirrors):
+            self.files.update(files)
+            self.add_revision(PLATFORM_REVISION)
 
     def add_value(self, reduced: Reduced) -> None:
         tag = reduced[0]
