@@ -21,7 +21,12 @@ test.each(['audited', 'adaptive', 3])(
 );
 
 test('a Python job gets its JSON as json.loads reads it', async () => {
-  const items = ['2.0', '{"2": [1e3, "],\\":"], "1": {}}', '7'];
+  const items = [
+    '2.0',
+    '{"2": [1e3, "],\\":"], "1": {}}',
+    '7',
+    '{"dose": 2.0, "price": "$5", "$note": "{\\"$date\\":"}',
+  ];
   const expected = {
     inputs: { items: items.map(parseJsonForPython) },
     args: parseJsonForPython('1.0'),

@@ -13,7 +13,7 @@ import { jsonField, jsonMembers } from '../../data/text/json/json-members.ts';
 import { linesIn, textIn } from '../../data/text/split-lines.ts';
 import { tableOptionsEntries } from '../../data/text/table/options-schema.ts';
 import { parseJsonForPython } from '../../data/text/json/python-json.ts';
-import { parseTypedJson, type Attachments } from '../../data/text/json/typed-json.ts';
+import { hasTypeTags, parseTypedJson, type Attachments } from '../../data/text/json/typed-json.ts';
 
 /**
  * `encodedValues`: the site supports exact Python values. The SDK validates the options.
@@ -53,7 +53,7 @@ export async function parseJobRequest(
 
 /** JSON with type tags, such as the Python client sends, already specifies its types. */
 const forPython = (json: string, attachments?: Attachments): unknown =>
-  json.includes('"$') ? parseTypedJson(json, attachments) : parseJsonForPython(json);
+  hasTypeTags(json) ? parseTypedJson(json, attachments) : parseJsonForPython(json);
 
 /**
  * The items in `inputs` as Python's json.loads reads them; undefined if it is not a list of values.

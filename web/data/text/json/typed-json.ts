@@ -45,7 +45,7 @@ export interface Attachments {
 /** @throws SyntaxError if `text` is not JSON; Error if a tagged value is invalid */
 export function parseTypedJson(text: string, attachments?: Attachments): unknown {
   const value = parseJson(text);
-  return text.includes('"$') ? revived(value, attachments) : value;
+  return hasTypeTags(text) ? revived(value, attachments) : value;
 }
 
 type TagReader = (
@@ -83,6 +83,14 @@ const readers: Readonly<Record<string, TagReader>> = {
     return blob ? new File([blob], name, options) : makeFile(bytesOf(content), name, options);
   },
 };
+
+/** Inside a string, the quote after the brace would be escaped. */
+const taggedObject = new RegExp(
+  `\\{\\s*"\\$(${Object.keys(readers).join('|').replaceAll('$', '')})"\\s*:`,
+);
+
+/** Whether valid JSON has a tagged value, and not just text that begins with a dollar sign. */
+export const hasTypeTags = (json: string): boolean => taggedObject.test(json);
 
 function revived(value: unknown, attachments?: Attachments): unknown {
   if (Array.isArray(value)) return value.map((element) => revived(element, attachments));
