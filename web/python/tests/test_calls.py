@@ -16,6 +16,7 @@ import pytest
 from open_gateway import encoded, sent
 
 import lull
+from lull import _display
 from lull._calls import dispatcher, open_job
 from lull._calls.report import RAISED
 from lull._files.notices import LEFT_NOTICE
@@ -257,6 +258,43 @@ def test_a_call_fails_if_its_warning_is_an_error(manual):
         call = pool.apply_async(abs, [1])
         manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": [f"{LEFT_NOTICE}a"]})
         call.get(120)
+
+
+@pytest.mark.parametrize("error", [MemoryError, SystemExit])
+@pytest.mark.parametrize(
+    "owner, step",
+    [
+        (dispatcher.Dispatcher, "_take_batch"),
+        (open_job.OpenJob, "_deliver"),
+        (_display.Display, "write_output"),
+    ],
+)
+def test_no_call_stays_pending_after_an_error_in_a_thread(open_gateway, owner, step, error):
+    with lull.Executor() as pool:
+        with mock.patch.object(owner, step, side_effect=error):
+            futures = [pool.submit(abs, n) for n in range(3)]
+            assert [type(future.exception(120)) for future in futures] == [error] * 3
+        assert pool.submit(abs, -1).result(120) == 1
+
+
+def test_callbacks_that_end_the_reader_leave_no_call_pending(manual):
+    with lull.Executor() as pool:
+        futures = [pool.submit(abs, n) for n in range(3)]
+        for future in futures:
+            future.add_done_callback(sys.exit)
+        manual.deliver(sent(manual, 3), {"index": 0, "value": 0})
+        assert not concurrent.futures.wait(futures, timeout=120).not_done
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnhandledThreadExceptionWarning")
+def test_calls_return_although_the_display_has_died(manual, monkeypatch):
+    status = mock.Mock(side_effect=MemoryError)
+    monkeypatch.setattr(dispatcher.Activity, "_status", status)
+    with lull.Executor(progress=True) as pool:
+        future = pool.submit(abs, 1)
+        manual.until(lambda: status.called)
+        manual.deliver(sent(manual, 1), {"index": 0, "value": 1, "logs": ["a line"]})
+        assert future.result(120) == 1
 
 
 def raised(module, name):

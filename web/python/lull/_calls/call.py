@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import dataclasses
 import threading
+from collections.abc import Iterable
 from typing import Any, Callable
 
 from lull._calls.encoding import CallBundle, CodeVersion
@@ -49,6 +51,13 @@ class CallFuture(concurrent.futures.Future[Any]):
         finally:
             # After its callbacks, because shutdown waits for them too.
             self._on_settled(self)
+
+
+def fail_all(futures: Iterable[CallFuture], error: BaseException) -> None:
+    for future in futures:
+        # A future lets its callbacks raise SystemExit and the like.
+        with contextlib.suppress(BaseException):
+            future.fail(error)
 
 
 class CallThread(threading.Thread):

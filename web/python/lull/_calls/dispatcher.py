@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
 from lull._calls.activity import Activity
-from lull._calls.call import Call, CallFuture, CallThread
+from lull._calls.call import Call, CallFuture, CallThread, fail_all
 from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle, CallSettings, CodeVersion, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
@@ -226,7 +226,12 @@ class Dispatcher:
             yield call
 
     def _settle(
-        self, activity: Activity, call: Call, value: Any, error: Exception | None, effects: Effects
+        self,
+        activity: Activity,
+        call: Call,
+        value: Any,
+        error: BaseException | None,
+        effects: Effects,
     ) -> None:
         with self._applying:
             can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()
@@ -239,7 +244,7 @@ class Dispatcher:
             try:
                 activity.display.write_output(effects.stdout)
                 self._write_files(call, effects)
-            except Exception as failure:
+            except BaseException as failure:
                 failure.__cause__, error = error, failure
             activity.failed += error is not None
         call.future.resolve(value, error)
@@ -303,8 +308,23 @@ class Dispatcher:
             if activity.current is not None:
                 job_registry.park(activity.current)
             self._close_idle_jobs()
+        except BaseException as error:
+            self._abort(activity, error)
         finally:
             activity.finished.set()
+
+    def _abort(self, activity: Activity, error: BaseException) -> None:
+        """Its thread has died. Later calls get a new one."""
+        with self._changed:
+            if self._activity is not activity:
+                raise error
+            futures = list(self._unsettled)
+            self._queue.clear()
+            self._activity, self._queued_bytes = None, 0
+            self._changed.notify_all()
+        fail_all(futures, error)
+        for job in activity.jobs:
+            job.cancel()
 
     def _next_work(self, activity: Activity) -> Callable[[], None] | None:
         with self._changed:

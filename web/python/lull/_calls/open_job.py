@@ -10,7 +10,7 @@ import threading
 import time
 from typing import Any, NamedTuple
 
-from lull._calls.call import Call, CallThread
+from lull._calls.call import Call, CallThread, fail_all
 from lull._errors import LullError
 from lull._gateway import Gateway
 from lull._lines import follow_results
@@ -127,19 +127,21 @@ class OpenJob:
 
     def _read(self) -> None:
         failure: BaseException = LullError("The job ended before the call finished.", "job-ended")
+        delivering: list[Call] = []
         try:
             query = "&attached=on" if self._gateway.has("attachedResults") else ""
             path = f"/jobs/{self.id}/results?form=encoded&order=completed{query}"
             for line in follow_results(self._gateway, path, self._is_pending, self._before_retry):
-                self._deliver(self._pending.pop(line["index"]), line)
+                delivering.append(self._pending.pop(line["index"]))
+                self._deliver(delivering[0], line)
+                delivering.clear()
             self._try_to_release()
         except BaseException as error:
             failure = error
         with self._appending:
             self._is_open, self._has_ended = False, True
         job_registry.discard(self)
-        for call in self._pending.values():
-            call.future.fail(failure)
+        fail_all([call.future for call in (*delivering, *self._pending.values())], failure)
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
         self._returned_bytes += call.sent_bytes
@@ -150,12 +152,7 @@ class OpenJob:
             # Python 3.12 may refuse threads at exit. Closing the job then sends the rest.
             with contextlib.suppress(RuntimeError):
                 timer.start()
-        try:
-            call.on_result(call, self.id, line)
-        except BaseException as error:
-            # It is no longer pending, so nothing else would settle it.
-            call.future.fail(error)
-            raise
+        call.on_result(call, self.id, line)
 
     def _is_pending(self, index: int) -> bool:
         if index >= self._size:
