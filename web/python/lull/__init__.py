@@ -27,6 +27,7 @@ from lull._calls.executor import Executor
 from lull._calls.import_hooks import when_imported
 from lull._calls.joblib_backend import register_with_joblib
 from lull._calls.pool import Pool
+from lull._checking.sample_check import CheckOptions
 from lull._display import show_expiry, showing_uploads
 from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
@@ -78,11 +79,13 @@ def map(
     seed       makes the job's random numbers repeatable
     unpickle   accepts any picklable result; only on your own cores or in a private network
 
+    A sample is recomputed here, unless `cross_check=False`, and a difference causes a warning.
+
     Other options are those of the SDK, such as name, priority and limits. The first failed item
     raises ItemError at the end, unless `return_exceptions` is set. Ctrl-C cancels the job, which
     keeps its finished results.
     """
-    inputs = Inputs(rows, options)
+    inputs, check_options = Inputs(rows, options), CheckOptions(options)
     if inputs.items == []:
         return Results()
     with showing_uploads(current_gateway(), progress):
@@ -92,6 +95,7 @@ def map(
         else:
             submitted = ResumableJob(fn, inputs, options, saved)
             submitted.submit()
+    submitted.start_check(fn, check_options)
     return submitted.wait_or_cancel(return_exceptions, progress)
 
 
@@ -103,8 +107,10 @@ def submit(
     **options: Any,
 ) -> Job:
     """Like `map`, but returns the job without waiting for it."""
+    check_options = CheckOptions(options)
     with showing_uploads(current_gateway(), progress):
         submitted = submit_function(fn, Inputs(rows, options), options, is_detached=True)
+    submitted.start_check(fn, check_options)
     if progress:
         show_link(current_gateway(), submitted.id)
     watch_copies(current_gateway(), submitted.id, is_job=True)

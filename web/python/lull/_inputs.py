@@ -18,7 +18,7 @@ _TABLE_OPTIONS = ("table", "separator", "decimal", "header", "skip", "types", "e
 _CLIENT_OPTIONS = (
     *_TABLE_OPTIONS,
     *FILE_OPTIONS,
-    *("progress", "resume", "return_exceptions", "unpickle"),
+    *("cross_check", "progress", "resume", "return_exceptions", "unpickle"),
 )
 
 

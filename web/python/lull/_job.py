@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import functools
 import json
 from collections.abc import Iterator
 from typing import Any, Callable
 
 from lull._calls.effects import SKIPPED, Effects, has_only
+from lull._checking.map_check import start_map_check
+from lull._checking.sample_check import CheckOptions, SampleCheck
 from lull._display import Display, activity_kind
 from lull._errors import ItemError, LullError, notify, warn
 from lull._files.job_outputs import JobOutputs
@@ -51,6 +54,7 @@ class Job:
         self._encoded_items = bundle.items if bundle else []
         # Whether the last reading lacked something that another one could get, such as files.
         self._has_omissions = False
+        self._check: SampleCheck | None = None
 
     def __repr__(self) -> str:
         return f"<Job {self.id}>"
@@ -172,6 +176,11 @@ class Job:
             resume_suggestion.on_interruption()
             raise
 
+    def start_check(self, function: Any, options: CheckOptions) -> None:
+        assert self.bundle is not None
+        read_table = functools.partial(self._lines, "inputs?form=encoded")
+        self._check = start_map_check(function, self.bundle, self._items, read_table, options)
+
     def _recovery_advice(self) -> str:
         options = ", unpickle=True" if self._unpickles else ""
         if self.outputs is not None:
@@ -223,13 +232,17 @@ class Job:
             return self._receive(index, line.get("value"))
         except (LullError, ValueError) as error:
             self._has_omissions = True
-            name = "FileError" if isinstance(error, LullError) else "UnreadableResult"
+            name = "UnreadableResult"
+            if isinstance(error, LullError):
+                name = "Mismatch" if error.code == "mismatch" else "FileError"
             return self._error(index, name=name, message=str(error))
 
     def _receive(self, index: int, encoded: Any) -> Any:
         value, effects = self._result_decoder.result(encoded)
         if has_only(value, SKIPPED):
             raise ValueError("An earlier run computed it. It is in the folder of resume=.")
+        if self._check and (mismatch := self._check.compare(index, value)):
+            raise mismatch
         self._write_files(index, effects)
         return value
 

@@ -6,7 +6,7 @@ import dataclasses
 from collections.abc import Iterable
 from typing import Any
 
-from lull._cross_check import mismatches, spread
+from lull._checking.cross_check import mismatches, spread
 from lull._errors import ItemError, LullError
 
 

@@ -14,7 +14,7 @@ import warnings
 from typing import Any, Callable
 
 from lull._calls.effects import WITH_EFFECTS, WORKSPACE_FILE, split_effects
-from lull._cross_check import mismatches, run_of_module
+from lull._checking.cross_check import mismatches, run_of_module
 from lull._errors import LullError, LullWarning
 from lull._files.caller_platform import PLATFORM_REVISION, platform_files
 from lull._files.job_outputs import JobOutputs

@@ -17,6 +17,8 @@ from stub_gateway import StubGateway
 
 import lull
 from lull._calls.open_job import job_registry
+from lull._checking import sample_check
+from lull._checking.sample_check import sample_checks
 from lull._resume.suggestion import resume_suggestion
 from lull._shipping.local_packages import _LocalPackage
 from lull._typed_json import dump_fields
@@ -47,6 +49,17 @@ def no_reports_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(lull._sole_copies, "_uncollected", {})
     # As in a script that has shown all of its links.
     monkeypatch.setattr(lull._job_links, "_numbers", itertools.count(100))
+
+
+@pytest.fixture(autouse=True)
+def mismatches_of_checks(monkeypatch):
+    """Many tests differ from this Python on purpose, and must not race with the warning."""
+    messages = []
+    monkeypatch.setattr(sample_check, "notify", messages.append)
+    yield messages
+    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 0)
+    sample_checks.finish()
+    sample_checks.clear()
 
 
 @contextlib.contextmanager

@@ -36,7 +36,7 @@ from forgeries import (
 
 from lull._calls.outcomes import OutcomeDecoder
 from lull._calls.report import RAISED
-from lull._cross_check import mismatches
+from lull._checking.cross_check import mismatches
 from lull._result_decoder import ResultDecoder
 from lull._results import Results
 from lull._values.decoder import ENCODED_VALUE, Decoder

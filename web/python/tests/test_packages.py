@@ -18,7 +18,7 @@ import pytest
 from compare import assert_like_loop
 
 import lull
-from lull._cross_check import mismatches, spread
+from lull._checking.cross_check import mismatches, spread
 from lull._shipping import local_packages
 
 

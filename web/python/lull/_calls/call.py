@@ -6,7 +6,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import threading
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from typing import Any, Callable
 
 from lull._calls.encoding import CallBundle, CodeVersion
@@ -67,6 +67,8 @@ class CallThread(threading.Thread):
 @dataclasses.dataclass(eq=False)
 class Call:
     name: str
+    function: Hashable
+    """Its `function_key`."""
     future: CallFuture
     bundle: CallBundle
     item: bytes
@@ -77,5 +79,7 @@ class Call:
     key: ResultKey | None = None
     workspace: Workspace = dataclasses.field(init=False)
     """The files that it was sent with."""
+    compare: Callable[[Any], Exception | None] | None = None
+    """Set if this machine computes it too."""
     runs: int = 1
     sent_bytes: int = 0

@@ -13,11 +13,13 @@ from typing import Any, Callable
 
 from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread, fail_all
+from lull._calls.call_checks import CallChecks
 from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle, CallSettings, CodeVersion, Invocation, PathOrigins
 from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
 from lull._calls.options import checked_options
 from lull._calls.result_keys import result_keys
+from lull._checking.sample_check import CheckOptions, function_key
 from lull._diagnostics.repeated_data import RepeatedData
 from lull._errors import ItemError, LullError, notify
 from lull._files.file_session import FileSession
@@ -62,6 +64,7 @@ class Dispatcher:
             raise TypeError("initializer must be a callable")
         self._options = checked_options(options, front_end)
         self._is_daemon = is_daemon
+        self._checks = CallChecks(CheckOptions(self._options))
         # Its folder must exist before the files are listed, as it will in the next run.
         self._saved = take_resume_option(self._options)
         if self._saved is None:
@@ -112,6 +115,7 @@ class Dispatcher:
                 future.set_exception(error)
                 self._on_done(future)
                 return future
+            self._checks.expect(function := function_key(invocation.function))
             identity = None
             if self._saved and code:
                 identity = code, self._saved.identify(code.digest, item)
@@ -127,7 +131,16 @@ class Dispatcher:
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
                 self._enqueue(
-                    Call(invocation.name, future, bundle, item, chunk_size, on_result, identity)
+                    Call(
+                        invocation.name,
+                        function,
+                        future,
+                        bundle,
+                        item,
+                        chunk_size,
+                        on_result,
+                        identity,
+                    )
                 )
         return future
 
@@ -135,6 +148,7 @@ class Dispatcher:
         """Includes a function that will be called later, so that it needs no job of its own."""
         with contextlib.suppress(LullError):
             self._encode(Invocation(function, (), {}))
+            self._checks.expect(function_key(function))
 
     def refresh_files(self) -> None:
         """If no call is unfinished, later ones see the files as they are now."""
@@ -186,6 +200,8 @@ class Dispatcher:
     def close(self) -> None:
         with self._changed:
             self._is_closed = True
+            if self._activity is None:
+                self._checks.release()
         self._close_idle_jobs()
 
     def _enqueue(self, call: Call) -> None:
@@ -196,6 +212,8 @@ class Dispatcher:
     def _on_result(self, activity: Activity, call: Call, job_id: str, line: dict[str, Any]) -> None:
         activity.display.log(job_id, line)
         value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
+        if call.compare and error is None:
+            error = call.compare(value)
         if self._saved and call.key:
             self._saved.observe(call.key, effects)
             if error is None and self._files.effects.accepts(effects, call.workspace):
@@ -341,6 +359,7 @@ class Dispatcher:
                     return lambda: self._send(activity, batch)  # noqa: B023
                 if not self._unsettled:
                     self._activity, self._has_cancelled = None, False
+                    self._checks.release()
                     return None
                 if _is_exiting_after_interrupt():
                     return self.cancel_all
@@ -379,6 +398,7 @@ class Dispatcher:
             if self._saved and not (batch := list(self._replay(activity, self._saved, batch))):
                 return
             key = self._key(batch[0].bundle)
+            self._checks.sample(batch)
             job, activity.current = activity.current or job_registry.take(key), None
             if job is None or job.key != key or not job.append(batch):
                 if job is not None:

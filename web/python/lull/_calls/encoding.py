@@ -153,7 +153,7 @@ class CallBundle(Bundle):
             )
             digest = digest_of(
                 self.digest(),
-                self._initializer_number,
+                self.initializer_number,
                 settings.trusts_donors is not None,
                 export_logging() if uses_logging else None,
             )
@@ -176,15 +176,15 @@ class CallBundle(Bundle):
         self._globals: dict[tuple[int, str], tuple[dict[str, Any], Any]] = {}
         # Streams follow from the job's own seed. Drawing one here would advance the user's numbers.
         job.dump([interpreter_settings(), Step("randomness", {}, None)])
-        self._initializer_number = None
+        self.initializer_number = None
         if (start := self._settings.initializer) is not None:
-            self._initializer_number = job.number(functools.partial(start.function, *start.args))
+            self.initializer_number = job.number(functools.partial(start.function, *start.args))
             self._define(start)
         self.items = [self._encode(self._first)]
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: Any) -> str:
-        arguments = f"{self._initializer_number}, _effects, {self._settings.watches_arguments}"
+        arguments = f"{self.initializer_number}, _effects, {self._settings.watches_arguments}"
         runner = f'__import__("lull_worker").call_runner({arguments})'
         code = super()._module(job, function)
         if self._settings.files.rules.needs_layout and b"logging" in job.output.getvalue():

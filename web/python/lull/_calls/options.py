@@ -11,7 +11,7 @@ from lull._shared_files import expand_folders, files_by_name
 from lull._unknown_names import unknown_name_message
 
 CALL_OPTIONS = (
-    *("compare", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
+    *("compare", "cross_check", "expiresAt", "limits", "mirror", "name", "outputs", "packages"),
     *("priority", "progress", "purpose", "redundancy", "resume", "shared", "strict", "unpickle"),
 )
 # Local workers have no time limit. This is the most that a job allows.

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from lull._calls.effects import NO_EFFECTS, Effects
+from lull._checking.sample_check import CheckOptions
 from lull._display import Display
 from lull._errors import LullError
 from lull._files.file_rules import FileRules
@@ -71,6 +72,10 @@ class ResumableJob(Job):
         except KeyboardInterrupt:
             self._saved.rewind()
             raise
+
+    def start_check(self, function: Any, options: CheckOptions) -> None:
+        if self._needs_donors:
+            super().start_check(function, options)
 
     def wait_or_cancel(self, return_exceptions: bool, progress: bool) -> Results:
         try:

@@ -10,9 +10,9 @@ import inspect
 import random
 import sys
 from collections.abc import Sequence
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
-from lull._cross_check import LocalRun, run_of_module
+from lull._checking.cross_check import LocalRun, run_of_module
 from lull._diagnostics.mutations import method_behind
 from lull._errors import LullError, notify, warn
 from lull._files.file_session import FileSession
@@ -35,6 +35,16 @@ _GENERATORS_REMEMBERED = 1024
 
 # By id: a generator, and the number of jobs that it was sent with.
 _generator_uses: dict[int, tuple[Any, int]] = {}
+
+
+class JobContents(NamedTuple):
+    """What another process on this machine needs to load the job."""
+
+    data: bytes
+    sources: list[str]
+    first_lines: list[int]
+    file_names: list[str]
+    modules: list[str]
 
 
 class Bundle:
@@ -132,6 +142,14 @@ class Bundle:
     def _module(self, job: JobPickler, function: Any) -> str:
         """Sources stay readable, since donors may look at what they run."""
         data = job.output.getvalue()
+        modules = job.requirements.modules | imported_modules(
+            function if isinstance(function, str) else ""
+        )
+        self.contents = JobContents(
+            data, [*job.sources], [*job.first_lines], [*job.file_aliases.values()], [*modules]
+        )
+        self.captures_generators = bool(job.generators)
+        """Donors give each item its own stream from these."""
         if len(data) > _INLINE_BYTES_MAX:
             self.files[_PICKLE_FILE] = data
             state = f'file="{_PICKLE_FILE}"'

@@ -1,0 +1,151 @@
+"""Keeps the process that recomputes a sample from leaving a trace.
+
+The code is the user's own, so this guards against its side effects, and is no sandbox.
+"""
+
+from __future__ import annotations
+
+import builtins
+import contextlib
+import importlib.machinery
+import io
+import os
+import re
+import stat
+import sys
+from collections.abc import Iterable
+from typing import Any, Callable
+
+from lull._modules import is_standard_module
+from lull._shipping.local_packages import depends_on
+
+# Compiled code raises no audit events. These libraries leave opening files to Python.
+_AUDITED_LIBRARY = re.compile(
+    r"(numpy|pandas|scipy(?!\.(io\._fast|odr))|sklearn|statsmodels|skimage|matplotlib|contourpy"
+    r"|kiwisolver|PIL|fontTools|markupsafe|regex|yaml|psutil)\b"
+)
+_UNAUDITED_STANDARD_MODULES = {"_curses", "_dbm", "_gdbm", "_tkinter", "winsound"}
+_REFUSED_EVENT = re.compile(
+    r"os\.(?!add_dll|chdir|fwalk|getxattr|list|putenv|scandir|unsetenv|walk)"
+    r"|socket\.(bind|connect|getaddr|gethostby|send)|winreg\.(?!Enum|Open|Query|PyHKEY)"
+    r"|(_winapi|fcntl\.(flock|lockf)|msvcrt\.locking|signal|sqlite3|subprocess|syslog|tempfile)\b"
+)
+_UNAUDITED_FUNCTIONS = {
+    "os": ("mkfifo", "mknod"),
+    "_multiprocessing": ("SemLock",),
+    "_posixshmem": ("shm_open",),
+    "_posixsubprocess": ("fork_exec",),
+}
+_WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+
+
+class Isolation:
+    """Discards what is written to a file, and refuses every other effect. It cannot be undone.
+
+    `began_at` is when the calls were made, by the clock of the files.
+    """
+
+    def __init__(self, began_at: float) -> None:
+        self.has_misled = False
+        """Whether the code met something that it would not have met on a donor."""
+        self._began_at = began_at
+        self._discarded: set[str] = set()
+        self._stat, self._open = os.stat, io.open
+        sys.dont_write_bytecode = True
+        vars(builtins)["open"] = vars(io)["open"] = self._open_discarding
+        for owner, name in ((os, "stat"), (os.path, "exists"), (os.path, "isfile")):
+            setattr(owner, name, self._observing(getattr(owner, name)))
+        for module, names in _UNAUDITED_FUNCTIONS.items():
+            with contextlib.suppress(ImportError):
+                vars(__import__(module)).update(dict.fromkeys(names, self._refuse))
+        sys.addaudithook(self._audit)
+
+    def _refuse(self, *_: Any, **__: Any) -> None:
+        self.has_misled = True
+        raise PermissionError("A cross-check has no side effects.")
+
+    def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
+        if event == "open":
+            path, _, flags = arguments
+            if isinstance(path, int) or path == os.devnull:
+                return
+            if flags & _WRITING_FLAGS or self._is_device(path):
+                self._refuse()
+            self._observe(path)
+        elif event in ("os.listdir", "os.scandir") and not _is_importing():
+            self._observe(arguments[0] or ".")
+        elif event == "import" and arguments[1] and not _is_audited(arguments[0]):
+            raise ImportError(f"{arguments[0]} could write files.")
+        elif _REFUSED_EVENT.match(event) and not self._is_harmless(event, arguments):
+            self._refuse()
+
+    def _is_harmless(self, event: str, arguments: tuple[Any, ...]) -> bool:
+        if event == "os.mkdir":
+            return os.path.lexists(arguments[0])
+        return event.startswith("sqlite3.connect") and (
+            event != "sqlite3.connect" or arguments[0] == ":memory:"
+        )
+
+    def _is_device(self, path: Any) -> bool:
+        """Reading a pipe would take its data."""
+        try:
+            mode = self._stat(path).st_mode
+        except OSError:
+            return False
+        return not (stat.S_ISREG(mode) or stat.S_ISDIR(mode))
+
+    def _observe(self, path: Any) -> None:
+        """Donors have the files as they were, and what the call itself has written."""
+        if isinstance(path, int):
+            return
+        self.has_misled |= os.path.abspath(os.fsdecode(path)) in self._discarded
+        with contextlib.suppress(OSError):
+            self.has_misled |= self._stat(path).st_mtime > self._began_at
+
+    def _observing(self, function: Callable[..., Any]) -> Callable[..., Any]:
+        def observed(path: Any, **options: Any) -> Any:
+            # A folder changes whenever an output arrives.
+            if isinstance(path, int) or not self._is_folder(path):
+                self._observe(path)
+            return function(path, **options)
+
+        return observed
+
+    def _is_folder(self, path: Any) -> bool:
+        try:
+            return stat.S_ISDIR(self._stat(path).st_mode)
+        except OSError:
+            return False
+
+    def _open_discarding(self, file: Any, mode: str = "r", *rest: Any, **options: Any) -> Any:
+        if not isinstance(file, int) and re.fullmatch("[bt]?[wxa][bt]?", mode):
+            self._discarded.add(os.path.abspath(os.fsdecode(file)))
+            file, mode = os.devnull, re.sub("[xa]", "w", mode)
+        return self._open(file, mode, *rest, **options)
+
+
+def _is_importing() -> bool:
+    return "importlib" in sys._getframe(2).f_code.co_filename
+
+
+def _is_audited(module: str) -> bool:
+    if is_standard_module(module):
+        return module not in _UNAUDITED_STANDARD_MODULES
+    return _AUDITED_LIBRARY.match(module) is not None
+
+
+def hide_unaudited_libraries(used: Iterable[str]) -> bool:
+    """A forked process has them loaded already. False if the job may still reach one."""
+    suffixes = tuple(importlib.machinery.EXTENSION_SUFFIXES)
+    unaudited = {
+        name.partition(".")[0]
+        for name, module in list(sys.modules.items())
+        if str(getattr(module, "__dict__", {}).get("__file__")).endswith(suffixes)
+        and not _is_audited(name)
+    }
+    for name in [name for name in sys.modules if name.partition(".")[0] in unaudited]:
+        del sys.modules[name]
+    others = [name for name in used if not _AUDITED_LIBRARY.match(name)]
+    return "ctypes" not in others and not any(
+        name == hidden or depends_on(name, hidden) for name in others for hidden in unaudited
+    )

@@ -1,0 +1,191 @@
+"""Recomputes a sample, in a process of its own. It loads the job as a donor does."""
+
+from __future__ import annotations
+
+import contextlib
+import faulthandler
+import functools
+import math
+import os
+import pathlib
+import pickle
+import reprlib
+import signal
+import sys
+import time
+import warnings
+from collections.abc import Iterator
+from typing import Any, Callable, NamedTuple, NoReturn
+
+from lull._checking.cross_check import LocalTask, awaited, run_of_module
+from lull._checking.isolation import Isolation, hide_unaudited_libraries
+from lull._checking.repeatability import Repeatability, Unrepeatable
+from lull._checking.snapshots import snapshot, stable_part
+from lull._shipping.bundle import JobContents
+from lull._shipping.loader import Loader
+from lull._values.budget import Budget
+from lull._values.decoder import Decoder
+
+CHECK_SECONDS_MAX = 60
+# Beyond this many calls, the sample grows only while they are quick.
+_SAMPLE_SIZE_MIN = 3
+_QUICK_SECONDS = 3
+# More than a donor has.
+_MEMORY_BYTES_MAX = 8 * 2**30
+
+
+class CheckRequest(NamedTuple):
+    contents: JobContents
+    items: list[tuple[int, Any]]
+    """Each with a number, in the gateway's form `encoded`."""
+    are_calls: bool = False
+    initializer: int | None = None
+    module_text: str | None = None
+    args: bytes | None = None
+
+
+class LocalOutcome(NamedTuple):
+    label: str
+    value: Any
+    """A snapshot."""
+    error: str | None = None
+
+
+class _LocalDecoder(Decoder):
+    """For items, which this script itself has encoded."""
+
+    def __init__(self, loader: Loader) -> None:
+        super().__init__(loader.objects)
+        self._loader = loader
+
+    def admit(self, tree: list[Any], encoded_bytes: int) -> Budget:
+        return Budget(math.inf)
+
+    def build(self, tag: str, parts: list[Any]) -> Any:
+        if tag == "file-path":
+            return pathlib.Path(parts[0])
+        return self._loader.unpickle(parts[0]) if tag == "pickle" else super().build(tag, parts)
+
+
+class _LocalJob:
+    def __init__(self, request: CheckRequest) -> None:
+        self._request, loader = request, Loader()
+        loader.sources, loader.first_lines = request.contents.sources, request.contents.first_lines
+        if request.contents.data:
+            loader.unpickle(request.contents.data)
+        self._decoder, self._entry_point = _LocalDecoder(loader), loader.entry_point
+        if request.module_text is not None:
+            self._entry_point = run_of_module(request.module_text)
+        if request.initializer is not None:
+            loader.objects[request.initializer]()
+
+    def prepare(self, number: int, encoded: Any) -> Callable[[], Any]:
+        item = self._decoder.unwrap(encoded)
+        if not self._request.are_calls:
+            args = self._request.args and self._decoder.decode(self._request.args)
+            return lambda: snapshot(awaited(self._entry_point(item, LocalTask(number, args))))
+        function, args, kwargs = _last_call(*item)
+        return lambda: snapshot(awaited(function(*args, **kwargs)))
+
+    def label(self, number: int, encoded: Any) -> str:
+        item, shortener = self._decoder.unwrap(encoded), reprlib.Repr()
+        shortener.maxstring, shortener.maxlevel = 60, 2
+        if not self._request.are_calls:
+            return f"item {number} ({shortener.repr(item)})"
+        function, args, kwargs = _last_call(*item)
+        texts = [shortener.repr(one) for one in args]
+        texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
+        return f"{getattr(function, '__name__', 'call')}({', '.join(texts):.200})"
+
+
+def _last_call(function: Any, args: Any, kwargs: Any) -> tuple[Any, Any, dict[str, Any]]:
+    """A chunk has no `kwargs`."""
+    return (function, args[-1], {}) if kwargs is None else (function, args, kwargs)
+
+
+def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[int, LocalOutcome]]:
+    if not hide_unaudited_libraries(request.contents.modules):
+        return
+    isolation = Isolation(began_at)
+    job = _LocalJob(request)
+    if isolation.has_misled and request.initializer is not None:
+        return
+    repeatability = Repeatability({"job.py", "<string>", *request.contents.file_names})
+    quick_until = time.monotonic() + _QUICK_SECONDS
+    for count, (number, item) in enumerate(request.items):
+        if count >= _SAMPLE_SIZE_MIN and time.monotonic() > quick_until:
+            return
+        isolation.has_misled = False
+        try:
+            values = repeatability.run_twice(functools.partial(_attempt, job, number, item))
+        except Unrepeatable:
+            return
+        except Exception:
+            # This machine may lack a package or a file, or have another version.
+            continue
+        # The call may have left what it saw to later ones.
+        if isolation.has_misled:
+            return
+        value, error = stable_part(*values)
+        yield number, LocalOutcome(job.label(number, item), value, error)
+
+
+def _attempt(job: _LocalJob, number: int, item: Any) -> Callable[[], list[Any]]:
+    call = job.prepare(number, item)
+
+    def attempt() -> list[Any]:
+        try:
+            return [call(), None]
+        except ArithmeticError as error:
+            return [..., f"{error!r:.200}"]
+
+    return attempt
+
+
+def serve_check(request_descriptor: int, report_descriptor: int) -> NoReturn:
+    """The whole life of the process. It skips the script's exit handlers and buffers."""
+    try:
+        with open(os.dup(request_descriptor), "rb") as requests:
+            reports = open(os.dup(report_descriptor), "wb")  # noqa: SIM115
+            _detach({requests.fileno(), reports.fileno()})
+            request, began_at = pickle.load(requests)
+        for outcome in _local_outcomes(request, began_at):
+            pickle.dump(outcome, reports)
+            reports.flush()
+    finally:
+        os._exit(0)
+
+
+def _detach(kept: set[int]) -> None:
+    """From the script's files, connections, terminal and signal handlers."""
+    null = os.open(os.devnull, os.O_RDWR)
+    inherited = os.listdir("/proc/self/fd") if sys.platform == "linux" else "012"
+    for descriptor in {int(name) for name in inherited} - {null, *kept}:
+        os.dup2(null, descriptor)
+    sys.stdin = sys.stdout = sys.stderr = open(null, "r+", errors="replace")  # noqa: SIM115
+    for number in signal.valid_signals():
+        if callable(signal.getsignal(number)):
+            signal.signal(number, signal.SIG_DFL)
+    # Its watchdog works even while compiled code runs, and after the script is killed.
+    faulthandler.dump_traceback_later(CHECK_SECONDS_MAX, exit=True, file=null)
+    warnings.simplefilter("ignore")
+    _limit_resources()
+    os.environ["MPLBACKEND"] = "agg"
+    if pyplot := sys.modules.get("matplotlib.pyplot"):
+        pyplot.switch_backend("agg")
+
+
+def _limit_resources() -> None:
+    os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
+    if threadpoolctl := sys.modules.get("threadpoolctl"):
+        # After a fork, OpenMP would wait for threads that are gone.
+        threadpoolctl.threadpool_limits(1)
+    if sys.platform != "win32":
+        import resource
+
+        os.nice(10)
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        with contextlib.suppress(OSError, ValueError):
+            pages = int(pathlib.Path("/proc/self/statm").read_text().split()[0])
+            limit = pages * resource.getpagesize() + _MEMORY_BYTES_MAX
+            resource.setrlimit(resource.RLIMIT_AS, (limit, limit))

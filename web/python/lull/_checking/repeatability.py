@@ -1,0 +1,118 @@
+"""Tells whether a call's result follows from its arguments alone.
+
+Equal results of two runs prove little: a rare event is usually absent from both.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import pickle
+import random
+import re
+import sys
+from collections.abc import Collection
+from typing import Any, Callable
+
+from lull._generators import default_generators, is_generator
+
+_ENTROPY_SOURCE = re.compile(r"<built-in method \w+\.(urandom|getrandom)>")
+# Libraries use these for logs and timeouts, so they count only in the user's own code.
+_MACHINE_BUILTIN = re.compile(
+    r"<built-in method (time\.(?!sleep|mktime)\w+|builtins\.(id|hash)|now|today|utcnow"
+    r"|(posix|nt)\.(get\w+|cpu_count|sched_\w+|times|uname)|_socket\.\w+|_thread\.get_\w+"
+    r"|resource\.\w+|sys\.get\w+)>"
+)
+_MACHINE_FILE = re.compile(r"[/\\]((getpass|platform|timeit)\.py$|(multiprocessing|psutil)[/\\])")
+_MACHINE_NAMES = {
+    "__version__",
+    "current_thread",
+    "executable",
+    "platform",
+    "today",
+    "version_info",
+}
+
+
+class Unrepeatable(Exception):
+    """The call is random, or depends on the time or the machine."""
+
+
+class Repeatability:
+    """Created once the job has loaded. `own_files` are the file names of the user's code."""
+
+    def __init__(self, own_files: Collection[str]) -> None:
+        self._own_files = own_files
+        self._twisters: list[Any] = []
+        if numpy := sys.modules.get("numpy"):
+            self._watch_twisters(numpy.random.mtrand)
+        _reveal_entropy()
+        self._generators = [one for one in gc.get_objects() if is_generator(one)]
+
+    def run_twice(self, prepare: Callable[[], Callable[[], Any]]) -> list[Any]:
+        """`prepare` returns the call, with its own copy of the arguments."""
+        values, states = [], []
+        for _ in range(2):
+            values.append(self._run_profiled(prepare()))
+            states.append(pickle.dumps([*self._generators, *default_generators().values()]))
+        # A call that seeds a generator leaves it in the same state each time.
+        if states[0] != states[1]:
+            raise Unrepeatable
+        return values
+
+    def _watch_twisters(self, mtrand: Any) -> None:
+        """`RandomState(0)`, and so scikit-learn, draws entropy and then discards it."""
+        twister, created = getattr(mtrand, "_MT19937", object), self._twisters
+
+        class Watching(type):
+            def __call__(cls, *arguments: Any) -> Any:
+                created.append(twister(*arguments))
+                return created[-1]
+
+            def __instancecheck__(cls, value: Any) -> bool:
+                return isinstance(value, twister)
+
+        mtrand._MT19937 = Watching("MT19937", (), {})
+
+    def _run_profiled(self, call: Callable[[], Any]) -> Any:
+        import cProfile
+
+        self._twisters.clear()
+        profile, module_count = cProfile.Profile(), len(sys.modules)
+        value = profile.runcall(call)
+        entries = profile.getstats()
+        draws = sum(one.callcount for one in entries if _ENTROPY_SOURCE.match(str(one.code)))
+        discarded = sum(one._seed_seq is None for one in self._twisters)
+        # Imports draw entropy too, but the second run has none.
+        is_random = draws > discarded and len(sys.modules) == module_count
+        if is_random or any(self._asks_the_machine(one) for one in entries):
+            raise Unrepeatable
+        return value
+
+    def _asks_the_machine(self, entry: Any) -> bool:
+        if getattr(entry.code, "co_filename", None) not in self._own_files:
+            return False
+        # It affects only the order of sets.
+        if entry.code.co_name == "__hash__":
+            return False
+        names = set(entry.code.co_names)
+        return (
+            not _MACHINE_NAMES.isdisjoint(names)
+            or {"sys", "version"} <= names
+            or any(
+                _MACHINE_BUILTIN.match(callee.code)
+                if isinstance(callee.code, str)
+                else _MACHINE_FILE.search(callee.code.co_filename)
+                for callee in entry.calls or ()
+            )
+        )
+
+
+def _reveal_entropy() -> None:
+    """`Random()` draws it in compiled code, where no profiler sees it."""
+    seed = random.Random.seed
+
+    def seed_visibly(self: random.Random, a: Any = None, version: int = 2) -> None:
+        seed(self, os.urandom(16) if a is None else a, version)
+
+    random.Random.seed = seed_visibly  # type: ignore[method-assign]

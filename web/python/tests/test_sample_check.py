@@ -1,0 +1,267 @@
+"""The default comparison with the caller's own Python."""
+
+import fractions
+import os
+import random
+import statistics
+import time
+from unittest import mock
+
+import dask
+import joblib
+import numpy as np
+import pandas as pd
+import pytest
+from scipy.optimize import OptimizeResult
+
+import lull
+from lull._checking import check_process, sample_check
+from lull._checking.sample_check import sample_checks, sample_positions
+from lull._checking.snapshots import first_difference, snapshot
+
+# Wraps on donors, whose pointers have 32 bits.
+OVERFLOW = """
+    import struct
+    def wrap(n):
+        size = struct.calcsize("P")
+        return int.from_bytes(n.to_bytes(8, "little")[:size], "little", signed=True)
+    def total(n): return {"n": n, "sum": wrap(sum(range(n)))}
+"""
+MISMATCH = "result['sum'] is 704982704 on donors, but 4999950000 here."
+
+
+@pytest.fixture
+def warnings_of_checks(mismatches_of_checks, monkeypatch):
+    """Ends the script, as far as the checks can tell."""
+    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 120)
+
+    def finish():
+        sample_checks.finish()
+        lines = [text.partition("\n")[0].removeprefix("WARNING: ") for text in mismatches_of_checks]
+        mismatches_of_checks.clear()
+        return lines
+
+    return finish
+
+
+@pytest.fixture(params=["fork", "spawn"])
+def start_method(request, monkeypatch):
+    monkeypatch.setattr(check_process, "_can_fork", lambda: request.param == "fork")
+
+
+def test_a_difference_is_reported_and_the_results_arrive(
+    network, script, warnings_of_checks, start_method
+):
+    results = lull.map(script(OVERFLOW).total, [10, 100_000, 20])
+    assert [one["sum"] for one in results] == [45, 704982704, 190]
+    assert warnings_of_checks() == [f"item 1 (100000): {MISMATCH}"]
+
+
+def test_each_kind_of_pool_is_checked(open_gateway, script, warnings_of_checks):
+    def with_pool(fn):
+        with lull.Pool() as pool:
+            return list(pool.imap(fn, [1, 100_000]))
+
+    def with_executor(fn):
+        with lull.Executor() as pool:
+            return pool.submit(fn, 100_000).result()
+
+    def with_joblib(fn):
+        return joblib.Parallel(2, "lull")(joblib.delayed(fn)(n) for n in [100_000, 1])
+
+    def with_dask(fn):
+        return dask.compute(dask.delayed(fn)(100_000), scheduler="lull")
+
+    for run in (with_pool, with_executor, with_joblib, with_dask):
+        sample_checks.clear()
+        run(script(OVERFLOW).total)
+        assert warnings_of_checks() == [f"total(100000): {MISMATCH}"], run.__name__
+
+
+def test_a_table_and_a_modules_text_are_checked(open_gateway, script, warnings_of_checks):
+    script("", {"rows.csv": "n\n3\n100000\n"})
+    text = f"if True:\n{OVERFLOW}\ndef run(row, task): return total(row['n'] * task.args)"
+    lull.map(text, table="rows.csv", args=1)
+    assert warnings_of_checks() == [f"item 1 ({{'n': 100000}}): {MISMATCH}"]
+
+
+def test_strict_fails_only_the_item_that_differs(open_gateway, script):
+    total = script(OVERFLOW).total
+    right, wrong = lull.map(total, [10, 100_000], strict=True, return_exceptions=True)
+    assert right == total(10) and str(wrong) == f"Item 1: Mismatch: item 1 (100000): {MISMATCH}"
+    sample_checks.clear()
+    with lull.Pool(strict=True, resume="saved") as pool, pytest.raises(lull.LullError) as raised:
+        pool.map(total, [100_000])
+    assert (raised.value.code, str(raised.value)) == ("mismatch", f"total(100000): {MISMATCH}")
+
+
+def test_it_can_be_turned_off(network, script, warnings_of_checks, monkeypatch):
+    monkeypatch.setattr(sample_check, "CheckProcess", mock.Mock(side_effect=AssertionError))
+    lull.map(script(OVERFLOW).total, [100_000], cross_check=False, strict=True)
+    assert warnings_of_checks() == []
+    with pytest.raises(lull.LullError, match="True or False"):
+        lull.map(abs, [1], cross_check=3)
+
+
+def test_a_change_to_a_library_is_found_by_its_effect(network, script, warnings_of_checks):
+    main = script("""
+        import statistics
+        def mean(x): return statistics.mean(x)
+        def median(x): return statistics.median(x)
+    """)
+    with mock.patch.object(statistics, "mean", lambda _: 0):
+        lull.map(main.mean, [[1, 3]])
+        lull.map(main.median, [[1, 3]])
+    assert warnings_of_checks() == ["item 0 ([1, 3]): result is 2 on donors, but 0 here."]
+    with mock.patch.object(fractions.Fraction, "__str__", lambda _: "a third"):
+        lull.map(str, [fractions.Fraction(1, 3)])
+    assert "'1/3' on donors, but 'a third' here" in warnings_of_checks()[0]
+
+
+def test_no_result_waits_for_a_call_that_never_ends_here(network, script, monkeypatch):
+    fn = script(f"{OVERFLOW}\n    def fn(n):\n        while wrap(n) > 0: pass\n        return n").fn
+    job = lull.submit(fn, [2**31])
+    assert job.results() == [2**31]
+    pid = job._check._process._pid
+    monkeypatch.setattr(sample_check, "_EXIT_WAIT_SECONDS", 0)
+    sample_checks.finish()
+    with pytest.raises(ProcessLookupError):
+        os.kill(pid, 0)
+
+
+def test_the_time_budget_ends_a_strict_wait(network, script, monkeypatch):
+    monkeypatch.setattr(lull._checking.recomputation, "CHECK_SECONDS_MAX", 0.05)
+    fn = script(f"{OVERFLOW}\n    def fn(n):\n        while wrap(n) > 0: pass\n        return n").fn
+    assert lull.map(fn, [2**31], strict=True) == [2**31]
+
+
+def recomputed(function, item=0):
+    """What the check makes of one call, or None if it passes over it."""
+    sample_checks.clear()
+    bundle = lull._shipping.bundle.Bundle(function, [item])
+    options = sample_check.CheckOptions({"strict": True})
+    check = lull._checking.map_check.start_map_check(function, bundle, [item], None, options)
+    mismatch = check and check.compare(0, "wrong")
+    return mismatch and str(mismatch).partition("on donors, but ")[2].removesuffix(" here.")
+
+
+EFFECTS = """
+    import logging, os, pathlib, shutil, socket, sqlite3, subprocess, sys, tempfile
+    def fn(_):
+        {}
+        return 1
+"""
+
+
+@pytest.mark.parametrize(
+    ("effect", "is_checked"),
+    [
+        ("print('out'); os.write(2, b'err'); logging.warning('logged')", True),
+        ("open('new.txt', 'w').write('x'); open('log.txt', 'a').write('x')", True),
+        ("os.makedirs('.', exist_ok=True); pathlib.Path('log.txt').write_bytes(b'')", True),
+        ("open('log.txt', 'w').close(); os.path.getsize('log.txt')", False),
+        ("open('log.txt', 'r+').write('x')", False),
+        ("os.open('new.txt', os.O_CREAT)", False),
+        ("os.mkdir('new')", False),
+        ("shutil.rmtree('.', ignore_errors=True)", False),
+        ("os.rename('log.txt', 'new.txt')", False),
+        ("os.mkfifo('new')", False),
+        ("tempfile.mkstemp(dir='.')", False),
+        ("sqlite3.connect('new.db')", False),
+        ("subprocess.run(['touch', 'new.txt'])", False),
+        ("os.system('touch new.txt')", False),
+        ("socket.socket(socket.AF_UNIX).bind('new')", False),
+        ("import ctypes; ctypes.CDLL(None).creat(b'new.txt', 0)", False),
+        # A compiled library that is not known to leave its files to Python.
+        ("import zmq", False),
+    ],
+)
+def test_it_leaves_no_trace(script, tmp_path, capfd, effect, is_checked):
+    fn = script(EFFECTS.format(effect), {"log.txt": "before"}).fn
+    state = random.getstate()
+    assert recomputed(fn) == ("1" if is_checked else None)
+    assert sorted(os.listdir(tmp_path)) == ["log.txt", "main.py"]
+    assert (tmp_path / "log.txt").read_text() == "before" and random.getstate() == state
+    out, err = capfd.readouterr()
+    assert out == "" and "err" not in err.replace("error", "") and "logged" not in err
+
+
+def test_a_file_that_has_changed_since_the_call_is_not_used(script, tmp_path):
+    fn = script("def fn(_): return open('data.txt').read()", {"data.txt": "old"}).fn
+    assert recomputed(fn) == "'old'"
+    os.utime(tmp_path / "data.txt", (0, time.time() + 60))
+    assert recomputed(fn) is None
+
+
+@pytest.mark.parametrize(
+    ("expression", "is_checked"),
+    [
+        ("random.random() > 1", False),
+        ("random.Random().random() > 1", False),
+        ("np.random.rand() > 1", False),
+        ("np.random.default_rng().random() > 1", False),
+        ("np.random.RandomState().rand() > 1", False),
+        ("copy.deepcopy(rng).random() > 1", False),
+        ("uuid.uuid4() is None", False),
+        ("timer() < 0", False),
+        ("datetime.datetime.now().year < 0", False),
+        ("os.getpid() < 0", False),
+        ("platform.machine() == ''", False),
+        ("hash('a') == 0", False),
+        ("random.seed(1) or random.random() > 1", True),
+        ("np.random.seed(1) or np.random.rand() > 1", True),
+        ("np.random.default_rng(1).random() > 1", True),
+        ("np.random.RandomState(1).rand() > 1", True),
+    ],
+)
+def test_only_repeatable_calls_are_compared(script, expression, is_checked):
+    fn = script(f"""
+        import copy, datetime, os, platform, random, uuid
+        from timeit import default_timer as timer
+        import numpy as np
+        rng = random.Random(1)
+        def fn(_): return {expression}
+    """).fn
+    assert recomputed(fn) == ("False" if is_checked else None)
+
+
+def test_what_depends_on_earlier_calls_is_not_compared(script):
+    source = "seen = set()\ndef fn(x):\n    was = x in seen; _ = seen.add(x)\n    return was"
+    assert recomputed(script(source).fn) is None
+
+
+@pytest.mark.parametrize(
+    ("remote", "local", "path"),
+    [
+        (np.arange(3, dtype="i4"), np.arange(3), None),
+        (np.array([[1, -2]]), np.array([[1, 2**32 - 2]]), "[0][1]"),
+        (np.array([1e3, 1e-5]), np.array([1e3, -1e-5]), None),
+        (np.array([1.0, np.inf]), np.array([1.0, 2.0]), "[1]"),
+        (np.zeros(2), np.zeros(3), ".shape"),
+        ([0.1 + 0.2, np.nan, 1e-17, None], (0.3, float("nan"), 0.0, None), None),
+        (2**60, 2**60 + 1, ""),
+        ({np.int32(1): 1.0}, {np.int64(1): 1.01}, "[1]"),
+        (["b", ("a", 1)], [("a", 1), "b"], None),
+        ([1] * 50_000, [2] * 50_000, "[0]"),
+        ("mean 0.30000000000000004 at 0x10", "mean 0.3 at 0x7f10", None),
+        ("sum -5", "sum 5", ""),
+        (b"one PNG", b"another", None),
+        (pd.DataFrame({"a": [1]}, dtype="i4"), pd.DataFrame({"a": [1]}), None),
+        (pd.DataFrame({"a": [1], "b": ["x"]}), pd.DataFrame({"a": [1], "b": ["y"]}), "['b'][0]"),
+        (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "['index'][0]"),
+        (OptimizeResult(x=1.0, nfev=7), OptimizeResult(x=1.0, nfev=9), None),
+        (OptimizeResult(x=1.0), OptimizeResult(x=2.0), "['x']"),
+    ],
+)
+def test_only_differences_beyond_rounding_and_order_count(remote, local, path):
+    difference = first_difference(snapshot(remote), snapshot(local))
+    assert (difference and difference[0]) == path
+
+
+def test_a_function_is_checked_ever_more_rarely():
+    due = []
+    for number in range(1, 40):
+        due += [number] * sample_checks.is_due("f")
+        sample_checks.count_batch(["f"])
+    assert due == [1, 2, 3, 4, 8, 16, 32]
+    assert sample_positions(101)[:3] == [100, 50, 0] and len(sample_positions(101)) == 16
