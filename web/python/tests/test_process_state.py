@@ -1,21 +1,16 @@
 """What differs between the script's process and a donor's gives the local answer, or a message."""
 
 import csv
-import fractions
 import hashlib
-import io
-import random
 import statistics
 import string
 import sys
-import types
 from unittest import mock
 
 import dask
 import pytest
 
 import lull
-from lull._diagnostics.library_state import _digest_variables, changed_variables
 from lull._shipping.bundle import Bundle
 
 
@@ -51,7 +46,6 @@ def test_maxsize_is_reported_when_the_users_code_reads_it(network, script, capsy
         ("datetime.strptime('2024 +0100', '%Y %z').timestamp(), formatdate(0)", -3600, False),
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*the change to time")
 def test_local_time_is_reported_outside_utc(network, script, capsys, use, offset, is_reported):
     fn = script(f"""
         import time
@@ -76,28 +70,11 @@ def test_a_variable_that_a_library_misses_is_reported(network, script, capsys):
     assert "variable COLUMNS" in notice and "API_TOKEN" not in network.jobs[0]["code"]
 
 
-def test_a_standard_module_is_reported_if_a_library_uses_it(script, monkeypatch, recwarn):
-    monkeypatch.setattr(fractions.Fraction, "__float__", fractions.Fraction.__float__)
-    main = script("""
-        import fractions, math, statistics
-        fractions.Fraction.__float__ = lambda _: 0.0
-        def root(x): return math.sqrt(x)
-        def mean(x): return statistics.mean(x)
-    """)
-    Bundle(main.root, [])
-    assert recwarn.list == []
-    with pytest.warns(match="import fractions afresh"):
-        Bundle(main.mean, [])
-
-
 def test_translations_installed_as_built_ins_are_reported(script):
     with mock.patch("gettext.install"), pytest.warns(match="effect of `gettext.install"):
         Bundle(script("import gettext\ngettext.install('x')\ndef fn(x): return _(x)").fn, [])
 
 
-# Whether `fn` can reach `string` depends on the modules that earlier tests have loaded.
-@pytest.mark.filterwarnings("ignore:.*afresh, without the change to string.digits")
-@pytest.mark.filterwarnings("ignore:.*the change to csv.field_size_limit")
 def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeypatch):
     for module, name in [(statistics, "mean"), (string, "digits"), (csv.excel, "doublequote")]:
         monkeypatch.setattr(module, name, getattr(module, name))
@@ -116,32 +93,11 @@ def test_library_settings_are_repeated_or_reported(open_gateway, script, monkeyp
             assert pool.apply(main.later) == "0123456789"
 
 
-@pytest.mark.parametrize("replacement", [mock.Mock(), lambda values: 0])
-def test_an_indirect_patch_is_reported(network, script, replacement):
-    fn = script("import statistics\ndef fn(x): return statistics.mean(x)").fn
-    with mock.patch("statistics.mean", replacement), pytest.warns(match="to statistics.mean"):
-        lull.submit(fn, [[1]])
-
-
 GAUGE = """
-    import contextvars, functools, threading, time
-    ALIASES, _unit, _cache, _started = {}, "m", {}, time.time_ns()
-    _digits, _local = contextvars.ContextVar("digits"), threading.local()
-    class Reader:
-        handlers = {}
-        @classmethod
-        def accept(cls, name): cls.handlers = {**cls.handlers, name: len}
-    class StrictReader(Reader): pass
+    ALIASES, _cache = {}, {}
     class Options: __slots__ = ("limit",)
     options = Options()
-    @functools.singledispatch
     def show(value): return _cache.setdefault(value, str(value))
-    def alias(name): ALIASES[name] = _unit
-    def imperial():
-        global _unit
-        _unit = "ft"
-    def precision(digits): return _digits.set(digits)
-    def quietly(): _local.is_quiet = True
 """
 
 
@@ -154,49 +110,21 @@ def using_gauge(script, tmp_path, monkeypatch):
     del sys.modules["gauge"]
 
 
-@pytest.mark.parametrize(
-    ("line", "variable"),
-    [
-        ("gauge.alias('metre')", "ALIASES"),
-        ("gauge.ALIASES['metre'] = 'm'", "ALIASES"),
-        ("for change in [gauge.imperial]: change()", "_unit"),
-        ("token = gauge.precision(3)", "_digits"),
-        ("gauge.quietly()", "_local"),
-        ("gauge.StrictReader.accept('tide')", "StrictReader"),
-        ("options = gauge.options; options.limit = 3", "options"),
-        ("@gauge.show.register\ndef _(value: int): return hex(value)", "show"),
-    ],
-)
-def test_any_change_to_a_librarys_variables_is_reported(using_gauge, line, variable):
-    with pytest.warns(match=f"without the change to gauge.{variable}\\. .*initializer"):
-        using_gauge(line)
-
-
 def test_one_change_does_not_hide_another(using_gauge):
-    with pytest.warns(match="`gauge.options.limit = 'a'` and .*ALIASES and .*_unit"):
-        using_gauge("gauge.options.limit = 'a'\ngauge.alias('metre')\ngauge.imperial()")
+    with pytest.warns(match="`gauge.options.limit = 'a'` and .*ALIASES"):
+        using_gauge("gauge.options.limit = 'a'\ngauge.ALIASES['metre'] = 'm'")
 
 
-def test_each_order_of_a_tuple_has_its_own_digest(monkeypatch):
-    module, shuffler = types.ModuleType("ordered"), random.Random(1)
-    monkeypatch.setitem(sys.modules, "ordered", module)
-    names = [f"name {n}" for n in range(55)]
-    digests = set()
-    for _ in range(300):
-        module.names = tuple(shuffler.sample(names, len(names)))
-        digests.add(_digest_variables(("ordered",))["ordered.names"])
-    assert len(digests) == 300
-
-
-def test_caches_and_repeated_settings_are_not_reported(using_gauge, recwarn):
+def test_ordinary_use_and_repeated_settings_are_not_reported(using_gauge, script, recwarn):
     using_gauge("gauge.show(1)\ngauge.options.limit = 3")
+    main = script("""
+        import numpy as np, matplotlib as mpl
+        np.loadtxt(__import__("io").StringIO("1"))
+        def style(): mpl.rcParams["font.size"] = 3
+        def fn(x): return np.sqrt(x), mpl.__name__
+    """)
+    Bundle(main.fn, [])
     assert recwarn.list == []
-
-
-def test_a_patched_class_of_an_item_is_reported(monkeypatch):
-    monkeypatch.setattr(fractions.Fraction, "__str__", lambda _: "a third")
-    with pytest.warns(match="the change to fractions.Fraction"):
-        Bundle(str, [fractions.Fraction(1, 3)])
 
 
 @pytest.mark.filterwarnings("error::RuntimeWarning")
@@ -274,10 +202,3 @@ def test_a_crash_while_an_item_loads_never_becomes_a_result(network, script):
     """)
     *crashed, last = lull.map(repr, [main.Fatal(), main.Fatal(), 1], return_exceptions=True)
     assert all("Python itself crashed" in str(error) for error in crashed) and last == "1"
-
-
-def test_a_plot_made_here_is_no_change_to_matplotlib():
-    from matplotlib.figure import Figure
-
-    Figure().subplots().scatter([1], [1]).figure.savefig(io.BytesIO())
-    assert "matplotlib.path.Path" not in changed_variables({"matplotlib"}, ())

@@ -1,7 +1,7 @@
 """Finds what a script has changed in libraries, which donors import afresh.
 
-The source tells which assignments are safe to repeat, and shows setters whose effect stays inside
-compiled code. Any other change shows in the library's variables.
+The source shows assignments, some of which are safe to repeat, and setters. Any other change
+matters only if it affects a result, which is for lull/_checking to find.
 """
 
 from __future__ import annotations
@@ -19,7 +19,6 @@ import types
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from lull._diagnostics.library_state import changed_variables
 from lull._errors import is_lull_module, warn
 from lull._modules import is_own_module, is_standard_module
 from lull._shipping.analysis import Usage, callee_of, words_in
@@ -40,7 +39,8 @@ _ALWAYS_USED = {"builtins", "codecs", "copyreg", "gettext", "locale"}
 _IGNORED_SETTINGS = re.compile(
     r"(asyncio|atexit|dask$|faulthandler|gc|joblib|multiprocessing|signal|sys|threading"
     r"|logging\.(config|getLogger|root)|socket|ssl|tqdm"
-    r"|warnings|decimal\.[gs]etcontext|os\.environ|matplotlib\.(use|pyplot\.setp)|.*\.set_?state)\b"
+    r"|warnings|decimal\.[gs]etcontext|os\.environ|matplotlib\.(use|pyplot\.setp|(.*\.)?rcParams)"
+    r"|.*\.set_?state)\b"
 )
 
 
@@ -55,7 +55,6 @@ def library_settings(job: JobPickler) -> list[Step]:
     """The steps that repeat changes to the libraries that the job uses. It warns of the others."""
     sources = list(_script_sources(job))
     used = _used_libraries(job, sources)
-    compared = {name for name in used - {"builtins"} if not _IGNORED_SETTINGS.match(name)}
     steps: dict[str, Step] = {}
     losses: dict[str, list[str]] = collections.defaultdict(list)
     for source in sources:
@@ -66,20 +65,17 @@ def library_settings(job: JobPickler) -> list[Step]:
                 continue
             is_used = library in used | _ALWAYS_USED
             if not is_used and not (
-                is_standard_module(library) and library in _reachable_from(used)
+                is_standard_module(library)
+                and _SETTER.fullmatch(target.rpartition(".")[2])
+                and library in _reachable_from(used)
             ):
                 continue
-            if not is_used and not _SETTER.fullmatch(target.rpartition(".")[2]):
-                # The line may never have run, which the comparison can tell.
-                compared.add(library)
-            elif is_used and is_assignment and (step := _assignment_step(target)):
+            if is_used and is_assignment and (step := _assignment_step(target)):
                 steps[target] = step
             else:
                 losses[library].append(f"the effect of `{line:.80}{'...' * (len(line) > 80)}`")
     if "mpmath" in used and (precision := _assignment_step("mpmath.mp.prec")):
         steps["mpmath"] = precision
-    for name in changed_variables(compared, tuple(step.call for step in steps.values())):
-        losses[name.partition(".")[0]].append(f"the change to {name}")
     for library, lost in losses.items():
         _warn_of_losses(library, list(dict.fromkeys(lost)))
     if "csv" in used:
@@ -204,6 +200,8 @@ def _changes_in(source: str) -> list[_Change]:
 def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
     if isinstance(node, ast.Attribute) and not isinstance(node.ctx, ast.Load):
         yield node, True
+    elif isinstance(node, ast.Subscript) and not isinstance(node.ctx, ast.Load):
+        yield node, False
     elif isinstance(node, ast.Call) and _EXCHANGER.fullmatch(callee_of(node)):
         yield node.func, False
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
