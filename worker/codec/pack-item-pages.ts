@@ -1,5 +1,6 @@
 // Packs a list of values into pages of items.
 import { pack } from '../../web/kernel/lib/bytes/packed-list.ts';
+import { joinedBytesOf } from '../../web/kernel/lib/jobs/item-pieces.ts';
 import { describeOversize } from '../../web/kernel/lib/jobs/item-size.ts';
 import { encodeWithFiles } from '../../web/kernel/lib/encoding/value-codec.ts';
 
@@ -30,11 +31,12 @@ export async function packPage(
         message: `cannot be sent: ${error instanceof Error ? error.message : String(error)}`,
       };
     }
-    if (bytes.length > itemBytesMax)
+    const joinedBytes = joinedBytesOf(bytes);
+    if (joinedBytes > itemBytesMax)
       return {
         ok: false,
         index,
-        message: `has ${describeOversize(bytes.length, itemBytesMax)}`,
+        message: `has ${describeOversize(joinedBytes, itemBytesMax)}`,
       };
     if (parts.length > 0 && size + 4 + bytes.length > bytesMax) break;
     parts.push(bytes);

@@ -93,6 +93,7 @@ export interface JobMethods<Value = unknown> {
     readonly runtime: Runtime;
     readonly code: string;
     readonly reduce: string | null;
+    /** The file names of its Python wheels, if it has any. */ readonly packages?: readonly string[];
     /** Of a job with a seed: what its reduce step draws from. */ readonly reduceSeed?: string;
   }>;
 }

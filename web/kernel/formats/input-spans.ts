@@ -2,6 +2,7 @@
 // that hold the range, and retains only one span and a few segments.
 import { concatBytes } from '../lib/bytes/bytes.ts';
 import { readPage } from '../lib/jobs/input-pages.ts';
+import { carriedBy, type CarriedPieces } from '../lib/jobs/item-pieces.ts';
 import { FaultError } from '../lib/outcome.ts';
 import type { Packed } from '../lib/bytes/packed-list.ts';
 import { segmentBytes, segmentBytesMax } from '../limits.ts';
@@ -24,6 +25,9 @@ export interface SegmentReader {
   sizes(): Promise<readonly number[]>;
 }
 
+/** Completes an item that is stored in pieces (lib/jobs/item-pieces.ts). */
+export type ItemJoiner = (item: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+
 export interface InputSpan {
   readonly first: number;
   readonly end: number;
@@ -39,19 +43,21 @@ export interface BatchSpan extends InputSpan {
 }
 
 /**
- * The spans of `range`, ascending, none across two batches. `batches` are ascending.
+ * The spans of `range`, ascending, none across two batches. `batches` are ascending. Without `join`,
+ * items stay as they are stored.
  * @throws as `inputSpans`
  */
 export async function* batchSpans(
   batches: readonly InputBatch[],
   range: Range,
   readerOf: (input: JobInput) => SegmentReader,
+  join?: ItemJoiner,
 ): AsyncGenerator<BatchSpan, void, void> {
   for (const { batch, first, input } of batches) {
     const from = Math.max(range[0], first) - first;
     const end = Math.min(range[1], first + input.items) - first;
     if (from >= end) continue;
-    for await (const span of inputSpans(input, [from, end], readerOf(input)))
+    for await (const span of inputSpans(input, [from, end], readerOf(input), join))
       yield {
         ...span,
         first: span.first + first,
@@ -62,6 +68,17 @@ export async function* batchSpans(
   }
 }
 
+/** What item `index` has for others. @throws as `inputSpans` */
+export async function readCarrier(
+  batches: readonly InputBatch[],
+  index: number,
+  readerOf: (input: JobInput) => SegmentReader,
+): Promise<CarriedPieces> {
+  for await (const { inputs } of batchSpans(batches, [index, index + 1], readerOf))
+    if (inputs.kind === 'packed') return carriedBy(inputs.bytes);
+  throw inputMismatch();
+}
+
 /**
  * The spans of `range`, ascending.
  * @throws FaultError if the input is unavailable or does not match the manifest
@@ -70,6 +87,7 @@ export async function* inputSpans(
   input: JobInput,
   range: Range,
   reader: SegmentReader,
+  join: ItemJoiner = (item) => item,
 ): AsyncGenerator<InputSpan, void, void> {
   if (range[1] > input.items)
     throw new FaultError(
@@ -87,7 +105,7 @@ export async function* inputSpans(
         };
       return;
     case 'items':
-      yield* groupIntoSpans('value', range[0], pageItems(input.perSegment, range, reader));
+      yield* groupIntoSpans('value', range[0], pageItems(input.perSegment, range, reader, join));
       return;
     case 'lines':
       yield* groupIntoSpans('text', range[0], lineItems(input.perSegment, range, reader));
@@ -154,6 +172,7 @@ async function* pageItems(
   perSegment: readonly number[],
   [first, end]: Range,
   reader: SegmentReader,
+  join: ItemJoiner,
 ): AsyncGenerator<Uint8Array, void, void> {
   let { segment, within } = locateItem(perSegment, first);
   const sizes = within + end - first > perSegment[segment]! ? await reader.sizes() : [];
@@ -173,7 +192,9 @@ async function* pageItems(
     requests.delete(segment);
     if (page === undefined || page.ends.length !== count) throw inputMismatch();
     for (; item < end && within < count; item++, within++)
-      yield page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!);
+      yield join(
+        page.bytes.subarray(within === 0 ? 0 : page.ends[within - 1]!, page.ends[within]!),
+      );
   }
 }
 

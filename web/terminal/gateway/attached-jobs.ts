@@ -22,11 +22,13 @@ interface Attachment {
 export class AttachedJobs {
   readonly #byJob = new Map<string, Attachment>();
   readonly #cancelled = new WeakSet<Job>();
+  readonly #transient = new WeakSet<Job>();
 
   constructor(private readonly gracePeriod: (ms: number) => Promise<unknown>) {}
 
   /** Ends a job that has just been submitted, unless its first stream attaches in time. */
-  async expectStream(job: Job): Promise<void> {
+  async expectStream(job: Job, isTransient: boolean): Promise<void> {
+    if (isTransient) this.#transient.add(job);
     const attachment = { streams: 0, sent: new RangeSet() };
     this.#byJob.set(job.id, attachment);
     await this.gracePeriod(firstGracePeriodMs);
@@ -65,6 +67,10 @@ export class AttachedJobs {
     if (sent.size < job.progress.items) {
       if (!hasEnded(job)) this.#cancelled.add(job);
       await job.cancel();
-    } else if (job.open) await job.close();
+    } else if (job.open) {
+      // A pool holds back the items whose data later calls might have shared.
+      if (this.#transient.has(job)) await job.release([[0, job.progress.items]]);
+      await job.close();
+    }
   }
 }

@@ -40,6 +40,7 @@ export const networkInfoOf = (net: NodeNet, about: GatewayInfo) => ({
   name: net.self.name,
   others: countOtherPeers(net),
   encodedValues: net.encodedValues === true,
+  itemPieces: net.itemPieces === true,
   embedded: net.embedded,
   ...Object.fromEntries(Object.keys(features).map((name) => [name, true])),
   ...about,

@@ -170,7 +170,8 @@ export const jobRoutes: readonly GatewayRoute[] = [
       const job = await submit(exchange, spec);
       if (job.notes.length > 0) exchange.header('Lull-Notes', asciiJson(job.notes));
       if ('form' in query || 'order' in query) return streamResults(job, exchange);
-      if (query['attached'] === 'on') exchange.delayExit(exchange.attachedJobs.expectStream(job));
+      if (query['attached'] === 'on')
+        exchange.delayExit(exchange.attachedJobs.expectStream(job, spec.transient === true));
       const status = jobStatusReportOf(job, net);
       if (job.closable || hasEnded(job) || spec.transient || net.embedded) return status;
       return { ...status, notes: [...job.notes, soleCopyNote('job', exchange.about)] };

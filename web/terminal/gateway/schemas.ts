@@ -255,6 +255,7 @@ const network: PropertiesOf<ReturnType<typeof networkInfoOf>> = {
   },
   attached: flag('The gateway exits with the program that started it.'),
   encodedValues: flag('The site supports the form `encoded`.'),
+  itemPieces: flag("Python items may refer to other items' data, and bring code."),
   ...Object.fromEntries(Object.entries(features).map(([name, about]) => [name, flag(about)])),
   site: text(),
   identity: id('The identity that submits jobs.'),

@@ -5,7 +5,7 @@ import type { InputBatch, JobManifest } from '../../../kernel/protocol/jobs/job-
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
-import { batchesOf, storedItems, type StoredItem } from './stored-inputs.ts';
+import { batchesOf, joinerOf, storedItems, type StoredItem } from './stored-inputs.ts';
 
 const shownBytesMax = 64 * 1024;
 
@@ -24,8 +24,9 @@ export async function readItemInputs(
 ): Promise<unknown[]> {
   const inputs = Array.from({ length: range[1] - range[0] }, (): unknown => unknownInput);
   if (inputs.length === 0) return inputs;
+  const join = joinerOf(bus, job, manifest);
   const read = async (batch: InputBatch) => {
-    for await (const item of storedItems(bus, batch, [range]))
+    for await (const item of storedItems(bus, join, batch, [range]))
       inputs[item.index - range[0]] = valueIn(item, decode);
   };
   const batches = await batchesOf(bus, job, manifest, range).catch(() => []);

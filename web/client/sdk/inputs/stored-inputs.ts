@@ -1,10 +1,21 @@
 // Reads the items of a job's input as they are stored, with the code that donors use.
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
-import { batchSpans, type SegmentReader } from '../../../kernel/formats/input-spans.ts';
+import {
+  batchSpans,
+  readCarrier,
+  type ItemJoiner,
+  type SegmentReader,
+} from '../../../kernel/formats/input-spans.ts';
 import { slicePacked } from '../../../kernel/lib/bytes/packed-list.ts';
 import { evictOldest } from '../../../kernel/lib/collections/evict-oldest.ts';
 import type { JobId, ObjectId } from '../../../kernel/lib/ids.ts';
-import type { InputBatch, JobManifest } from '../../../kernel/protocol/jobs/job-manifest.ts';
+import { joinPieces, type PieceSource } from '../../../kernel/lib/jobs/item-pieces.ts';
+import { itemBytesMaxOf } from '../../../kernel/lib/jobs/item-size.ts';
+import type {
+  InputBatch,
+  JobInput,
+  JobManifest,
+} from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
@@ -18,6 +29,7 @@ export type StoredItem = { readonly index: number } & (
 
 /** A chunk or a line may continue in the next segment. */
 const cachedSegmentsMax = 2;
+const cachedPiecesMax = 256;
 
 /** The batches that touch the range, in order. @throws LullError */
 export async function batchesOf(
@@ -38,17 +50,39 @@ export async function batchesOf(
   return found;
 }
 
+/** For one reading of the job's input. */
+export function joinerOf(bus: Bus, job: JobId, manifest: JobManifest): ItemJoiner {
+  const cache = new Map<string, Promise<Uint8Array>>();
+  const source: PieceSource = {
+    readCarrier: async (index) =>
+      readCarrier(await batchesOf(bus, job, manifest, [index, index + 1]), index, (input) =>
+        segmentReader(bus, input),
+      ),
+    cached(hash, read) {
+      const piece = cache.get(hash) ?? read();
+      evictOldest(cache.set(hash, piece), cachedPiecesMax);
+      return piece;
+    },
+  };
+  return (item) => joinPieces(item, itemBytesMaxOf(manifest), source);
+}
+
 /** The batch's items in these ranges, which ascend. @throws LullError, FaultError */
 export async function* storedItems(
   bus: Bus,
+  join: ItemJoiner,
   batch: InputBatch,
   ranges: readonly Range[],
 ): AsyncGenerator<StoredItem, void> {
-  // A range has no object, and never uses its reader.
-  const reader = segmentReader(bus, (batch.input as { object: ObjectId }).object);
+  const reader = segmentReader(bus, batch.input);
   const decoder = new TextDecoder();
   for (const range of ranges)
-    for await (const { first, end, offset, inputs } of batchSpans([batch], range, () => reader))
+    for await (const { first, end, offset, inputs } of batchSpans(
+      [batch],
+      range,
+      () => reader,
+      join,
+    ))
       for (let index = first; index < end; index++) {
         if (inputs.kind === 'range') {
           yield { index, value: index + offset };
@@ -61,7 +95,9 @@ export async function* storedItems(
       }
 }
 
-function segmentReader(bus: Bus, object: ObjectId): SegmentReader {
+function segmentReader(bus: Bus, input: JobInput): SegmentReader {
+  // A range has no object, and never uses its reader.
+  const { object } = input as { object: ObjectId };
   const cached = new Map<number, Promise<Uint8Array>>();
   let sizes: Promise<number[]> | undefined;
   return {

@@ -7,6 +7,7 @@ import type { TableCell } from '../../../data/values/table-cell.ts';
 import { cellsOf } from '../../../data/values/table-row-codec.ts';
 import { decodeItemForPython } from '../../../data/values/python/decode-item.ts';
 import { reduceSemanticsOf } from '../../../kernel/protocol/sandbox/clock-and-seed-semantics.ts';
+import { sharedFilesOf } from '../../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import { LullError } from '../errors.ts';
 import { allValues } from '../results/collect.ts';
@@ -182,8 +183,10 @@ export abstract class JobView extends JobResults {
     const { id, manifest } = await this.lifecycle.loaded();
     const { runtime, code, reduce } = manifest;
     const { seeded, seed } = reduceSemanticsOf(id, manifest);
+    const packages = sharedFilesOf(manifest).filter(({ role }) => role === 'package');
     return {
       runtime,
+      ...(packages.length > 0 && { packages: packages.map(({ path }) => path) }),
       code: await fetchObjectText(this.host.bus(), code),
       reduce: reduce === null ? null : await fetchObjectText(this.host.bus(), reduce),
       ...(seeded && { reduceSeed: seed }),

@@ -82,6 +82,7 @@ async function connectLocally(lull: Lull): Promise<Net> {
   const more = {
     site: location.origin,
     encodedValues: true,
+    itemPieces: true,
     kept: true,
     exportIdentity: () =>
       Promise.reject(

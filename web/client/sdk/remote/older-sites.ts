@@ -23,6 +23,7 @@ export const laterMethods: readonly string[] = [
   'isSoleCopy',
   'storage',
   'extend',
+  'item-pieces',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

@@ -220,6 +220,9 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
     get encodedValues() {
       return calls.supports('encodedInputs');
     },
+    get itemPieces() {
+      return calls.supports('item-pieces');
+    },
     ready: up,
     get kept() {
       return persistent;

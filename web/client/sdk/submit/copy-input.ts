@@ -12,7 +12,7 @@ import type { Bus } from '../../../kernel/service.ts';
 import type { EarlierInput } from '../../api/data.ts';
 import { badInput, LullError, messageOf } from '../errors.ts';
 import type { JobHandle } from '../jobs/job-handle.ts';
-import { batchesOf, storedItems } from '../inputs/stored-inputs.ts';
+import { batchesOf, joinerOf, storedItems } from '../inputs/stored-inputs.ts';
 import {
   uploadEncoded,
   type InputUploadContext,
@@ -76,9 +76,10 @@ async function* encodedItems(
   const wanted = new RangeSet();
   for (const range of ranges) wanted.add(...range);
   let missing = wanted.size;
+  const join = joinerOf(bus, id, manifest);
   try {
     for (const batch of await batchesOf(bus, id, manifest, [0, items]))
-      for await (const item of storedItems(bus, batch, rangesToRead(batch, ranges))) {
+      for await (const item of storedItems(bus, join, batch, rangesToRead(batch, ranges))) {
         if (!wanted.has(item.index)) continue;
         missing--;
         yield 'encoded' in item ? item.encoded : encodeValue(item.value);

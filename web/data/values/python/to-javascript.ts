@@ -195,6 +195,7 @@ const converters: Converters = {
   reference: second,
   pickle: second,
   json: second,
+  'with-code': second,
   ...Object.fromEntries(
     'bytearray Counter OrderedDict defaultdict deque namespace iso-week struct_time zone Decimal UUID path type'
       .split(' ')

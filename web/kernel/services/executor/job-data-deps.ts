@@ -1,5 +1,7 @@
 // The dependencies through which a run reads its job's manifest, code, input and shared files.
 import { FaultError } from '../../lib/outcome.ts';
+import { joinPieces } from '../../lib/jobs/item-pieces.ts';
+import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import { hasTrait } from '../../lib/jobs/runtimes.ts';
 import {
   isStoppable,
@@ -26,7 +28,7 @@ export function jobDataDepsOf(
   source: JobDataSource,
 ): Pick<
   RunDeps,
-  'manifest' | 'code' | 'batches' | 'reader' | 'fetchAhead' | 'segmentHashes' | 'shared'
+  'manifest' | 'code' | 'batches' | 'reader' | 'joiner' | 'fetchAhead' | 'segmentHashes' | 'shared'
 > {
   return {
     manifest: (job) => source.job(job),
@@ -34,6 +36,10 @@ export function jobDataDepsOf(
     batches: (job, manifest, range) => source.batches(job, manifest, range),
     reader: (input) =>
       input.kind === 'range' ? { segment: noInput, sizes: noInput } : source.reader(input.object),
+    joiner: (job, manifest) => {
+      const pieces = source.pieces(job, manifest);
+      return (item) => joinPieces(item, itemBytesMaxOf(manifest), pieces);
+    },
     fetchAhead: (manifest) => {
       const needed = sharedFilesOf(manifest).filter((file) => isNeededAtStart(file, manifest));
       return source.prefetch(needed.map(({ object }) => object));

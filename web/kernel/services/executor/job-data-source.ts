@@ -12,13 +12,15 @@ import { ledgerClient } from '../../clients/ledger.ts';
 import {
   jobManifestSchema,
   type InputBatch,
+  type JobInput,
   type JobManifest,
 } from '../../protocol/jobs/job-manifest.ts';
 import type { ObjectManifest } from '../../protocol/objects/object-manifest.ts';
 import type { Bus } from '../../service.ts';
 import { WeightedLruCache } from './lru-cache.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { SegmentReader } from '../../formats/input-spans.ts';
+import { readCarrier, type SegmentReader } from '../../formats/input-spans.ts';
+import type { PieceSource } from '../../lib/jobs/item-pieces.ts';
 import type { SharedObject } from './shared-file-reader.ts';
 
 const cachedJobsMax = 16;
@@ -39,6 +41,10 @@ export class JobDataSource {
   readonly #segments = new WeightedLruCache<string, Uint8Array>(
     cachedSegmentBytesMax,
     (segment) => segment.length,
+  );
+  /** Keyed by job and hash. A submitter states the hashes, so jobs must not share entries. */
+  readonly #pieces = new WeightedLruCache<string, Uint8Array>(cachedSegmentBytesMax, (piece) =>
+    Math.max(piece.length, 1024),
   );
 
   readonly #prefetched = new WeightedLruCache<ObjectId, true>(1_000, () => 1);
@@ -105,6 +111,22 @@ export class JobDataSource {
     };
   }
 
+  /** Many items need a piece, so its carrier is read like a shared file. */
+  pieces(job: JobId, manifest: JobManifest): PieceSource {
+    const readerOf = (input: JobInput): SegmentReader => {
+      // A range has no object, and never uses its reader.
+      const { object } = input as { object: ObjectId };
+      const { sizes, parts } = this.shared(object);
+      const fetch = async (at: number) => concatBytes(await parts(at));
+      return { sizes, segment: (at) => this.#segments.get(`${object}/${at}`, () => fetch(at)) };
+    };
+    return {
+      readCarrier: async (index) =>
+        readCarrier(await this.batches(job, manifest, [index, index + 1]), index, readerOf),
+      cached: (hash, read) => this.#pieces.get(`${job} ${hash}`, read),
+    };
+  }
+
   /** An item's saved state. @throws FaultError */
   async state(object: ObjectId): Promise<Uint8Array> {
     const { size, segments } = await this.#object(object);
@@ -157,6 +179,7 @@ export class JobDataSource {
     this.#prefetched.clear();
     this.#codes.clear();
     this.#segments.clear();
+    this.#pieces.clear();
   }
 
   #object(object: ObjectId, shared = false): Promise<ObjectManifest> {

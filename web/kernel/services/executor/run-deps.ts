@@ -5,7 +5,7 @@ import type { Clock } from '../../platform.ts';
 import type { InputBatch, JobInput, JobManifest } from '../../protocol/jobs/job-manifest.ts';
 import type { SandboxSpan } from '../../protocol/sandbox/sandbox-types.ts';
 import type { Range } from '../../protocol/schemas.ts';
-import type { SegmentReader } from '../../formats/input-spans.ts';
+import type { ItemJoiner, SegmentReader } from '../../formats/input-spans.ts';
 import type { LoadableJob, SandboxPool } from './sandbox-pool.ts';
 
 export interface RunDeps {
@@ -16,6 +16,7 @@ export interface RunDeps {
   /** The batches of input that hold the range. */
   batches(job: JobId, manifest: JobManifest, range: Range): Promise<readonly InputBatch[]>;
   reader(input: JobInput): SegmentReader;
+  joiner(job: JobId, manifest: JobManifest): ItemJoiner;
   /** Fetches the shared files that are needed before the first item. */
   fetchAhead(manifest: JobManifest): Promise<void>;
   /** Identifies the content of a shared file. */

@@ -328,11 +328,12 @@ export class Run {
     manifest: JobManifest,
     ranges: readonly Range[],
   ): AsyncGenerator<BatchSpan, void, void> {
+    const join = this.deps.joiner(this.request.job, manifest);
     for (const range of ranges) {
       const batches = await this.deps.batches(this.request.job, manifest, range);
       if (batches.some(({ input }) => largeItemBytesOf(input) > itemBytesMaxOf(manifest)))
         throw new FaultError('too-large', "An item is larger than the job's memory allows.");
-      for await (const span of batchSpans(batches, range, (input) => this.deps.reader(input)))
+      for await (const span of batchSpans(batches, range, (input) => this.deps.reader(input), join))
         yield manifest.rerun ? await this.#withIndices(span, manifest.rerun) : span;
     }
   }
