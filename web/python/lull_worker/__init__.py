@@ -18,6 +18,7 @@ from types import FrameType
 from typing import Any, Callable
 
 from lull._calls.effects import SKIPPED, WORKSPACE_FILE
+from lull._calls.increments import split_code
 from lull._calls.use_chain import UseChain
 from lull._modules import is_installed
 from lull._revision import REVISION
@@ -38,6 +39,7 @@ from lull_worker.effect_recorder import EffectLogger, EffectRecorder, ItemRecord
 from lull_worker.folder_layout import mirror_folders
 from lull_worker.input_files import InputFiles
 from lull_worker.linalg_errors import raise_linalg_errors
+from lull_worker.loaded_code import LoadedCode
 from lull_worker.missing_features import name_missing_features, refuse_programs
 from lull_worker.notices import log_once
 from lull_worker.numerics.adaptation import adapt_numpy
@@ -49,7 +51,7 @@ from lull_worker.strftime import portable_strftime
 
 __all__ = ["REVISION", "Worker", "call_runner", "load", "record_effects", "run_blocking"]
 __all__ += ["import_filters", "import_numpy", "pickle_results", "refuse_programs"]
-__all__ += ["skip_items", "track_uses", "watch_time_zone"]
+__all__ += ["skip_items", "take_increments", "track_uses", "watch_time_zone"]
 
 _UNKNOWN_NUMPY_NOTICE = (
     "Lull: this NumPy's default integer has 32 bits and overflows silently. Use the site's NumPy "
@@ -68,16 +70,34 @@ _CHECKPOINT_NOTICE = (
 _loader = Loader()
 _call_files: CallFiles | None = None
 _overflows: OverflowReports | None = None
+_takes_increments = False
+_code: LoadedCode | None = None
 
 
 def load(
     sources: list[str], data: str = "", file: str | None = None, lines: Sequence[int] = ()
 ) -> Any:
     """Called by the module that lull.py generates. Returns its `run`."""
-    _loader.sources = [source[1:-1] for source in sources]
-    _loader.first_lines = lines
+    global _code
+    sources = [source[1:-1] for source in sources]
+    if _takes_increments:
+        path = None if file is None else pathlib.Path(file).absolute()
+
+        def load_own() -> None:
+            _loader.extend(sources, path.read_bytes() if path else base64.b64decode(data), lines)
+
+        load_own()
+        _code = LoadedCode(_loader, load_own)
+        return None
+    _loader.sources, _loader.first_lines = sources, lines
     _loader.unpickle(base64.b64decode(data) if file is None else pathlib.Path(file).read_bytes())
     return _loader.entry_point
+
+
+def take_increments() -> None:
+    """Called before `load`, in a job whose calls may bring further code."""
+    global _takes_increments
+    _takes_increments = True
 
 
 def record_effects(**settings: Any) -> EffectRecorder:
@@ -161,7 +181,7 @@ class Worker:
             _call_files = CallFiles(journal, emulate_caller(sandbox.windowsPaths))
         self._seeded, self._checked = seeded, checked
         self._files = InputFiles(_call_files)
-        self.decode_input = InputDecoder(_loader, self._files).decode
+        self._decode_input = InputDecoder(_loader, self._files).decode
         self.decode_untrusted = PeerDecoder(_loader.objects).decode
         self.encode_result = ResultEncoder(_loader, reduce_foreign).encode
         self._encode_checkpoint = CheckpointEncoder(_loader, reduce_foreign).encode
@@ -185,14 +205,30 @@ class Worker:
     def prepare(self, module: Any, args: Any) -> None:
         self._files.keep()
         self._recorder.end_initializer()
-        sys.meta_path.append(MissingImports(vars(module).get("_installed_locally", ())))
+        self._module, self._args, self._engine = module, args, sys._getframe(1).f_globals
+        sys.meta_path.append(MissingImports(module))
+        self._watch_generators()
+
+    def decode_input(self, data: bytes) -> Any:
+        if _code is not None:
+            code, data = split_code(data)
+            _code.require(code, self._on_new_code)
+        return self._decode_input(data)
+
+    def _on_new_code(self) -> None:
+        self._watch_generators()
+        if self.streams.replaces_captured and self._index > 0:
+            log_once(_STREAMS_NOTICE)
+        self.begin_item(self._index, None)
+
+    def _watch_generators(self) -> None:
+        module, args = self._module, self._args
         roots = [module, args, *_loader.objects.values()]
         self.streams = Streams(roots, _loader.default_seeds, _loader.salt, self._is_overridden)
         self._kept_generators = KeptGenerators(
             roots, self.streams.generator_ids, self._seedings, self._seeded or self._checked
         )
-        engine = sys._getframe(1).f_globals
-        self._one_time_seeds = OneTimeSeeds(roots, self.streams.shared_generators, engine)
+        self._one_time_seeds = OneTimeSeeds(roots, self.streams.shared_generators, self._engine)
         self._seedings.listener = self._one_time_seeds.record
 
     def _is_overridden(self, generator: Any) -> bool:
@@ -218,6 +254,7 @@ class Worker:
 
     def begin_item(self, index: int, checkpoint: list[bytes] | None) -> Any:
         """Returns the state that the item resumes from."""
+        self._index = index
         self._files.remove()
         self.streams.begin_item(index)
         self._one_time_seeds.begin_item()

@@ -341,15 +341,6 @@ def test_refuses_what_it_cannot_honour(manual):
         dask.array.ones(4, chunks=2).sum().compute(scheduler="lull")
 
 
-@pytest.mark.parametrize("seeds, notices", [([1] * 9, 1), (range(9), 0)])
-def test_large_data_that_each_call_repeats_is_pointed_out(manual, capsys, seeds, notices):
-    pool = lull.Executor()
-    for index, seed in enumerate(seeds):
-        pool.submit(max, [index] * index, numpy.random.default_rng(seed).bytes(3_000_000))
-    pool.shutdown(cancel_futures=True)
-    assert capsys.readouterr().err.count("each call sends 3.0 MB, and they repeat") == notices
-
-
 def test_a_function_that_another_has_brought_along_needs_no_new_job(manual, script):
     main = script("def inner(x): return x\ndef outer(x): return inner(x)")
     pool = lull.Executor()

@@ -154,6 +154,13 @@ def test_an_idle_job_is_closed_although_two_streams_carried_its_results(manual):
     assert job.ended_by == "close"
 
 
+def test_the_data_that_a_killed_pool_kept_for_later_calls_is_released(manual):
+    with killed_afterwards(manual, "lull.Executor().map(len, [bytes(10**5), b''])") as job:
+        manual.deliver(sent(manual, 2), result(0), result(1))
+        manual.until(lambda: job.release.get("received") == [[1, 2]])
+    manual.until(lambda: job.release["received"] == [[0, 2]])
+
+
 def test_the_job_of_a_killed_map_can_be_collected(manual):
     with killed_afterwards(manual, "lull.map(abs, [0, 1])") as job:
         manual.deliver(job, result(0))

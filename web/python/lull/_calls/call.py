@@ -10,6 +10,7 @@ from collections.abc import Hashable, Iterable
 from typing import Any, Callable
 
 from lull._calls.encoding import CallBundle, CodeVersion
+from lull._calls.pieces import SplitItem
 from lull._files.workspace import Workspace
 from lull._interruptible import wait_interruptibly
 from lull._resume.saved_results import ResultKey
@@ -71,7 +72,8 @@ class Call:
     """Its `function_key`."""
     future: CallFuture
     bundle: CallBundle
-    item: bytes
+    item: SplitItem
+    """Empty once a large one has been sent."""
     chunk_size: int | None
     on_result: Callable[[Call, str, dict[str, Any]], None]
     identity: tuple[CodeVersion, str] | None

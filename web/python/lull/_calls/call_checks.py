@@ -42,7 +42,7 @@ class CallChecks:
         sample = [calls[at] for at in sample_positions(len(calls))]
         for number, call in enumerate(sample):
             call.compare = functools.partial(_compare_call, check, number, call.chunk_size)
-        items = list(enumerate({ENCODED_VALUE: call.item} for call in sample))
+        items = list(enumerate({ENCODED_VALUE: call.item.joined()} for call in sample))
         request = CheckRequest(bundle.contents, items, True, bundle.initializer_number)
         check.send(due, range(len(items)), lambda: request)
 

@@ -49,7 +49,7 @@ def _dask_get(graph: Any, keys: Any, **given: Any) -> Any:
 
 
 def _declare_functions(dispatcher: Dispatcher, tasks: dict[Any, Any]) -> None:
-    """In a fixed order, so that a similar graph has the same code and reuses the job."""
+    """In a fixed order, so that a similar graph has the same code, and `resume=` the same keys."""
     functions = {id(task.func): task.func for task in tasks.values() if hasattr(task, "func")}
     own = [f for f in functions.values() if isinstance(f, types.FunctionType) and not _in_dask(f)]
     for function in sorted(own, key=lambda f: (f.__code__.co_filename, f.__code__.co_firstlineno)):

@@ -16,11 +16,12 @@ from lull._calls.call import Call, CallFuture, CallThread, fail_all
 from lull._calls.call_checks import CallChecks
 from lull._calls.effects import Effects
 from lull._calls.encoding import CallBundle, CallSettings, CodeVersion, Invocation, PathOrigins
-from lull._calls.open_job import CALLS_PER_JOB_MAX, JobKey, OpenJob, job_registry
+from lull._calls.job_code import JobKey, is_load_failure
+from lull._calls.open_job import CALLS_PER_JOB_MAX, OpenJob, job_registry
 from lull._calls.options import checked_options
+from lull._calls.pieces import ItemSplitter
 from lull._calls.result_keys import result_keys
 from lull._checking.sample_check import CheckOptions, function_key
-from lull._diagnostics.repeated_data import RepeatedData
 from lull._errors import ItemError, LullError, notify
 from lull._files.file_session import FileSession
 from lull._gateway import current_gateway
@@ -43,7 +44,7 @@ _INTERRUPT_POLL_SECONDS = 0.5
 
 
 class Dispatcher:
-    """If it `shares_jobs`, a later dispatcher with the same code reuses the donors' interpreters.
+    """If it `shares_jobs`, a later dispatcher reuses the donors' interpreters.
 
     Its thread lives only while calls are unsettled, and keeps the program from exiting until then,
     unless it `is_daemon`. A misspelt option may be meant as a parameter of `front_end`.
@@ -91,8 +92,7 @@ class Dispatcher:
         # Guards the bundles.
         self._encoding = threading.RLock()
         self._bundle: CallBundle | None = None
-        # The libraries that use joblib and Dask choose the arguments themselves.
-        self._repeated_data = None if shares_memory_maps else RepeatedData()
+        self._splitter = ItemSplitter()
         # Guards the rest.
         self._changed = threading.Condition()
         self._queue: collections.deque[Call] = collections.deque()
@@ -119,14 +119,13 @@ class Dispatcher:
             identity = None
             if self._saved and code:
                 identity = code, self._saved.identify(code.digest, item)
+            split = self._splitter.split(item, self._gateway.has("itemPieces"))
             future.add_done_callback(self._on_done)
             with self._changed:
                 if self._is_closed:
                     raise RuntimeError("cannot schedule new futures after shutdown")
                 activity = self._activity or self._start()
                 activity.submitted += 1
-                if self._repeated_data is not None:
-                    self._repeated_data.observe(item)
                 self._unsettled.add(future)
                 chunk_size = len(invocation.args) if invocation.kwargs is None else None
                 on_result = functools.partial(self._on_result, activity)
@@ -136,7 +135,7 @@ class Dispatcher:
                         function,
                         future,
                         bundle,
-                        item,
+                        split,
                         chunk_size,
                         on_result,
                         identity,
@@ -145,7 +144,7 @@ class Dispatcher:
         return future
 
     def declare(self, function: Callable[..., Any]) -> None:
-        """Includes a function that will be called later, so that it needs no job of its own."""
+        """Captures the code and globals of a function that will be called later."""
         with contextlib.suppress(LullError):
             self._encode(Invocation(function, (), {}))
             self._checks.expect(function_key(function))
@@ -207,13 +206,16 @@ class Dispatcher:
     def _enqueue(self, call: Call) -> None:
         with self._changed:
             self._queue.append(call)
-            self._queued_bytes += len(call.item)
+            self._queued_bytes += _weight(call)
 
     def _on_result(self, activity: Activity, call: Call, job_id: str, line: dict[str, Any]) -> None:
         activity.display.log(job_id, line)
         value, error, effects = call.bundle.decoder.outcome(line, call.name, call.chunk_size)
         if call.compare and error is None:
             error = call.compare(value)
+        if call.bundle is self._bundle and is_load_failure(line):
+            # Later calls must not inherit the function that donors cannot load.
+            self.renew()
         if self._saved and call.key:
             self._saved.observe(call.key, effects)
             if error is None and self._files.effects.accepts(effects, call.workspace):
@@ -252,7 +254,7 @@ class Dispatcher:
         effects: Effects,
     ) -> None:
         with self._applying:
-            can_repeat = call.item and call.runs < _RUNS_MAX and not call.future.done()
+            can_repeat = call.item.size and call.runs < _RUNS_MAX and not call.future.done()
             if can_repeat and self._files.detect_conflict(effects, call.workspace):
                 call.runs += 1
                 with self.batching():
@@ -377,14 +379,14 @@ class Dispatcher:
         batch: list[Call] = []
         bundle, size = self._queue[0].bundle, 0
         while self._queue and self._queue[0].bundle is bundle:
-            fits = size + len(self._queue[0].item) <= _BATCH_BYTES_MAX
+            fits = size + _weight(self._queue[0]) <= _BATCH_BYTES_MAX
             if (batch and not fits) or len(batch) == CALLS_PER_JOB_MAX:
                 break
             call = self._queue.popleft()
-            self._queued_bytes -= len(call.item)
+            self._queued_bytes -= _weight(call)
             if not call.future.cancelled():
                 batch.append(call)
-                size += len(call.item)
+                size += _weight(call)
         self._changed.notify_all()
         return batch
 
@@ -399,8 +401,8 @@ class Dispatcher:
                 return
             key = self._key(batch[0].bundle)
             self._checks.sample(batch)
-            job, activity.current = activity.current or job_registry.take(key), None
-            if job is None or job.key != key or not job.append(batch):
+            job, activity.current = activity.current or job_registry.take(key, len(batch)), None
+            if job is None or not job.append(key, batch):
                 if job is not None:
                     job.close()
                 job = OpenJob(key, batch)
@@ -422,10 +424,17 @@ class Dispatcher:
             workspace = self._files.workspace
             options = {**self._options, "shared": workspace.files}
             spec = function_spec(self._gateway, bundle.name, bundle, options)
-            spec["code"] = self._settings.prelude() + spec["code"]
+            prelude = self._settings.prelude(self._gateway.has("itemPieces"))
+            spec["code"] = prelude + spec["code"]
             # Otherwise the contents are in the spec.
             versions = workspace.versions if self._files.is_strict else None
-            return JobKey(self._gateway, self._owner, spec, versions)
+            context = prelude, options.get("name"), versions
+            return JobKey(self._gateway, self._owner, spec, bundle.snapshot, context)
+
+
+def _weight(call: Call) -> int:
+    """Of a call that waits to be sent. One that may be refused counts in full."""
+    return call.item.size if call.item.size > _BATCH_BYTES_MAX else call.item.weight
 
 
 def _is_exiting_after_interrupt() -> bool:

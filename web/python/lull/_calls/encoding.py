@@ -24,6 +24,7 @@ from lull._unpickling import PICKLING_CODE
 from lull._values.registry import Reduced, UnsupportedValue
 
 _CALLS_REVISION = 5
+_INCREMENTS_REVISION = 9
 _CALL_PARTS = {"[0]": "function", "[1]": "args", "[2]": "kwargs"}
 
 
@@ -85,9 +86,13 @@ class CallSettings(NamedTuple):
     """joblib and Dask pass a memory map on, whereas a process pool copies it."""
     is_stable: bool
 
-    def prelude(self) -> str:
-        """Precedes a bundle's code."""
-        code = revision_check(_CALLS_REVISION)
+    def prelude(self, has_pieces: bool) -> str:
+        """Precedes a bundle's code. With `has_pieces`, calls may share data and bring code."""
+        code = revision_check(_INCREMENTS_REVISION if has_pieces else _CALLS_REVISION)
+        if has_pieces:
+            # Donors who view the code should know that there may be more.
+            code += "# Items may bring further functions, which run in the same sandbox.\n"
+            code += '__import__("lull_worker").take_increments()\n'
         if self.files.is_strict:
             code += '__import__("lull_worker").refuse_programs()\n'
         if self.trusts_donors:
@@ -104,6 +109,26 @@ class CodeVersion(NamedTuple):
 
     digest: str
     libraries: tuple[str, ...]
+
+
+class CodeSnapshot(NamedTuple):
+    """What a bundle's code is made of."""
+
+    pickles: bytes
+    sources: list[str]
+    first_lines: list[int]
+    declaration: str
+    imports: frozenset[tuple[str, bool]]
+    library_settings: frozenset[str]
+    has_initializer: bool
+    epilogue: str
+
+    def continues(self, earlier: CodeSnapshot) -> bool:
+        return (
+            self.pickles.startswith(earlier.pickles)
+            and self.sources[: len(earlier.sources)] == earlier.sources
+            and self.first_lines[: len(earlier.first_lines)] == earlier.first_lines
+        )
 
 
 class CallBundle(Bundle):
@@ -184,12 +209,24 @@ class CallBundle(Bundle):
         self._define(self._first)
 
     def _module(self, job: JobPickler, function: Any) -> str:
+        """Also takes the `snapshot` of that code."""
         arguments = f"{self.initializer_number}, _effects, {self._settings.watches_arguments}"
         runner = f'__import__("lull_worker").call_runner({arguments})'
-        code = super()._module(job, function)
-        if self._settings.files.rules.needs_layout and b"logging" in job.output.getvalue():
-            code += f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
-        return f"{code}{self._filter_code()}run = {runner}\n"
+        pickles, epilogue = job.output.getvalue(), ""
+        if self._settings.files.rules.needs_layout and b"logging" in pickles:
+            epilogue = f'__import__("logging.config").config.dictConfig({export_logging()!a})\n'
+        epilogue += f"{self._filter_code()}run = {runner}\n"
+        self.snapshot = CodeSnapshot(
+            pickles,
+            list(job.sources),
+            list(job.first_lines),
+            job.requirements.declaration(),
+            job.requirements.imports,
+            frozenset(self._library_settings),
+            self.initializer_number is not None,
+            epilogue,
+        )
+        return super()._module(job, function) + epilogue
 
     def _encode(self, call: Invocation) -> bytes:
         try:
@@ -200,7 +237,7 @@ class CallBundle(Bundle):
 
     def _define(self, call: Invocation) -> None:
         job, function = self._job, call.function
-        # One that another has brought along must not change the code, which would take a new job.
+        # One that another has brought along must not change the code.
         if isinstance(function, types.FunctionType) and id(function) not in job.visited:
             job.number(function)
             job.dump(job.entry_variable(function))

@@ -8,11 +8,12 @@ import json
 import os
 import threading
 import time
-from typing import Any, NamedTuple
+from typing import Any
 
 from lull._calls.call import Call, CallThread, fail_all
+from lull._calls.job_code import JobCode, JobKey
+from lull._calls.pieces import Carriers, ItemPart, SplitItem
 from lull._errors import LullError
-from lull._gateway import Gateway
 from lull._lines import follow_results
 from lull._request_body import post_fields
 from lull._resume.suggestion import resume_suggestion
@@ -30,19 +31,6 @@ _RELEASE_DELAY_SECONDS = 0.25
 _KEPT_ITEM_BYTES_MAX = 16 * 1024
 
 
-class JobKey(NamedTuple):
-    """Calls can share a job if their keys are equal."""
-
-    gateway: Gateway
-    owner: object
-    spec: dict[str, Any]
-    file_versions: object
-
-
-def _as_items(calls: list[Call]) -> list[Any]:
-    return [{ENCODED_VALUE: call.item} for call in calls]
-
-
 class OpenJob:
     def __init__(self, key: JobKey, calls: list[Call]) -> None:
         self.key = key
@@ -52,10 +40,13 @@ class OpenJob:
             spec = {**spec, "transient": True}
         # An attached job ends even if this process is killed.
         path = "/jobs?attached=on" if key.gateway.has("attachedJobs") else "/jobs"
-        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": _as_items(calls)}, path)
+        self._carriers = Carriers()
+        self._appends = self._size = 0
+        items = self._encode(calls, [])
+        self.id = post_job(key.gateway, {**spec, "open": True, "inputs": items}, path)
+        self.code = JobCode(key, self.id)
         self._closes_at = time.time() + _OPEN_SECONDS_MAX
         self._is_open, self._has_ended = True, False
-        self._appends = self._size = 0
         self._pending: dict[int, Call] = {}
         self._appending = threading.Lock()
         self._sent_bytes = self._returned_bytes = 0
@@ -81,13 +72,18 @@ class OpenJob:
         calls = list(self._pending.values())
         return bool(calls) and all(call.future.cancelled() for call in calls)
 
-    def append(self, calls: list[Call]) -> bool:
+    def can_run(self, key: JobKey, calls: int) -> bool:
+        return self._is_open and self.code.can_run(key, calls, not self.has_pending)
+
+    def append(self, key: JobKey, calls: list[Call]) -> bool:
         """False if the calls need another job. It is safe to run them twice."""
         with self._appending:
             is_full = self._appends >= _APPENDS_MAX or self._size + len(calls) > CALLS_PER_JOB_MAX
             if not self._is_open or is_full or time.time() > self._closes_at:
                 return False
-            inputs = {"items": _as_items(calls)}
+            if (code := self.code.adopt(key, len(calls), not self.has_pending)) is None:
+                return False
+            inputs = {"items": self._encode(calls, code)}
             try:
                 first = post_fields(self._gateway, f"/jobs/{self.id}/inputs", inputs, {})
             except LullError:
@@ -101,6 +97,7 @@ class OpenJob:
 
     def close(self) -> None:
         """Pending calls still get their results."""
+        self._carriers.forget()
         self._try_to_release()
         if self._is_open:
             self._end("close")
@@ -115,13 +112,21 @@ class OpenJob:
         with contextlib.suppress(LullError):
             self._gateway.request("POST", f"/jobs/{self.id}/{action}")
 
+    def _encode(self, calls: list[Call], code: list[ItemPart]) -> list[Any]:
+        items = []
+        for index, call in enumerate(calls, self._size):
+            item = self._carriers.encode(index, [*code, *call.item.parts])
+            call.sent_bytes = len(item)
+            items.append({ENCODED_VALUE: item})
+        self._carriers.trim()
+        return items
+
     def _expect(self, first: int, calls: list[Call]) -> None:
         for index, call in enumerate(calls, first):
             self._pending[index] = call
-            call.sent_bytes = len(call.item)
             self._sent_bytes += call.sent_bytes
-            if len(call.item) > _KEPT_ITEM_BYTES_MAX:
-                call.item = b""
+            if call.item.size > _KEPT_ITEM_BYTES_MAX:
+                call.item = SplitItem((), 0)
             call.future.is_sent = True
         self._size = first + len(calls)
 
@@ -145,6 +150,7 @@ class OpenJob:
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
         self._returned_bytes += call.sent_bytes
+        self._carriers.on_return(line["index"])
         if not self._is_release_due:
             self._is_release_due = True
             timer = threading.Timer(_RELEASE_DELAY_SECONDS, self._try_to_release)
@@ -167,6 +173,8 @@ class OpenJob:
             if not self.has_pending:
                 self._is_open = False
                 raise LullError("An idle job is not worth a new gateway.", "job-ended")
+            # The old gateway may have had the last copy.
+            self._carriers.forget()
         # A new gateway must not wait for the results that were released.
         self._released = None
         self._release()
@@ -179,8 +187,9 @@ class OpenJob:
     def _release(self) -> None:
         """Tells the gateway which calls have returned, so that donors can drop their data."""
         self._is_release_due, size = False, self._size
-        # They are in ascending order. An append may add more meanwhile.
-        gaps = [-1, *(index for index in list(self._pending) if index < size), size]
+        # An append may add more meanwhile.
+        kept = {*self._pending.copy(), *self._carriers.kept()}
+        gaps = [-1, *sorted(index for index in kept if index < size), size]
         ranges = [(gap + 1, end) for gap, end in zip(gaps, gaps[1:]) if gap + 1 < end]
         if ranges != self._released and self._gateway.has("releases"):
             self._gateway.request("POST", f"/jobs/{self.id}/release", json.dumps(ranges).encode())
@@ -216,11 +225,16 @@ class _JobRegistry:
         if evicted is not None:
             evicted.close()
 
-    def take(self, key: JobKey) -> OpenJob | None:
-        with self._lock:
-            job = next((job for job in self._idle if job.key == key), None)
-            self._idle = [other for other in self._idle if other is not job]
-            return job
+    def take(self, key: JobKey, calls: int) -> OpenJob | None:
+        """Prefers a job whose donors have loaded this very code."""
+        for job in sorted(self._idle[::-1], key=lambda job: not job.code.is_current(key)):
+            # Outside the lock, because it may ask the gateway.
+            if job.can_run(key, calls):
+                with self._lock:
+                    if job in self._idle:
+                        self._idle.remove(job)
+                        return job
+        return None
 
     def close_idle(self, owner: object) -> None:
         with self._lock:

@@ -30,7 +30,7 @@ from lull._values.registry import UnsupportedValue
 from lull._warning_filters import export_filters
 
 _INLINE_BYTES_MAX = 32 * 1024
-_PICKLE_FILE = ".lull/function.pickle"
+PICKLE_FILE = ".lull/function.pickle"
 _GENERATORS_REMEMBERED = 1024
 
 # By id: a generator, and the number of jobs that it was sent with.
@@ -67,6 +67,7 @@ class Bundle:
         self._is_in_workspace = files.covers if files else lambda _: False
         self._filters = export_filters()
         self._revision_check = ""
+        self._library_settings: set[str] = set()
         self.local_wheels: dict[tuple[str, ...], dict[str, bytes]] = {}
         """By `libraries`, so that a pool does not look at their files for every call."""
         reimported: dict[int, Variable] = {}
@@ -137,6 +138,7 @@ class Bundle:
     def _add_library_settings(self, job: JobPickler) -> None:
         if steps := library_settings(job):
             job.dump(steps)
+            self._library_settings.update(repr(step.call) for step in steps)
             self._revision_check = revision_check(5)
 
     def _module(self, job: JobPickler, function: Any) -> str:
@@ -151,8 +153,8 @@ class Bundle:
         self.captures_generators = bool(job.generators)
         """Donors give each item its own stream from these."""
         if len(data) > _INLINE_BYTES_MAX:
-            self.files[_PICKLE_FILE] = data
-            state = f'file="{_PICKLE_FILE}"'
+            self.files[PICKLE_FILE] = data
+            state = f'file="{PICKLE_FILE}"'
         else:
             state = f'data="""\n{base64.encodebytes(data).decode()}"""'
         if job.first_lines:
@@ -183,9 +185,7 @@ class _JobDigest:
         for source in job.sources[self._sources_read :]:
             self._sources.update(ascii(source).encode())
         self._bytes_read, self._sources_read = job.output.tell(), len(job.sources)
-        files = {
-            name: data for name, data in job.requirements.files.items() if name != _PICKLE_FILE
-        }
+        files = {name: data for name, data in job.requirements.files.items() if name != PICKLE_FILE}
         streams = self._pickles.digest(), self._sources.digest()
         return digest_of(*streams, job.requirements.declaration(), files_digest(files))
 

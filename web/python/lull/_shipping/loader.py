@@ -63,6 +63,31 @@ class Loader(ClassLoader):
         self.salt: int | None = 0
         self._modules: dict[str, types.ModuleType] = {}
         self._reimports: dict[str, dict[str, Any]] = {}
+        self._job_stream: tuple[io.BytesIO, _Unpickler] | None = None
+        self._keeps_globals = False
+
+    def extend(self, sources: Sequence[str], data: bytes, first_lines: Sequence[int]) -> None:
+        """Loads a pool's pickles, which may refer to anything in its earlier ones."""
+        self.sources += sources
+        self.first_lines = [*self.first_lines, *first_lines]
+        self._keeps_globals = self._job_stream is not None
+        if self._job_stream is None:
+            stream = io.BytesIO()
+            self._job_stream = stream, _Unpickler(stream, self)
+        stream, unpickler = self._job_stream
+        # Unlike `write`, this does not copy the data.
+        io.BytesIO.__init__(stream, data)
+        while stream.tell() < len(data):
+            unpickler.load()
+        io.BytesIO.__init__(stream)
+
+    def reset(self) -> None:
+        """Forgets the job's functions, classes and modules. Libraries stay imported."""
+        for name in self._modules.keys() - {"__main__"}:
+            sys.modules.pop(name, None)
+        for loaded in (self.objects, self.numbers, self._modules, self._reimports):
+            loaded.clear()
+        self.sources, self.first_lines, self._job_stream = [], (), None
 
     def unpickle(self, data: bytes) -> Any:
         """Loads consecutive pickles that share one memo, and returns the last value."""
@@ -171,6 +196,11 @@ class Loader(ClassLoader):
         return variables
 
     def set_global(self, variables: dict[str, Any], name: str, value: Any) -> None:
+        # As in a process pool, what the initializer or an earlier call has assigned stays.
+        if self._keeps_globals and name in variables and not name.startswith("__"):
+            is_submodule = any(variables[name] is module for module in self._modules.values())
+            if not is_submodule:
+                return
         variables[name] = value
 
     def reimport(self, _imports: Any, module: Any, source: int, name: str) -> Any:

@@ -50,6 +50,11 @@ class Requirements:
     def libraries(self) -> list[str]:
         return list(self._libraries)
 
+    @property
+    def imports(self) -> frozenset[tuple[str, bool]]:
+        """Each library, and whether it is optional."""
+        return frozenset(self._libraries.items())
+
     def add_attempted_import(self, module: str) -> None:
         """Donors report it if they take the fallback and this machine would not."""
         top = module.partition(".")[0]

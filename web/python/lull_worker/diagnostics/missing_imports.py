@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from types import ModuleType
 
 from lull_worker.notices import log_once
 
@@ -10,11 +10,12 @@ from lull_worker.notices import log_once
 class MissingImports:
     """As the last entry of `sys.meta_path`, it is asked only for modules that do not exist."""
 
-    def __init__(self, installed_locally: Iterable[str]) -> None:
-        self._installed_locally = set(installed_locally)
+    def __init__(self, job: ModuleType) -> None:
+        self._job = job
 
     def find_spec(self, name: str, path: object = None, target: object = None) -> None:
-        if name in self._installed_locally:
+        # Declared by lull/_shipping/requirements.py. A pool's later calls may add to it.
+        if name in vars(self._job).get("_installed_locally", ()):
             log_once(
                 f"Lull: {name} is installed on your machine but not on this site, so importing "
                 "it fails. Pass its wheel in packages= to get the same results."
