@@ -25,6 +25,7 @@ import { pausing } from './pausing.ts';
 import { safepoints } from './safepoints.ts';
 import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
+import { sentOnce } from './sent-once.ts';
 import { bootstrapMedian, median } from './statistics.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './program-checkpoints.ts';
@@ -57,6 +58,7 @@ const figures = [
   'results',
   'dask',
   'packages',
+  'once',
   'start',
   'line',
 ] as const;
@@ -71,7 +73,8 @@ if (unknown.length > 0) {
 const pairs = 10;
 const efficiencyPairs = 7;
 const needsWheels =
-  wanted.size === 0 || ['dask', 'packages', 'start', 'donor'].some((name) => wanted.has(name));
+  wanted.size === 0 ||
+  ['dask', 'packages', 'once', 'start', 'donor'].some((name) => wanted.has(name));
 const server = await startServer(needsWheels ? await siteWithWheels() : {});
 const profiles: Profile[] = [];
 const open = async () => {
@@ -127,6 +130,7 @@ try {
     await donate((await open()).page);
     await packages(server.url);
   });
+  await measure('once', () => sentOnce(server.url));
   await measure('start', async () => coldStart(server.url, (await open()).page));
 } finally {
   await server.stop();
