@@ -11,6 +11,7 @@ from lull_worker.numerics.native import Native
 from lull_worker.numerics.overflow import watch_overflows
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.numerics.products import speed_up_products
+from lull_worker.numerics.random_integers import adapt_random_integers
 from lull_worker.numerics.raw_integers import watch_raw_integers
 from lull_worker.numerics.saturation import watch_saturation
 from lull_worker.numerics.wide_indexes import accept_wide_indexes
@@ -30,6 +31,7 @@ def adapt_numpy() -> OverflowReports | None:
     separate_int32(native)
     watch_overflows(native, widening)
     widening.wrap_operations()
+    adapt_random_integers(native)
     accept_wide_indexes(native)
     watch_raw_integers(native)
     watch_saturation(native)

@@ -40,18 +40,14 @@ def adapt_dtype_tests(native: Native) -> None:
         is_int64 = names_default(arg2) and is_called_by_user() and is_subdtype(arg1, numpy.int64)
         return is_int64 or is_subdtype(arg1, arg2)
 
-    # The slot of any class written in Python looks these methods up.
-    lookup = native.words(id(_Comparable))[_TYPE_COMPARE]
+    native.slot("Int64Type").value, native.slot("Int64Dtype").value = id(numpy.int64), id(int64)
+    native.slot("CompareDtypes").value = native.words(id(numpy.dtype))[_TYPE_COMPARE]
+    native.slot("CompareInPython").value = native.slot_for_method(_TYPE_COMPARE, "__eq__")
     for cls in (type(default), type(int64)):
         for name in ("__eq__", "__ne__"):
             native.wrap_method(cls, name, comparing)
-        native.words(id(cls))[_TYPE_COMPARE] = lookup
+        native.words(id(cls))[_TYPE_COMPARE] = native.function("compareDtypes")
     vars(numpy)["issubdtype"] = issubdtype
-
-
-class _Comparable:
-    def __lt__(self, other: Any) -> Any:
-        return NotImplemented
 
 
 def names_default(dtype: Any) -> bool:

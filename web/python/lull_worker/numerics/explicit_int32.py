@@ -72,7 +72,6 @@ def separate_int32(native: Native) -> None:
     _choose_int32_by_caller(numpy)
     # `uint` has 64 bits elsewhere too. Unlike `int_`, it is not the type of indexes.
     vars(numpy)["uint"] = numpy.sctypeDict["uint"] = numpy.uint64
-    native.slot("PythonStr").value = id(str)
     for name, position in _CONSTRUCTORS.items():
         _divert(native, getattr(numpy, name), Parameter(position, "dtype"))
 
@@ -87,6 +86,10 @@ def _choose_int32_by_caller(numpy: Any) -> None:
         caller = str(sys._getframe(1).f_globals.get("__name__"))
         return numpy.long if caller.startswith(_SOLVERS) else numpy.intc
 
+    # These look it up several times for each number that they draw.
+    plain = types.SimpleNamespace(**{**variables, "int32": numpy.intc})
+    for name in ("mtrand", "_generator", "_bounded_integers"):
+        vars(sys.modules[f"numpy.random.{name}"])["np"] = plain
     del variables["int32"]
     variables.update(__getattr__=attribute, __dir__=lambda: [*other_names(), "int32"])
 
@@ -106,7 +109,7 @@ def _divert(native: Native, function: Any, dtype: Parameter) -> None:
     diversion.original = new_function(fields[_FUNCTION_DEFINITION], fields[_FUNCTION_SELF], None)
     diversion.with_strings = _with_explicit_dtype(diversion.original, dtype)
     name, _, _, doc = native.words(fields[_FUNCTION_DEFINITION])[:4]
-    entry = native.function("divertStrings")
+    entry = native.function("divertSpellings")
     definition = native.c_array([name, entry, _FASTCALL_WITH_KEYWORDS, doc])
     model = native.words(native.keep(new_function(definition, native.keep(diversion), None)))
     for field in (_FUNCTION_DEFINITION, _FUNCTION_SELF, _FUNCTION_VECTORCALL):

@@ -30,7 +30,10 @@ _SLOTS = (
     "DefaultType",
     "DefaultMethods",
     "Int32Methods",
-    "PythonStr",
+    "Int64Type",
+    "Int64Dtype",
+    "CompareDtypes",
+    "CompareInPython",
 )
 _LIBRARY_PATH = "/tmp/lull_numpy.so"
 # In NumPy's C API, `PyUFuncObject`, `PyArray_ArrFuncs` and its array function dispatcher.
@@ -81,6 +84,11 @@ class Native:
     def slot(self, name: str) -> Any:
         """Its `value` is shared with the library."""
         return self.ctypes.c_uint32.from_address(self._library.slotAddress(_SLOTS.index(name)))
+
+    def slot_for_method(self, position: int, name: str) -> int:
+        """The C function of a type's slot that looks up the method `name`, as in a Python class."""
+        model = type("Model", (), {name: lambda: None})
+        return int(self.words(id(model))[position])
 
     def replace_loop(self, ufunc: Any, code: str, name: str) -> None:
         """Replaces the loop whose operands all have the type `code`."""

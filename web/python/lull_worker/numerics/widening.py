@@ -19,7 +19,6 @@ _REDUCTIONS = {"reduce": 1, "accumulate": 1, "reduceat": 2}
 # What `sum` and `prod` compute in on other machines. NumPy chooses the rest correctly.
 _ACCUMULATORS = {"i": "l", "B": "Q", "H": "Q", "I": "Q", "L": "Q"}
 _TRUNCATING_TYPES = "bBhHiI"
-_RANDOM_DTYPE = Parameter(3, "dtype")
 
 
 class Widening:
@@ -43,8 +42,6 @@ class Widening:
         native.wrap_function(numpy.einsum, self._einsum)
         native.wrap_method(numpy.ndarray, "astype", self._astype)
         native.wrap_method(numpy.ndarray, "view", self._view)
-        native.wrap_random("randint", self._random_integers(int))
-        native.wrap_method(numpy.random.Generator, "integers", self._random_integers(numpy.int64))
 
     def recover_ufunc(self, ufunc: Any, outcome: Any, /, *args: Any, **kwargs: Any) -> Any:
         """`outcome` is the wrapped result, an OverflowError, or any result while a mask is due."""
@@ -247,27 +244,3 @@ class Widening:
             return original(array, "q" if is_whole_element else explicit_dtype(args[0]), **kwargs)
 
         return view
-
-    def _random_integers(self, omitted: type) -> Wrap:
-        """`omitted` is the dtype if none is given. The numbers are the same in 32 and 64 bits."""
-        numpy = self._numpy
-
-        def wrap(original: Any) -> Callable[..., Any]:
-            def draw(generator: Any, /, *args: Any, **kwargs: Any) -> Any:
-                dtype = _RANDOM_DTYPE.value_in(args, kwargs) or omitted
-                try:
-                    drawn = original(generator, *args, **kwargs)
-                except ValueError as error:
-                    if "out of bounds" not in str(error) or not self._is_default(dtype):
-                        raise
-                    args, kwargs = _RANDOM_DTYPE.replaced_in(args, kwargs, numpy.int64)
-                    drawn = original(generator, *args, **kwargs)
-                    return int(drawn) if dtype is int and drawn.ndim == 0 else drawn
-                # NumPy draws default integers as `np.int32`.
-                if isinstance(drawn, int) or drawn.dtype.char != "i" or not self._is_default(dtype):
-                    return drawn
-                return drawn.view(numpy.long)
-
-            return draw
-
-        return wrap

@@ -1,19 +1,36 @@
-// Stands before functions such as `np.array`, which are called too often for a Python wrapper.
+// Stands before `np.array` and the like, and before comparisons of dtypes. Both are too frequent
+// for a Python wrapper, which gets only the calls that may concern it.
 import { PyObject_Vectorcall, PyTuple_Size } from './env';
-import { getSlot, Slot, typeOf, word } from './memory';
+import { getSlot, Slot, TypeNumber, typeNumberOf, typeOf, word } from './memory';
 
-/** A field of `PyTypeObject`, in words. */
+/** Fields of `PyTypeObject`, in words. */
 const basicSize = 4;
+const flags = 21;
+/** The flags of `list`, `str` and `dict`, in which a dtype can be spelt. */
+const spellingFlags = (1 << 25) | (1 << 28) | (1 << 29);
 
 /**
  * CPython's `PyCFunctionFastWithKeywords`. `module` ends with two functions. The second gets the
- * calls in which an argument after the first is a string, and the original gets all others.
+ * calls in which an argument after the first may spell a dtype, and the original gets all others.
  */
-export function divertStrings(module: usize, args: usize, count: i32, names: usize): usize {
+export function divertSpellings(module: usize, args: usize, count: i32, names: usize): usize {
   const total = count + (names === 0 ? 0 : PyTuple_Size(names));
-  let hasString = false;
-  for (let i = 1; i < total; i++)
-    if (typeOf(word(args, i)) === getSlot(Slot.PythonStr)) hasString = true;
+  let hasSpelling = false;
+  for (let i = 1; i < total; i++) if (isSpelling(word(args, i))) hasSpelling = true;
   const end = module + word(typeOf(module), basicSize);
-  return PyObject_Vectorcall(word(end, hasString ? -1 : -2), args, count, names);
+  return PyObject_Vectorcall(word(end, hasSpelling ? -1 : -2), args, count, names);
+}
+
+/** CPython's `richcmpfunc`, for the dtypes of the default integer and of int64. */
+export function compareDtypes(dtype: usize, other: usize, operator: i32): usize {
+  const isInt64 = other === getSlot(Slot.Int64Type) || other === getSlot(Slot.Int64Dtype);
+  const mayDiffer =
+    isSpelling(other) ||
+    (typeNumberOf(dtype) === TypeNumber.Long ? isInt64 : other === getSlot(Slot.PythonInt));
+  const compare = getSlot(mayDiffer ? Slot.CompareInPython : Slot.CompareDtypes);
+  return call_indirect<usize>(compare as u32, dtype, other, operator);
+}
+
+function isSpelling(object: usize): bool {
+  return (word(typeOf(object), flags) & spellingFlags) !== 0;
 }

@@ -20,7 +20,10 @@ export enum Slot {
   DefaultType,
   DefaultMethods,
   Int32Methods,
-  PythonStr,
+  Int64Type,
+  Int64Dtype,
+  CompareDtypes,
+  CompareInPython,
   Count,
 }
 
