@@ -119,6 +119,19 @@ IN_PLACE = """
         if case == 7:
             try: counts[:] = np.full(2, 1e12)
             except Exception: return "caught"
+    def mask_another(case):
+        x, other = np.array([3000, 4000]), np.arange(2)
+        x *= 10**6
+        if case == 0: return x[other % 2 == 0]
+        if case == 1: return x[x % 2 == 0]
+        if case == 2: other &= 1; other[0] &= 1; other.astype(np.uint8)
+        if case == 3: x[0] &= 0xFF
+        if case == 4: x[:1] %= 256
+        if case == 5: x = x & (2**40 - 1)
+        if case == 6: x = (x >> 16) & 0xFFFFFF
+        if case == 7: other = x & 0xFF
+        if case == 8: other = x[0] % 2, x[1] % 2
+        return x.sum()
     def wrap(case):
         x = np.arange(5, 9)
         for _ in range(3):
@@ -129,22 +142,36 @@ IN_PLACE = """
             if case == 3: x = x.astype(np.uint16).astype(int)
             if case == 4: x[0] *= 1103515245; x[0] &= 0xFFFF
             if case == 5: x[1:] = x[1:] * 1103515245; x[1:] &= 0xFFFF
+            if case == 6:
+                x *= 1103515245
+                for row in x.reshape(2, 2): row &= 0xFFFF
+            if case == 7: x[[0, 2]] *= 1103515245; x[[0, 2]] %= 256
+            if case == 8: x *= 1103515245; x = 0x7FFF & ((x + 12345) >> 16)
+        if case == 9:
+            x *= 1103515245
+            low = x % 256
+            return low.tolist()
         return x.tolist()
 """
 
 
 def test_what_cannot_be_widened_is_reported_unless_it_is_masked(donor, script, capsys):
     main = script(IN_PLACE)
-    calls = [(main.overflow, case) for case in range(8)] + [(main.wrap, case) for case in range(6)]
+    calls = [(main.overflow, case) for case in range(8)] + [(main.wrap, case) for case in range(10)]
     results = lull.map(lambda call: call[0](call[1]), calls, return_exceptions=True)
     for case, error in enumerate(results[:6]):
         assert "OverflowError" in str(error) and "dtype=np.int64" in str(error)
         assert re.search(rf'main.py"?, line {case + 5}\b', f"{error} {error.__cause__}")
-    assert results[7:] == ["caught", *map(main.wrap, range(6))]
+    assert results[7:] == ["caught", *map(main.wrap, range(10))]
     logged = capsys.readouterr().err
     assert "in frombuffer(), NumPy's default integer takes 4 bytes" in logged
-    for line in (13, 18):
+    for line in (13, 31):
         assert logged.count(f"line {line}: a value does not fit") == 1
+
+
+def test_a_mask_excuses_only_the_wrapped_elements(donor, script):
+    results = lull.map(script(IN_PLACE).mask_another, range(9), return_exceptions=True)
+    assert [error for error in results if "line 17: a value does not" not in str(error)] == []
 
 
 REPORTED = {

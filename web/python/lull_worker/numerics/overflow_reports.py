@@ -8,6 +8,7 @@ from types import FrameType
 from typing import Any
 
 from lull_worker.notices import is_user_frame, log_once
+from lull_worker.numerics.wrapped_arrays import WrappedArrays
 
 _REFUSAL = (
     "a value does not fit in an array of NumPy's default integers, which have 32 bits on donors. "
@@ -20,10 +21,8 @@ _WIDENING = (
 
 
 class OverflowReports:
-    def __init__(self, awaits_mask: Any) -> None:
-        """`awaits_mask` is a slot that is shared with the compiled library."""
-        self._awaits_mask = awaits_mask
-        self._wrap_message = ""
+    def __init__(self, wrapped: WrappedArrays) -> None:
+        self._wrapped = wrapped
         self._last_refusal: OverflowError | None = None
         self._has_noted_widening = False
 
@@ -33,34 +32,31 @@ class OverflowReports:
         self._last_refusal = OverflowError(_located(_user_frame(), _REFUSAL))
         raise self._last_refusal
 
-    def note_wrap(self) -> None:
-        """For an array that wrapped in place. Its low bits are right, and `x *= a; x &= m` wants
-        no others, so the error waits for the end of the call.
-        """
+    def note_wrap(self, array: Any, key: Any = ...) -> None:
+        """For an array that wrapped in place, which a mask may still make right."""
         if _is_called_by_numpy():
             self.refuse()
-        if not self._awaits_mask.value:
-            self._awaits_mask.value = 1
-            self._wrap_message = _located(_user_frame(), _REFUSAL)
-            # Nothing proves that a later mask is meant for this array.
-            log_once(f"Lull: {self._wrap_message}")
+        message = _located(_user_frame(), _REFUSAL)
+        self._wrapped.add(array, key, message)
+        # Nothing proves that the array is not used before its mask.
+        log_once(f"Lull: {message}")
 
-    def note_mask(self) -> None:
-        self._awaits_mask.value = 0
+    def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
+        self._wrapped.note_operation(name, a, b, result, _user_frame())
 
     @property
     def awaits_mask(self) -> bool:
-        return bool(self._awaits_mask.value)
+        return bool(self._wrapped.messages())
 
     def end_call(self) -> None:
         """Raises if the call's result may hold a wrapped value."""
         self._log_caught_refusal()
-        if self.awaits_mask:
+        if messages := self._wrapped.messages():
             self.abandon_call()
-            raise OverflowError(self._wrap_message)
+            raise OverflowError(messages[0])
 
     def abandon_call(self) -> None:
-        self._awaits_mask.value = 0
+        self._wrapped.clear()
 
     def is_refusal(self, error: BaseException) -> bool:
         return error is self._last_refusal

@@ -6,12 +6,14 @@ indexes. An existing array cannot be widened, so writing too large a value to it
 
 from __future__ import annotations
 
+import operator
 from typing import Any, Callable
 
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.explicit_int32 import explicit_dtype
 from lull_worker.numerics.native import Native, Wrap
 from lull_worker.numerics.overflow_reports import OverflowReports
+from lull_worker.numerics.wrapped_arrays import WrappedArrays
 
 _PRODUCTS = ("dot", "inner", "vdot", "convolve", "correlate", "cross")
 # With the position of `dtype` after the array. `out` follows it.
@@ -19,11 +21,14 @@ _REDUCTIONS = {"reduce": 1, "accumulate": 1, "reduceat": 2}
 # What `sum` and `prod` compute in on other machines. NumPy chooses the rest correctly.
 _ACCUMULATORS = {"i": "l", "B": "Q", "H": "Q", "I": "Q", "L": "Q"}
 _TRUNCATING_TYPES = "bBhHiI"
+_SCALAR_MASKS = {operator.and_: "bitwise_and", operator.mod: "remainder"}
 
 
 class Widening:
     def __init__(self, native: Native) -> None:
-        self.reports = OverflowReports(native.slot("AwaitsMask"))
+        self._awaits_mask = native.slot("AwaitsMask")
+        self._wrapped = WrappedArrays(native.numpy, self._awaits_mask)
+        self.reports = OverflowReports(self._wrapped)
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")
 
@@ -47,41 +52,38 @@ class Widening:
         """`outcome` is the wrapped result, an OverflowError, or any result while a mask is due."""
         if self._overflowed.value or isinstance(outcome, OverflowError):
             outcome = self._recover(ufunc, ufunc.nin, outcome, args, kwargs)
-        if self.reports.awaits_mask and self._is_mask(ufunc, args):
-            self.reports.note_mask()
+        if self._awaits_mask.value and ufunc.nin == 2:
+            self.reports.note_operation(ufunc.__name__, args[0], args[1], outcome)
         return outcome
 
-    def recover_assignment(self, error: OverflowError, array: Any, key: Any, values: Any) -> None:
-        """`x[i] *= a` assigns a product that has been widened."""
+    def recover_assignment(self, array: Any, key: Any, values: Any, error: Any = None) -> None:
+        """`x[i] *= a` assigns a product that has been widened. Without an error, a mask is due."""
+        if error is None:
+            return self._wrapped.note_assignment(array, key, values)
         numpy = self._numpy
         is_wide = isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q"
         if not self._is_default(array.dtype) or (self.reports.is_refusal(error) and not is_wide):
             raise error
         if not is_wide:
             self.reports.refuse()
-        self.reports.note_wrap()
         numpy.ndarray.__setitem__(array, key, values.astype(numpy.intc))
+        self.reports.note_wrap(array, key)
 
     def on_scalars(self, operate: Callable[[Any, Any], Any]) -> Callable[[Any, Any], Any]:
         default, int64 = self._numpy.long, self._numpy.int64
 
         def recover(a: Any, b: Any) -> Any:
-            self.reports.note_widening()
-            return operate(int64(a), b) if issubclass(type(a), default) else operate(a, int64(b))
+            result = operate(int64(a), b) if issubclass(type(a), default) else operate(a, int64(b))
+            if self._awaits_mask.value and operate in _SCALAR_MASKS:
+                self.reports.note_operation(_SCALAR_MASKS[operate], a, b, result)
+            else:
+                self.reports.note_widening()
+            return result
 
         return recover
 
     def _is_default(self, dtype: Any) -> bool:
         return dtype is not None and self._numpy.dtype(dtype).char == "l"
-
-    def _is_mask(self, ufunc: Any, args: tuple[Any, ...]) -> bool:
-        """Whether it keeps only the low bits of default integers."""
-        numpy = self._numpy
-        if not any(self._is_default(getattr(operand, "dtype", None)) for operand in args[:2]):
-            return False
-        if ufunc is numpy.remainder:
-            return bool(numpy.all(numpy.bitwise_count(args[1]) == 1))
-        return ufunc is numpy.bitwise_and
 
     def _take_overflow(self) -> bool:
         """Clears it, because the call may be inside another, as a ufunc on a Series is."""
@@ -101,7 +103,7 @@ class Widening:
             if has_written or not self._computes_in_default(args[:inputs], kwargs.get("dtype")):
                 raise outcome
         elif any(map(self._is_default, dtypes)):
-            self.reports.note_wrap()
+            self.reports.note_wrap(outputs[0])
             return outcome
         elif any(dtype.kind in "iu" and dtype.itemsize <= 4 for dtype in dtypes):
             # Other machines would cut the exact result to the same bits.
@@ -133,7 +135,7 @@ class Widening:
             result = original(ufunc, array, *args)
             # An explicit int32 wraps on every machine.
             if self._take_overflow() and array.dtype.char != "i":
-                self.reports.note_wrap()
+                self.reports.note_wrap(array, args[0])
             return result
 
         return at
@@ -227,8 +229,8 @@ class Widening:
                 if not self._is_default(dtype):
                     raise
                 return original(array, self._numpy.int64, *args, **kwargs)
-            if self._is_default(array.dtype) and result.dtype.char in _TRUNCATING_TYPES:
-                self.reports.note_mask()
+            if self._awaits_mask.value and result.dtype.char in _TRUNCATING_TYPES:
+                self.reports.note_operation("bitwise_and", array, 2**32 - 1, result)
             # With `copy=False`, NumPy sees no difference between int32 and the default.
             if result is array and array.dtype.char in "il":
                 return self._numpy.asanyarray(array, dtype)

@@ -7,7 +7,7 @@ import {
   PyObject_Vectorcall,
   PyType_IsSubtype,
 } from './env';
-import { getSlot, scratch, Slot, slotAddress, typeOf, word } from './memory';
+import { getSlot, scratch, Slot, typeOf, word } from './memory';
 
 // The numbers are positions in CPython's `PyNumberMethods`, as in `_SCALAR_OPERATORS` of overflow.py.
 
@@ -24,7 +24,7 @@ export function scalarMultiply(a: usize, b: usize): usize {
 }
 
 export function scalarRemainder(a: usize, b: usize): usize {
-  if (getSlot(Slot.AwaitsMask) !== 0 && isInteger(b) && popcnt(valueOf(b)) === 1) noteMask();
+  if (mayMask(a, b)) return recover(3, a, b);
   return binary(3, Operation.Bounded, a, b);
 }
 
@@ -33,7 +33,7 @@ export function scalarLeftShift(a: usize, b: usize): usize {
 }
 
 export function scalarAnd(a: usize, b: usize): usize {
-  noteMask();
+  if (mayMask(a, b)) return recover(13, a, b);
   return binary(13, Operation.Bounded, a, b);
 }
 
@@ -54,8 +54,8 @@ export function scalarPower(a: usize, b: usize, modulus: usize): usize {
   return call_indirect<usize>(original(5, a, b), a, b, modulus);
 }
 
-function noteMask(): void {
-  store<usize>(slotAddress(Slot.AwaitsMask), 0);
+function mayMask(a: usize, b: usize): bool {
+  return getSlot(Slot.AwaitsMask) !== 0 && isDefault(a) && isInteger(b);
 }
 
 function binary(position: i32, operation: Operation, a: usize, b: usize): usize {
