@@ -507,12 +507,12 @@ test('no file contains a machine-specific path', () => {
 // Open tabs validate messages with their own schemas. A change that they would refuse needs a new
 // `wireVersion`. Otherwise record the new hash, and explain in the commit why they are not affected.
 const recorded = {
-  version: 13,
+  version: 14,
   hashes: {
     apps: '55bec229ebeef8a7',
     abuse: 'aa77b9cfc61a1ba1',
     blocks: '66a07146b2e19cd9',
-    directory: '43cd40fc415e685e',
+    directory: 'e16f517b341eaaec',
     executor: '08c6481e18f33418',
     frame: 'f35b2af241253d8d',
     gossip: 'f323161034d9294f',
@@ -527,7 +527,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: '758e78a381b3c231',
+    signed: '2da7af9725623b5a',
     usage: '10470af9394ff89e',
   },
 };

@@ -337,7 +337,7 @@ async function open({
         codeUrl = createObjectURL(new BrowserBlob([source], { type: 'text/javascript' }));
     }
     const packed = await PackedFiles.open(shared, read);
-    const { epochMs, seed, version, checked, seeded } = job;
+    const { epochMs, seed, version, checked, seeded, formerIntegers } = job;
     const engineContext = {
       url: codeUrl,
       code,
@@ -356,6 +356,7 @@ async function open({
       ...(version && { version }),
       ...(checked && { checked }),
       ...(seeded && { seeded }),
+      ...(formerIntegers && { formerIntegers }),
       app: job.app === true,
       isRewindable: job.isRewindable === true,
       elapsed: clockNow,

@@ -6,7 +6,7 @@ import { pack, unpack } from '../lib/bytes/packed-list.ts';
 import { encodeWire } from '../lib/encoding/wire-codec.ts';
 import type { JobManifest } from '../protocol/jobs/job-manifest.ts';
 import { objectMetadataSchema } from '../protocol/objects/object-manifest.ts';
-import { fitsItsVersion } from './job-rules.ts';
+import { fitsItsVersion, formerIntegersOf } from './job-rules.ts';
 import {
   decodeResultBlob,
   encodeResultBlob,
@@ -66,6 +66,17 @@ test.each([
   const fits = (at: number) =>
     fitsItsVersion({ runtime: 'js', redundancy: 1, ...fields, v: at } as JobManifest);
   expect([fits(version - 1), fits(version)]).toEqual([false, true]);
+});
+
+test.each([
+  [{ integers: 2 }, undefined],
+  [{ runtime: 'js' }, undefined],
+  [{ autoRelease: true }, 'checked'],
+  [{ expires: 9 }, 'checked'],
+  [{}, 'unchecked'],
+])('default integers in a Python job with %j were %s', (fields, rules) => {
+  const manifest = { runtime: 'python', createdAt: 5, expires: 5 + 14 * 86_400_000, ...fields };
+  expect(formerIntegersOf(manifest as JobManifest)).toBe(rules);
 });
 
 const files = [{ path: 'a.txt', opened: 1, readBytes: 2, writtenBytes: 0 }];

@@ -1,6 +1,7 @@
 // The rules that differ for jobs with an earlier manifest version. A stored job keeps the rules
 // under which it was submitted, because its events were written under them.
 import { isVoted, hasCheckpoints, type JobManifest } from '../protocol/jobs/job-manifest.ts';
+import type { Semantics } from '../protocol/sandbox/sandbox-types.ts';
 
 const fieldsSinceVersion2: readonly (keyof JobManifest)[] = [
   'purpose',
@@ -42,3 +43,16 @@ export const votesByItem = (manifest: JobManifest): boolean => manifest.v >= 4 &
  */
 export const hasLanes = (manifest: JobManifest): boolean =>
   votesByItem(manifest) && hasCheckpoints(manifest);
+
+/** The default life of a job before `autoRelease`. */
+const formerLifeMs = 14 * 86_400_000;
+
+/**
+ * The rules for default integers under which a Python job without `integers` seems to have begun.
+ * Donors have checked them only since `autoRelease`, which is the default unless an expiry is chosen.
+ */
+export function formerIntegersOf(manifest: JobManifest): Semantics['formerIntegers'] {
+  const { runtime, integers, autoRelease, createdAt, expires } = manifest;
+  if (runtime !== 'python' || integers !== undefined) return undefined;
+  return autoRelease || expires !== createdAt + formerLifeMs ? 'checked' : 'unchecked';
+}

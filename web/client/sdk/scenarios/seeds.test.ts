@@ -41,6 +41,7 @@ test('the seed alone determines the random numbers and the clock', async () => {
   await import('../runtimes/python-packages.ts');
   const python = await opened({ runtime: 'python', code: 'def run(item, task): return item' });
   expect([python.version, python.seeded, python.checked]).toEqual([3, undefined, undefined]);
+  expect(python).not.toHaveProperty('formerIntegers');
 });
 
 test('stored jobs keep their semantics', () => {

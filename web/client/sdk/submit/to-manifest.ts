@@ -1,6 +1,11 @@
 // Builds a job's manifest from its options and its stored objects. Pure.
 import { defaultRuntime, descriptorOf } from '../../api/runtimes.ts';
-import { itemMsDefault, jobItemsMax, manifestVersion } from '../../../kernel/limits.ts';
+import {
+  integersVersion,
+  itemMsDefault,
+  jobItemsMax,
+  manifestVersion,
+} from '../../../kernel/limits.ts';
 import type {
   Checking,
   JobManifest,
@@ -30,6 +35,7 @@ export function toManifest(spec: ResolvedSpec, submission: Submission): JobManif
     ...(spec.transient === true && { transient: true }),
     ...((spec.autoRelease ?? spec.expiresAt === undefined) && { autoRelease: true }),
     runtime,
+    ...(runtime === 'python' && { integers: integersVersion }),
     redundancy: redundancyOf(spec, files),
     priority: spec.priority ?? 0,
     failuresMax: spec.failuresMax ?? (open ? jobItemsMax : fields.input.items),

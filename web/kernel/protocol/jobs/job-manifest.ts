@@ -11,6 +11,7 @@ import {
   jobManifestBytesMax,
   jobTotalMsMax,
   knownDonorsMax,
+  integersVersion,
   manifestVersion,
   objectSegmentsMax,
   priorityMax,
@@ -203,6 +204,8 @@ export const jobManifestSchema = v.strictObject({
    * `near`.
    */
   votes: v.optional(v.literal(2)),
+  /** The version of the rules for default integers, in a Python job (formats/job-rules.ts). */
+  integers: v.optional(v.literal(integersVersion)),
   /**
    * With 'adaptive': donors that the submitter trusts from earlier jobs. Their results need no
    * second vote.

@@ -39,6 +39,8 @@ export interface Semantics {
   readonly seeded?: true;
   /** A reduce step: the code is loaded and called only once. */
   readonly runsOnce?: true;
+  /** A Python job from before the current rules for default integers (formats/job-rules.ts). */
+  readonly formerIntegers?: 'checked' | 'unchecked';
 }
 
 export interface SandboxJob extends Semantics {

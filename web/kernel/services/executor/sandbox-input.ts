@@ -1,6 +1,7 @@
 // Converts a job's manifest and input to what its sandbox receives.
 import type { JobId } from '../../lib/ids.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
+import { formerIntegersOf } from '../../formats/job-rules.ts';
 import { semanticsOf } from '../../protocol/sandbox/clock-and-seed-semantics.ts';
 import {
   hasCheckpoints,
@@ -23,11 +24,13 @@ export function loadableOf(
 ): LoadableJob {
   const shared = sharedFilesOf(manifest);
   const modules = preloadedModulesOf(manifest);
+  const formerIntegers = formerIntegersOf(manifest);
   const job: LoadableJob['job'] = {
     runtime: manifest.runtime,
     code,
     args: manifest.args,
     ...semanticsOf(id, manifest),
+    ...(formerIntegers && { formerIntegers }),
     itemMs: manifest.itemMs,
     ...(manifest.memoryMiB !== undefined && { memoryMiB: manifest.memoryMiB }),
     ...(shared.length > 0 && {

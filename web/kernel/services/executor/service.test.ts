@@ -412,9 +412,11 @@ test('closes an idle sandbox after a while', async () => {
   expect(sandbox.alive()).toBe(0);
 });
 
+const currentRules = { v: 3, integers: 2 };
+
 /** Runs a part of each job on one core, and counts the interpreters that were started. */
 async function startsIn(turns: string, changes: Record<string, object> = {}, world: World = {}) {
-  const manifestOf = (job: string) => ({ v: 3, ...changes[job[0]!] });
+  const manifestOf = (job: string) => ({ ...currentRules, ...changes[job[0]!] });
   return (await inTurn(turns, { ...world, manifestOf })).sandbox.opened.length;
 }
 const wheel = (object: string) => ({
@@ -422,7 +424,7 @@ const wheel = (object: string) => ({
 });
 
 test("a submitter's Python jobs follow each other in one sandbox", async () => {
-  const { sandbox, clock } = await inTurn('123', { manifestOf: () => ({ v: 3 }) });
+  const { sandbox, clock } = await inTurn('123', { manifestOf: () => currentRules });
   expect(sandbox.opened).toMatchObject([{ seed: id('1'), isRewindable: true }]);
   expect(sandbox.reloaded.map(({ seed }) => seed)).toEqual([id('2'), id('3')]);
   await clock.advance(idleSandboxMs);
@@ -453,6 +455,11 @@ test.each<[string, object, object]>([
   expect(await startsIn('12', { 1: first, 2: second }, { segments })).toBe(2);
 });
 
+test('jobs with former rules for default integers retain them, each in its own sandbox', async () => {
+  const { sandbox } = await inTurn('12', { manifestOf: () => ({ v: 4, autoRelease: true }) });
+  expect(sandbox.opened.map((job) => job.formerIntegers)).toEqual(['checked', 'checked']);
+});
+
 test('two uploads of one wheel share a sandbox', async () => {
   const [first, second] = [id('a'), id('b')];
   const segments = { [first]: [Uint8Array.of(3, 2, 1)], [second]: [Uint8Array.of(3, 2, 1)] };
@@ -464,19 +471,19 @@ test('a sandbox that cannot be rewound is replaced', async () => {
 });
 
 test("a submitter's jobs that take turns end up with a sandbox each", async () => {
-  const { sandbox } = await inTurn('12121212', { manifestOf: () => ({ v: 3 }) });
+  const { sandbox } = await inTurn('12121212', { manifestOf: () => currentRules });
   expect([sandbox.opened.length, sandbox.reloaded.length]).toEqual([2, 2]);
 });
 
 test('a large sandbox does not wait for the next job', async () => {
-  const world = { manifestOf: () => ({ v: 3 }), heapBytes: () => 2 ** 30 };
+  const world = { manifestOf: () => currentRules, heapBytes: () => 2 ** 30 };
   const { sandbox, clock } = await inTurn('1', world);
   await clock.advance(idleSandboxMs);
   expect(sandbox.alive()).toBe(0);
 });
 
 test('a sandbox dies during its rewind if the donor returns', async () => {
-  const { sandbox, clock, submit, allow } = await inTurn('1', { manifestOf: () => ({ v: 3 }) });
+  const { sandbox, clock, submit, allow } = await inTurn('1', { manifestOf: () => currentRules });
   const run = submit([[0, 1]], jobs.two);
   await clock.advance(rewindMs - 1);
   allow(0);
