@@ -133,7 +133,7 @@ def call_runner(
 
 
 @functools.cache
-def import_numpy() -> OverflowReports | None:
+def import_numpy(former_rules: str | None) -> OverflowReports | None:
     """Several jobs may start from the state that this leaves, so it must depend on none of them."""
     sys.modules["random"] = random
     importlib.import_module("numpy.random")
@@ -142,7 +142,7 @@ def import_numpy() -> OverflowReports | None:
     # A wheel of the user's may have other internals.
     with contextlib.suppress(ImportError, AttributeError):
         raise_linalg_errors()
-    return adapt_numpy()
+    return adapt_numpy(former_rules)
 
 
 def _arrange_files(outputs: Iterable[str] = (), reports_reads: bool = False, **layout: Any) -> None:
@@ -173,6 +173,7 @@ class Worker:
         seeded: bool,
         checked: bool,
         sandbox: Any = None,
+        former_integers: str | None = None,
     ) -> None:
         global _call_files, _overflows
         if sandbox is not None:
@@ -197,7 +198,7 @@ class Worker:
         random.seed()
         if "numpy.random" in sys.modules:
             sys.modules["numpy.random"].seed()
-        _overflows = import_numpy() if is_installed("numpy") else None
+        _overflows = import_numpy(former_integers) if is_installed("numpy") else None
         self._seedings = Seedings()
         self._recorder = _item_recorder(self._files)
         self._recorder.begin()

@@ -43,6 +43,11 @@ np.array([1], np.uint) << 40
 np.random.RandomState(1).randint(0, 10**6, 3) ** 2
 np.random.RandomState(1).randint(0, 2**32)
 np.random.default_rng(1).integers(0, 2**40, 3, dtype=int)
+np.iinfo(int).max, np.iinfo(np.arange(2).dtype).min, np.iinfo(np.int32).max
+np.full(2, 2**40, int), np.full_like(np.arange(2), 2**40), np.where([0, 1], np.arange(2), 2**40)
+np.min(np.arange(2), initial=2**40), np.array(int32s, int) * 2**30
+saved(np.arange(3)) * 2**30, pickle.loads(pickle.dumps(np.arange(3))) * 2**30
+np.ones(1, np.zeros(1, [("a", int)]).dtype.descr)["a"] * 2**30 * 4
 """
 WRAPPING = """
 np.array([4 * 10**9], np.uint32) * np.uint32(2654435761) + np.uint32(4 * 10**9)
@@ -52,7 +57,11 @@ np.int64([2**40 + 5]).astype(np.int32), np.int64([2**40 + 5]).astype("i4")
 np.full(3, 2 * 10**9, np.int32).sum(dtype=np.int32), np.full(3, 4 * 10**9, "u4").sum(dtype="u4")
 np.int32([2**30]).__imul__(np.array([5]))
 np.int32(3) ** 40
-int32s * 2**30
+int32s * 2**30, saved(int32s) * 2**30, pickle.loads(pickle.dumps(int32s)) * 2**30
+np.array(np.arange(4), np.dtype("i4")) * 2**30, np.arange(4, dtype=">i4") * 2**30
+np.full(1, 3, [("i4", "i4")])["i4"] * 2**30, np.full(1, 3, "f8,i4")["f1"] * 2**30
+np.full(1, 3, {"names": ["a"], "formats": ["<i4"]})["a"] * 2**30, np.loadtxt(["3 4"], "i4") * 2**30
+np.full_like(np.arange(2), 3, "i4") * 2**30, np.full(2, 70_000).prod(dtype="i4")
 """
 # Their dtypes are compared too.
 SMALL = """
@@ -68,14 +77,18 @@ np.random.RandomState(1).binomial(int64s, 0.5), np.random.binomial(int64s, 1.0)
 int64s.dtype == int, int64s.dtype != "int", np.issubdtype(int64s.dtype, int), int64s.dtype == float
 int64s.dtype > int32s.dtype, {np.dtype(np.int64): 1}[int64s.dtype], np.arange(2).dtype == int
 np.random.RandomState(1).geometric(0.1, 3), np.fromstring("1 2", int, sep=" ")
+np.ones(1, [("a", int), ("b", "i4"), ("c", [("d", int)])])
 isinstance(np.arange(2)[0], (np.int32, np.int64))
 pickle.loads(pickle.dumps([np.int_, np.int32, np.zeros])) == [np.int_, np.int32, np.zeros]
 """
 EVALUATE = """
-    import numpy as np, pickle
+    import io, numpy as np, pickle
     int32s, int64s = np.arange(4, dtype=np.int32), np.arange(3, dtype=np.int64)
+    def saved(array):
+        np.save(file := io.BytesIO(), array)
+        return np.load(io.BytesIO(file.getvalue()))
     def evaluate(text):
-        return eval(text, dict(np=np, pickle=pickle, int32s=int32s, int64s=int64s))
+        return eval(text, dict(np=np, pickle=pickle, saved=saved, int32s=int32s, int64s=int64s))
 """
 
 
@@ -199,6 +212,36 @@ def test_a_wrap_fails_only_its_own_call_in_a_pool(scientific_gateway, script):
         assert masked.result() == main.wrap(0)
 
 
+# As the last release without `integers` in its manifests answered, which was not always right.
+FORMER_ANSWERS = {
+    "int(np.arange(100_000).sum())": 4_999_950_000,
+    "(saved(int32s) * 2**30).tolist()": [0, 2**30, 2**31, 3 * 2**30],
+    "(np.full(1, 3, 'f8,i4')['f1'] * 2**30).tolist()": [3 * 2**30],
+    "np.iinfo(int).max": 2**31 - 1,
+}
+
+
+def as_former(donor, rules):
+    """Seeded, so that it gets an interpreter of its own, as on a donor."""
+    engine = donor.donor
+    donor.donor = lambda semantics, **job: engine(
+        semantics={**semantics, "formerIntegers": rules, "seeded": True}, **job
+    )
+
+
+def test_a_job_from_before_an_upgrade_keeps_its_answers(donor, script):
+    as_former(donor, "checked")
+    assert lull.map(script(EVALUATE).evaluate, FORMER_ANSWERS) == list(FORMER_ANSWERS.values())
+
+
+@pytest.mark.soak_only
+def test_a_job_that_may_have_begun_unchecked_fails_where_it_would_differ(donor, script):
+    as_former(donor, "unchecked")
+    *errors, limit = lull.map(script(EVALUATE).evaluate, FORMER_ANSWERS, return_exceptions=True)
+    assert ["Submit the job again" in str(error) for error in errors] == [True] * 3
+    assert limit == 2**31 - 1
+
+
 def products(dtype):
     """Of small whole numbers, so that they are exact in any order of addition."""
     draw = np.random.default_rng(1).integers
@@ -255,6 +298,11 @@ pd.util.hash_pandas_object(pd.Series(np.array([1, -2])))
 sparse.coo_array(([1], ([99_999], [0]))).row * 10**5, sparse.csr_array(([1], ([1], [0]))).T @ [1, 2]
 ndimage.convolve(np.full(3, 2**30), [1, 1, 1]), ndimage.median_filter(np.arange(5), 3)
 signal.convolve2d([[2**30]], [[4]]), signal.convolve(np.full((2, 2), 10**5), [[10**5]])
+pd.DataFrame([{"hits": np.arange(1000).sum()}]), pd.Series([np.arange(9)[8], np.float32(1)])
+pd.Series([0]).groupby([0]).agg(lambda _: np.arange(1000).sum()) ** 2, pd.Index(np.arange(2))
+pd.Series(pd.array(np.full(1, 10**5)) ** 2), pd.Series([2**40], dtype=int)
+pd.Series(np.int32([10**5])).groupby([0]).max() ** 2, np.bincount(pd.Series(np.arange(3)))
+(t := spatial.KDTree(np.arange(50_000.0)[:, None])).count_neighbors(t, 1e6)
 ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 """
 
@@ -264,7 +312,7 @@ ndimage.label(np.eye(3))[0], ndimage.distance_transform_cdt(np.eye(3))
 def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
     main = script("""
         import numpy as np, pandas as pd
-        from scipy import ndimage, optimize, signal, sparse, stats
+        from scipy import ndimage, optimize, signal, sparse, spatial, stats
         def evaluate(text):
             if text == "scikit-learn":
                 from sklearn.metrics import rand_score
@@ -275,7 +323,7 @@ def test_libraries_compute_as_here_without_false_alarms(donor, script, capsys):
                 from matplotlib import colormaps
                 return colormaps["gray"](np.array([0, 1e9, np.nan]))[:, 0].tolist()
             modules = dict(ndimage=ndimage, optimize=optimize, sparse=sparse, stats=stats)
-            return eval(text, dict(modules, np=np, pd=pd, signal=signal))
+            return eval(text, dict(modules, np=np, pd=pd, signal=signal, spatial=spatial))
     """)
     known = {"scikit-learn": (1.0, "multiclass"), "Matplotlib": [0.0, 1.0, 0.0]}
     assert_like_here(main.evaluate, IN_LIBRARIES, known)

@@ -445,7 +445,7 @@ def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
     global preparation_error
     try:
         if find_spec("numpy"):
-            import_numpy()
+            import_numpy(None)
     except BaseException as error:
         preparation_error = error
     for name in [name for name in sys.modules if name.partition(".")[0] in jsfinder.jsproxies]:
@@ -460,7 +460,7 @@ def prepare_for_reuse(on_javascript_import: Callable[[], None]) -> None:
     jsfinder.find_spec = watched_find
 
 
-def open_job(source, functions, version, checked, seeded):
+def open_job(source, functions, version, checked, seeded, former_integers):
     """Runs the user's module and finds its function."""
     global outside, worker, entry, takes_task
     outside = functions
@@ -474,7 +474,7 @@ def open_job(source, functions, version, checked, seeded):
         if preparation_error:
             raise preparation_error
         if version >= 3:
-            worker = Worker(reduce_foreign, seeded, checked, outside)
+            worker = Worker(reduce_foreign, seeded, checked, outside, former_integers)
         if checked:
             report_sleeps()
         exec(compile(source, FILE, "exec", dont_inherit=True), module.__dict__)

@@ -40,6 +40,7 @@ interface ProgramModule extends PyProxy {
     version: number,
     checked: boolean,
     seeded: boolean,
+    formerIntegers: string | undefined,
   ): void;
   set_args(args: unknown): void;
   restore(saved: unknown): void;
@@ -213,6 +214,7 @@ async function programIn(
     context.version ?? 2,
     context.checked === true,
     context.seeded === true,
+    context.formerIntegers,
   );
   check();
 

@@ -91,8 +91,8 @@ def reduce_mapped_array(value: Any) -> Reduced | None:
 
 def _record_layout(dtype: Any) -> str:
     """The offsets of padded records, as a suffix of the dtype's name that older decoders ignore."""
-    # The size of a pointer differs on donors.
-    if dtype.names is None or dtype.hasobject:
+    # The sizes of a pointer and of the default integer differ on donors.
+    if dtype.names is None or dtype.hasobject or _has_narrow_default(dtype):
         return ""
     offsets = ",".join(str(dtype.fields[name][1]) for name in dtype.names)
     is_packed = dtype == _numpy().dtype([(name, dtype[name]) for name in dtype.names])
@@ -115,16 +115,16 @@ def _is_narrow_default(dtype: Any) -> bool:
     return bool(is_donor and dtype.char == "l" and dtype.isnative)
 
 
-def _field(records: Any, name: str) -> Any:
-    """It must keep its size, and NumPy takes an "i4" among fields for the default integer."""
-    field = records[name]
-    return field.view("i") if _is_narrow_default(field.dtype) else field
+def _has_narrow_default(dtype: Any) -> bool:
+    if dtype.names is None:
+        return _is_narrow_default(dtype)
+    return any(_has_narrow_default(dtype[name].base) for name in dtype.names)
 
 
 def _elements(value: Any) -> Any:
     dtype = value.dtype
     if dtype.names is not None:
-        return {name: _field(value, name) for name in dtype.names}
+        return {name: value[name] for name in dtype.names}
     if dtype.kind in "OSTU":
         return value.ravel().tolist()
     data = value.astype(dtype.newbyteorder("<"), copy=False).tobytes()

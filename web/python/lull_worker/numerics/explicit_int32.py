@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import sys
 import types
-from typing import Any, Callable
+from typing import Any
 
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
@@ -41,9 +41,10 @@ _FASTCALL_WITH_KEYWORDS = 0x82
 class _Diversion(types.ModuleType):
     """The `self` of a constructor, which dtype-arguments.ts reads. Pickle expects a module."""
 
-    __slots__ = ("original", "with_strings")
+    # Python stores them in alphabetical order.
+    __slots__ = ("original", "wrapper")
     original: Any
-    with_strings: Any
+    wrapper: Any
 
 
 def separate_int32(native: Native) -> None:
@@ -73,7 +74,7 @@ def separate_int32(native: Native) -> None:
     # `uint` has 64 bits elsewhere too. Unlike `int_`, it is not the type of indexes.
     vars(numpy)["uint"] = numpy.sctypeDict["uint"] = numpy.uint64
     for name, position in _CONSTRUCTORS.items():
-        _divert(native, getattr(numpy, name), Parameter(position, "dtype"))
+        divert_dtypes(native, getattr(numpy, name), Parameter(position, "dtype"))
 
 
 def _choose_int32_by_caller(numpy: Any) -> None:
@@ -94,32 +95,39 @@ def _choose_int32_by_caller(numpy: Any) -> None:
     variables.update(__getattr__=attribute, __dir__=lambda: [*other_names(), "int32"])
 
 
-def explicit_dtype(dtype: Any) -> Any:
+def explicit_dtype(numpy: Any, dtype: Any) -> Any:
+    """NumPy's functions parse a dtype without calling `np.dtype`, which int32_data.py adapts."""
+    if type(dtype) in (list, dict) or (type(dtype) is str and ("," in dtype or dtype == ">i4")):
+        return numpy.dtype(dtype)
     return "i" if type(dtype) is str and dtype in _INT32_CODES else dtype
 
 
-def _divert(native: Native, function: Any, dtype: Parameter) -> None:
+def divert_dtypes(native: Native, function: Any, dtype: Parameter) -> None:
     """Changes a built-in function in place, because NumPy's modules have already imported it."""
     ctypes, fields = native.ctypes, native.words(id(function))
     pointer = ctypes.c_void_p
     new_function = ctypes.PYFUNCTYPE(ctypes.py_object, pointer, pointer, pointer)(
         ("PyCFunction_NewEx", ctypes.pythonapi)
     )
+    original = new_function(fields[_FUNCTION_DEFINITION], fields[_FUNCTION_SELF], None)
+    numpy, array_type = native.numpy, native.slot("ArrayType")
+
+    def wrapper(*args: Any, **kwargs: Any) -> Any:
+        if (given := explicit_dtype(numpy, dtype.value_in(args, kwargs))) is None:
+            return original(*args, **kwargs)
+        args, kwargs = dtype.replaced_in(args, kwargs, given)
+        result = original(*args, **kwargs)
+        # NumPy sees no difference between int32 and the default, so a copy keeps the wrong one.
+        is_new = array_type.value and args and result is not args[0]
+        if is_new and type(result) is numpy.ndarray and result.dtype.char in "il":
+            result.dtype = numpy.dtype(given).base
+        return result
+
     diversion = _Diversion("numpy")
-    diversion.original = new_function(fields[_FUNCTION_DEFINITION], fields[_FUNCTION_SELF], None)
-    diversion.with_strings = _with_explicit_dtype(diversion.original, dtype)
+    diversion.original, diversion.wrapper = original, wrapper
     name, _, _, doc = native.words(fields[_FUNCTION_DEFINITION])[:4]
-    entry = native.function("divertSpellings")
+    entry = native.function("divertDtypes")
     definition = native.c_array([name, entry, _FASTCALL_WITH_KEYWORDS, doc])
     model = native.words(native.keep(new_function(definition, native.keep(diversion), None)))
     for field in (_FUNCTION_DEFINITION, _FUNCTION_SELF, _FUNCTION_VECTORCALL):
         fields[field] = model[field]
-
-
-def _with_explicit_dtype(original: Any, parameter: Parameter) -> Callable[..., Any]:
-    def construct(*args: Any, **kwargs: Any) -> Any:
-        if type(dtype := parameter.value_in(args, kwargs)) is str:
-            args, kwargs = parameter.replaced_in(args, kwargs, explicit_dtype(dtype))
-        return original(*args, **kwargs)
-
-    return construct

@@ -30,6 +30,7 @@ _SLOTS = (
     "DefaultType",
     "DefaultMethods",
     "Int32Methods",
+    "ArrayType",
     "Int64Type",
     "Int64Dtype",
     "CompareDtypes",
@@ -114,9 +115,12 @@ class Native:
         fields[_DISPATCHER_IMPLEMENTATION] = self.keep(functools.wraps(original)(wrap(original)))
 
     def wrap_method(self, cls: type, name: str, wrap: Wrap) -> None:
-        """Compiled classes refuse `setattr`."""
         original = getattr(cls, name)
-        gc.get_referents(vars(cls))[0][name] = functools.wraps(original)(wrap(original))
+        self.set_attribute(cls, name, functools.wraps(original)(wrap(original)))
+
+    def set_attribute(self, cls: type, name: str, value: Any) -> None:
+        """Compiled classes refuse `setattr`."""
+        gc.get_referents(vars(cls))[0][name] = value
         self.ctypes.pythonapi.PyType_Modified(self.ctypes.py_object(cls))
 
     def wrap_random(self, name: str, wrap: Wrap) -> None:

@@ -18,11 +18,15 @@ _WIDENING = (
     "NumPy's default integer exceeded 32 bits, so the result has 64, as on other machines. "
     "If it should wrap instead, use .astype(np.int32)."
 )
+_UPGRADE = (
+    "NumPy's default integer exceeded 32 bits, and this job is from before an upgrade of Lull, "
+    "so its earlier items may have wrapped here. Submit the job again."
+)
 
 
 class OverflowReports:
-    def __init__(self, wrapped: WrappedArrays) -> None:
-        self._wrapped = wrapped
+    def __init__(self, wrapped: WrappedArrays, refuses_overflows: bool) -> None:
+        self._wrapped, self._refuses_overflows = wrapped, refuses_overflows
         self._last_refusal: OverflowError | None = None
         self._has_noted_widening = False
 
@@ -43,6 +47,9 @@ class OverflowReports:
 
     def note_operation(self, name: str, a: Any, b: Any, result: Any) -> None:
         self._wrapped.note_operation(name, a, b, result, _user_frame())
+
+    def note_assignment(self, array: Any, key: Any, values: Any) -> None:
+        self._wrapped.note_assignment(array, key, values, _user_frame())
 
     @property
     def awaits_mask(self) -> bool:
@@ -68,7 +75,9 @@ class OverflowReports:
             log_once(f"Lull: {error}")
 
     def note_widening(self) -> None:
-        """A few ways to get an int32, such as a field of records, look like the default."""
+        """A few ways to get an int32, such as an image's pixels, look like the default."""
+        if self._refuses_overflows:
+            raise OverflowError(_located(_user_frame(), _UPGRADE))
         if not self._has_noted_widening and (frame := user_calling_numpy()):
             self._has_noted_widening = True
             log_once(f"Lull: {_located(frame, _WIDENING)}")

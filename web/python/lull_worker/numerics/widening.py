@@ -25,10 +25,10 @@ _SCALAR_MASKS = {operator.and_: "bitwise_and", operator.mod: "remainder"}
 
 
 class Widening:
-    def __init__(self, native: Native) -> None:
+    def __init__(self, native: Native, refuses_overflows: bool) -> None:
         self._awaits_mask = native.slot("AwaitsMask")
-        self._wrapped = WrappedArrays(native.numpy, self._awaits_mask)
-        self.reports = OverflowReports(self._wrapped)
+        wrapped = WrappedArrays(native.numpy, self._awaits_mask)
+        self.reports = OverflowReports(wrapped, refuses_overflows)
         self._native, self._numpy = native, native.numpy
         self._overflowed = native.slot("Overflowed")
 
@@ -59,7 +59,7 @@ class Widening:
     def recover_assignment(self, array: Any, key: Any, values: Any, error: Any = None) -> None:
         """`x[i] *= a` assigns a product that has been widened. Without an error, a mask is due."""
         if error is None:
-            return self._wrapped.note_assignment(array, key, values)
+            return self.reports.note_assignment(array, key, values)
         numpy = self._numpy
         is_wide = isinstance(values, (numpy.ndarray, numpy.integer)) and values.dtype.char == "q"
         if not self._is_default(array.dtype) or (self.reports.is_refusal(error) and not is_wide):
@@ -100,7 +100,9 @@ class Widening:
         if isinstance(outcome, OverflowError):
             # NumPy rejects a large Python int before it writes, but a cast may fail midway.
             has_written = dtypes and self.reports.is_refusal(outcome)
-            if has_written or not self._computes_in_default(args[:inputs], kwargs.get("dtype")):
+            if has_written or not computes_in_default(
+                self._numpy, args[:inputs], kwargs.get("dtype")
+            ):
                 raise outcome
         elif any(map(self._is_default, dtypes)):
             self.reports.note_wrap(outputs[0])
@@ -108,16 +110,14 @@ class Widening:
         elif any(dtype.kind in "iu" and dtype.itemsize <= 4 for dtype in dtypes):
             # Other machines would cut the exact result to the same bits.
             return outcome
-        self.reports.note_widening()
-        return call(*args, **{**kwargs, "dtype": self._numpy.int64})
+        return call(*args, **{**kwargs, "dtype": self._wider(kwargs.get("dtype"))})
 
-    def _computes_in_default(self, operands: tuple[Any, ...], dtype: Any) -> bool:
-        numpy = self._numpy
-        if dtype is None:
-            dtype = numpy.result_type(
-                *(0 if type(x) is int else numpy.asarray(x) for x in operands)
-            )
-        return self._is_default(dtype)
+    def _wider(self, given: Any) -> Any:
+        """The dtype for a second attempt. NumPy has taken a given "i4" for the default."""
+        if given is not None and (dtype := self._numpy.dtype(given)).char == "i":
+            return dtype.type
+        self.reports.note_widening()
+        return self._numpy.int64
 
     def _outer(self, original: Any) -> Callable[..., Any]:
         def outer(ufunc: Any, /, *args: Any, **kwargs: Any) -> Any:
@@ -164,12 +164,13 @@ class Widening:
                     if not overflowed.value:
                         return result
                 except OverflowError:
-                    if not self._is_default(dtype.value_in(args, kwargs)):
+                    if not computes_in_default(numpy, (array,), dtype.value_in(args, kwargs)):
                         raise
                 self._take_overflow()
                 if out.value_in(args, kwargs) is not None:
                     self.reports.refuse()
-                args, kwargs = dtype.replaced_in(args, kwargs, numpy.int64)
+                wider = self._wider(dtype.value_in(args, kwargs))
+                args, kwargs = dtype.replaced_in(args, kwargs, wider)
                 return original(ufunc, array, *args, **kwargs)
 
             return reduce
@@ -222,13 +223,13 @@ class Widening:
 
     def _astype(self, original: Any) -> Callable[..., Any]:
         def astype(array: Any, /, dtype: Any, *args: Any, **kwargs: Any) -> Any:
-            dtype = explicit_dtype(dtype)
+            dtype = explicit_dtype(self._numpy, dtype)
             try:
                 result = original(array, dtype, *args, **kwargs)
             except OverflowError:
                 if not self._is_default(dtype):
                     raise
-                return original(array, self._numpy.int64, *args, **kwargs)
+                return original(array, self._wider(dtype), *args, **kwargs)
             if self._awaits_mask.value and result.dtype.char in _TRUNCATING_TYPES:
                 self.reports.note_operation("bitwise_and", array, 2**32 - 1, result)
             # With `copy=False`, NumPy sees no difference between int32 and the default.
@@ -242,7 +243,14 @@ class Widening:
         def view(array: Any, /, *args: Any, **kwargs: Any) -> Any:
             if len(args) != 1:
                 return original(array, *args, **kwargs)
-            is_whole_element = args[0] is int and array.itemsize == 8
-            return original(array, "q" if is_whole_element else explicit_dtype(args[0]), **kwargs)
+            if args[0] is int and array.itemsize == 8:
+                return original(array, "q", **kwargs)
+            return original(array, explicit_dtype(self._numpy, args[0]), **kwargs)
 
         return view
+
+
+def computes_in_default(numpy: Any, operands: tuple[Any, ...], dtype: Any = None) -> bool:
+    if dtype is None:
+        dtype = numpy.result_type(*(0 if type(x) is int else numpy.asarray(x) for x in operands))
+    return bool(numpy.dtype(dtype).char == "l")

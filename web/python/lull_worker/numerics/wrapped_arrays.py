@@ -63,10 +63,14 @@ class WrappedArrays:
             if source is not None and (result is source or not _is_read_again(source, user)):
                 self._excuse(source, ...)
 
-    def note_assignment(self, array: Any, key: Any, values: Any) -> None:
-        """`x[i] &= m` masks a copy, and assigns that."""
-        if values is self._masked and id(self._owner_of(array)) in self._wraps:
+    def note_assignment(self, array: Any, key: Any, values: Any, user: FrameType | None) -> None:
+        """`x[indexes] *= a` and `x[indexes] &= m` change a copy, and assign that."""
+        if values is self._masked:
             self._excuse(array, key)
+        elif self._is_wrapped(values) and self._owner_of(values) is not self._owner_of(array):
+            self.add(array, key, self._wraps[id(self._owner_of(values))].message)
+            if not _is_read_again(values, user):
+                self._excuse(values, ...)
 
     def _is_mask(self, name: str, a: Any, b: Any, bits: int) -> bool:
         def keeps_low_bits(mask: Any) -> bool:
@@ -80,10 +84,10 @@ class WrappedArrays:
     def _source_of(self, value: Any) -> tuple[Any, int]:
         if value is self._derived[0]:
             return self._derived[1:]
-        is_wrapped = (
-            isinstance(value, self._numpy.ndarray) and id(self._owner_of(value)) in self._wraps
-        )
-        return value if is_wrapped else None, 32
+        return value if self._is_wrapped(value) else None, 32
+
+    def _is_wrapped(self, value: Any) -> bool:
+        return isinstance(value, self._numpy.ndarray) and id(self._owner_of(value)) in self._wraps
 
     def _excuse(self, array: Any, key: Any) -> None:
         owner = id(self._owner_of(array))
@@ -117,15 +121,19 @@ def _is_read_again(array: Any, frame: FrameType | None) -> bool:
 
 @functools.cache
 def _reads_of(variable: str, code: CodeType, first_line: int) -> int:
-    """From that line on, until it is assigned."""
-    reads = 0
+    """From that line on, until it is assigned or the function certainly returns."""
+    reads, has_branched = 0, False
     for step in dis.get_instructions(code):
+        if (getattr(step.positions, "lineno", None) or 0) < first_line:
+            continue
+        has_branched |= step.opcode in dis.hasjrel
+        if step.opname == "RETURN_VALUE" and not has_branched:
+            break
         # Some instructions access two variables.
         names = step.argval if type(step.argval) is tuple else (step.argval,)
         accesses = re.findall("(LOAD|STORE)_(?:FAST|DEREF|GLOBAL|NAME)", step.opname)
-        for access, name in zip(accesses, names):
-            if name == variable and (step.positions.lineno or 0) >= first_line:
-                if access == "STORE":
-                    return reads
-                reads += 1
+        for access in (access for access, name in zip(accesses, names) if name == variable):
+            if access == "STORE":
+                return reads
+            reads += 1
     return reads

@@ -1,7 +1,7 @@
 // Stands before `np.array` and the like, and before comparisons of dtypes. Both are too frequent
 // for a Python wrapper, which gets only the calls that may concern it.
 import { PyObject_Vectorcall, PyTuple_Size } from './env';
-import { getSlot, Slot, TypeNumber, typeNumberOf, typeOf, word } from './memory';
+import { dtypeOf, getSlot, Slot, TypeNumber, typeNumberOf, typeOf, word } from './memory';
 
 /** Fields of `PyTypeObject`, in words. */
 const basicSize = 4;
@@ -11,14 +11,14 @@ const spellingFlags = (1 << 25) | (1 << 28) | (1 << 29);
 
 /**
  * CPython's `PyCFunctionFastWithKeywords`. `module` ends with two functions. The second gets the
- * calls in which an argument after the first may spell a dtype, and the original gets all others.
+ * calls that may spell a dtype or convert 32-bit integers, and the original gets all others.
  */
-export function divertSpellings(module: usize, args: usize, count: i32, names: usize): usize {
+export function divertDtypes(module: usize, args: usize, count: i32, names: usize): usize {
   const total = count + (names === 0 ? 0 : PyTuple_Size(names));
-  let hasSpelling = false;
-  for (let i = 1; i < total; i++) if (isSpelling(word(args, i))) hasSpelling = true;
+  let isDiverted = total > 1 && isArrayOf32Bits(word(args, 0));
+  for (let i = 1; i < total; i++) if (isSpelling(word(args, i))) isDiverted = true;
   const end = module + word(typeOf(module), basicSize);
-  return PyObject_Vectorcall(word(end, hasSpelling ? -1 : -2), args, count, names);
+  return PyObject_Vectorcall(word(end, isDiverted ? -1 : -2), args, count, names);
 }
 
 /** CPython's `richcmpfunc`, for the dtypes of the default integer and of int64. */
@@ -33,4 +33,10 @@ export function compareDtypes(dtype: usize, other: usize, operator: i32): usize 
 
 function isSpelling(object: usize): bool {
   return (word(typeOf(object), flags) & spellingFlags) !== 0;
+}
+
+function isArrayOf32Bits(object: usize): bool {
+  if (typeOf(object) !== getSlot(Slot.ArrayType)) return false;
+  const type = typeNumberOf(dtypeOf(object));
+  return type === TypeNumber.Int || type === TypeNumber.Long;
 }

@@ -20,6 +20,8 @@ export enum Slot {
   DefaultType,
   DefaultMethods,
   Int32Methods,
+  /** Null in a job with former rules, where a copy keeps the type of its original. */
+  ArrayType,
   Int64Type,
   Int64Dtype,
   CompareDtypes,
@@ -56,12 +58,17 @@ export function typeOf(object: usize): usize {
 
 /** NumPy's numbers for the C types. On donors, `Long` is the default integer. */
 export enum TypeNumber {
-  UnsignedInt = 6,
+  Int = 5,
+  UnsignedInt,
   Long,
   UnsignedLong,
 
   Float = 11,
   Double,
+}
+
+export function dtypeOf(array: usize): usize {
+  return word(array, 7);
 }
 
 export function typeNumberOf(dtype: usize): TypeNumber {

@@ -6,12 +6,11 @@ import {
   PyMethod_New,
   PyObject_Vectorcall,
 } from './env';
-import { getSlot, Slot, slotAddress, TypeNumber, typeNumberOf, word } from './memory';
+import { dtypeOf, getSlot, Slot, slotAddress, TypeNumber, typeNumberOf, word } from './memory';
 
-/** Fields of `PyUFuncObject` and `PyArrayObject`, in words. */
+/** Fields of `PyUFuncObject`, in words. */
 const inputCount = 2;
 const originalResolver = 25;
-const arrayDtype = 7;
 
 /** CPython's `vectorcallfunc`. It may call `RecoverUfunc(ufunc, result or error, *arguments)`. */
 export function callUfunc(ufunc: usize, args: usize, count: usize, names: usize): usize {
@@ -51,7 +50,7 @@ export function resolveTypes(
 ): i32 {
   let widest = 0;
   for (let i = 0; i < (word(ufunc, inputCount) as i32); i++)
-    widest = max(widest, typeNumberOf(word(word(operands, i), arrayDtype)));
+    widest = max(widest, typeNumberOf(dtypeOf(word(operands, i))));
   const isDefault = widest === TypeNumber.Long && signature === 0;
   const resolver = isDefault ? getSlot(Slot.UniformResolver) : word(ufunc, originalResolver);
   return call_indirect<i32>(resolver as u32, ufunc, casting, operands, signature, dtypes);

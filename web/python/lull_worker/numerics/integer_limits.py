@@ -1,0 +1,56 @@
+"""Gives the user's `np.iinfo(int)` the limits of int64, and makes room for them in new arrays."""
+
+from __future__ import annotations
+
+import functools
+from typing import Any, Callable
+
+from lull_worker.notices import is_called_by_user
+from lull_worker.numerics.arguments import Parameter
+from lull_worker.numerics.native import Native
+from lull_worker.numerics.widening import computes_in_default
+
+_FILL_DTYPE = Parameter(2, "dtype")
+
+
+def widen_limits(native: Native) -> None:
+    numpy = native.numpy
+
+    def describing(original: Any) -> Callable[..., Any]:
+        def describe(info: Any, int_type: Any) -> None:
+            original(info, int_type)
+            if info.dtype.char == "l" and is_called_by_user():
+                original(info, numpy.int64)
+
+        return describe
+
+    def filling(original: Any, is_like: bool = True) -> Callable[..., Any]:
+        def fill(*args: Any, **kwargs: Any) -> Any:
+            try:
+                return original(*args, **kwargs)
+            except OverflowError:
+                dtype = _FILL_DTYPE.value_in(args, kwargs)
+                if dtype is None and is_like and args:
+                    dtype = numpy.asarray(args[0]).dtype
+                if numpy.dtype(dtype).char != "l":
+                    raise
+            args, kwargs = _FILL_DTYPE.replaced_in(args, kwargs, numpy.int64)
+            return original(*args, **kwargs)
+
+        return fill
+
+    def choosing(original: Any) -> Callable[..., Any]:
+        def where(condition: Any, /, *choices: Any) -> Any:
+            try:
+                return original(condition, *choices)
+            except OverflowError:
+                if not computes_in_default(numpy, choices):
+                    raise
+            return original(condition, *(numpy.asanyarray(one, numpy.int64) for one in choices))
+
+        return where
+
+    native.wrap_method(numpy.iinfo, "__init__", describing)
+    native.wrap_function(numpy.full_like, filling)
+    native.wrap_function(numpy.where, choosing)
+    vars(numpy)["full"] = functools.wraps(numpy.full)(filling(numpy.full, is_like=False))
