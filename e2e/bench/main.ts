@@ -27,6 +27,7 @@ import { intervalText, report } from './report.ts';
 import { results } from './results.ts';
 import { sentOnce } from './sent-once.ts';
 import { bootstrapMedian, median } from './statistics.ts';
+import { smallOperations } from './small-operations.ts';
 import { sockets } from './sockets.ts';
 import { blackout, stoppable } from './program-checkpoints.ts';
 import { terminal } from './cli-overhead.ts';
@@ -59,6 +60,7 @@ const figures = [
   'dask',
   'packages',
   'once',
+  'ising',
   'start',
   'line',
 ] as const;
@@ -131,6 +133,7 @@ try {
     await packages(server.url);
   });
   await measure('once', () => sentOnce(server.url));
+  await measure('ising', smallOperations);
   await measure('start', async () => coldStart(server.url, (await open()).page));
 } finally {
   await server.stop();
