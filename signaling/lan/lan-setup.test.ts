@@ -1,7 +1,7 @@
 // Tests `start --lan`. Everything here listens on loopback.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { selfSignedFingerprint } from '../http/self-signed.ts';
-import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { get as getByHttp } from 'node:http';
 import { get } from 'node:https';
 import type { NetworkInterfaceInfo } from 'node:os';
@@ -14,6 +14,7 @@ import { lanAddresses } from './lan-address.ts';
 import { authorityOf, loadOrCreateLanCertificate } from './lan-certificate.ts';
 import { setUpLan, formatLanInstructions } from './lan-setup.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
+import { modeOf, privateMode } from '../testing/file-modes.ts';
 
 const at = (address: string, internal = false): NetworkInterfaceInfo[] => [
   {
@@ -88,7 +89,7 @@ const read = (pem: string) => new X509Certificate(pem);
 
 test('creates a private certificate once, and renews it when dates or addresses require', async () => {
   const { pem, error } = await loadOrCreateLanCertificate(file, ['192.168.1.20'], now);
-  expect([error, (await stat(file)).mode & 0o777]).toEqual(['', 0o600]);
+  expect([error, await modeOf(file)]).toEqual(['', privateMode]);
   expect(
     ['192.168.1.20', '192.168.1.21'].map((address) => read(pem).checkIP(address) !== undefined),
   ).toEqual([true, false]);

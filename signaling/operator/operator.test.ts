@@ -25,6 +25,7 @@ import type { ServerLimits } from '../limits.ts';
 import { runOperatorCommand, operatorUsage } from './operator-command.ts';
 import { readOperatorPublicKey, signingKey } from './operator-files.ts';
 import { serverUnderTest, type ServerUnderTest } from '../testing/server-under-test.ts';
+import { modeOf, privateMode } from '../testing/file-modes.ts';
 
 const job = 'a'.repeat(64);
 const code = 'c'.repeat(64);
@@ -92,7 +93,7 @@ describe('the operator command', () => {
     expect(await operator('key')).toContain(
       `The public key is ${await readOperatorPublicKey(directory)}.`,
     );
-    expect((await stat(join(directory, 'operator.key'))).mode & 0o077).toBe(0);
+    expect(await modeOf(join(directory, 'operator.key'))).toBe(privateMode);
     await expect(operator('key')).rejects.toThrow('A key already exists');
     expect(await operator('list')).toBe('The deny list is empty.');
     await operator('deny', 'job', `https://lull.example/jobs/${job}`, 'It', 'sends', 'spam.');

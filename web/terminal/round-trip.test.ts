@@ -1,6 +1,6 @@
 // What the command line and the gateway submit comes back from donors as written, in virtual time.
 import { once } from 'node:events';
-import { readFile, stat } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { RunningNetwork } from '../client/node/testing/running-network.ts';
@@ -11,6 +11,7 @@ import { unwrap } from '../kernel/lib/outcome.ts';
 import { isEvictable } from '../kernel/protocol/objects/retention.ts';
 import { gatewayServer } from './gateway/server.ts';
 import { terminalWith } from './testing/terminal-with.ts';
+import { modeOf, privateMode } from '../../signaling/testing/file-modes.ts';
 
 const table = '遺伝子\n\ngene,2021,2020,strand,version,well,note\nTP53,1,2,-,1.10,1E2,=A1\n';
 const code = 'export default (row) => ({ sum: row.version + row.well, change: (-1.5).toFixed(2) })';
@@ -39,7 +40,7 @@ test("a detached job is collected later by id, with each item's donor", async ()
       .split('\n')
       .map((line) => JSON.parse(line) as unknown),
   ).toMatchObject([3, 9, 5].map((value, index) => ({ index, value, by })));
-  expect((await stat(pathOf('identity'))).mode & 0o077).toBe(0);
+  expect(await modeOf(pathOf('identity'))).toBe(privateMode);
   expect(await readFile(pathOf('identity'), 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
 });
 

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
  * @typedef {{ stat: Stat, children: Member[], isOrphan: boolean, hasEnded: boolean }} Member
  */
 
-export const canMeasureCpu = existsSync('/proc/thread-self/stat');
+export const canMeasureCpu = process.platform === 'linux' && existsSync('/proc/thread-self/stat');
 const msPerTick = 10;
 
 /** @param {number} pid @param {string} folder @returns {Stat | undefined} */

@@ -27,7 +27,8 @@ async function passes(TEST_RECORDS) {
     const child = spawn(program, args, {
       stdio: 'inherit',
       env: { ...process.env, TEST_RECORDS, ...step.env },
-      shell: process.platform === 'win32',
+      // Those two are batch files there. A shell would split other programs' arguments.
+      shell: process.platform === 'win32' && ['npm', 'npx'].includes(program),
     });
     const [status] = await once(child, 'exit');
     return status === 0;

@@ -1,5 +1,6 @@
-import { chmod, readFile } from 'node:fs/promises';
-import { expect, test, vi } from 'vitest';
+import { readFile } from 'node:fs/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { privateMode } from '../../../signaling/testing/file-modes.ts';
 import { exitCodes } from '../command-context.ts';
 import { TestTerminal } from '../testing/test-terminal.ts';
 import { openDashboard } from './open.ts';
@@ -11,27 +12,34 @@ vi.mock('../../client/node/open-site.ts', () => ({
 const [secret, key, id] = ['ab'.repeat(32), 'cd'.repeat(32), 'ef'.repeat(32)];
 const site = 'https://lull.example';
 const link = `${site}/jobs/${id}#control=${secret}&join=${key}&name=Lab`;
-/** Records its arguments, and the permissions and content of the file that it is given. */
-const browser = '#!/bin/sh\n{ echo "$@"; ls -l "$1"; cat "$1"; } > "$0.log"\n';
+/** Makes Node a browser that records its arguments, and the mode and content of its file. */
+const browser = `
+  const [fs, file] = [require('node:fs'), process.argv[1]];
+  if (file.endsWith('.html')) {
+    const seen = [process.argv, fs.statSync(file).mode & 0o777, fs.readFileSync(file)];
+    fs.writeFileSync(__filename + '.log', seen.join('\\n'));
+    process.exit();
+  }`;
 
 async function terminalWith(env: Record<string, string> = {}) {
   const connect = () => Promise.reject(new Error('The command needs no peer.'));
   const terminal = await TestTerminal.open(connect, { identity: secret, browser });
-  await chmod(terminal.pathOf('browser'), 0o700);
   Object.assign(terminal.env, { LULL_URL: `${site}/#join=${key}&name=Lab`, ...env });
   return { terminal, open: (...args: string[]) => terminal.run(['open', ...args], openDashboard) };
 }
 
 test('the browser gets the link through a private file, and no output has a secret', async () => {
   const { terminal, open } = await terminalWith();
-  terminal.env['BROWSER'] = terminal.pathOf('browser');
+  terminal.env['BROWSER'] = process.execPath;
+  vi.stubEnv('NODE_OPTIONS', `--require ${JSON.stringify(terminal.pathOf('browser'))}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const { exitCode, stdout, stderr } = await open(`${site}/jobs/${id}`);
-  const [args, listing, page] = await vi.waitFor(async () => {
+  const [args, mode, page] = await vi.waitFor(async () => {
     const log = await readFile(terminal.pathOf('browser.log'), 'utf8');
     expect(log).toContain('refresh');
     return log.split('\n');
   });
-  expect([exitCode, listing!.slice(0, 10)]).toEqual([exitCodes.success, '-rw-------']);
+  expect([exitCode, Number(mode)]).toEqual([exitCodes.success, privateMode]);
   expect(page).toContain(link.replaceAll('&', '&amp;'));
   expect(args + stdout + stderr).not.toMatch(new RegExp(`${secret}|${key}`));
 });

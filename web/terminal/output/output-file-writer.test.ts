@@ -65,6 +65,7 @@ const table = JSON.parse(
   executables: string[];
   links: Record<string, string>;
   variables: Record<string, string>;
+  refusedOnWindows: string[];
   cases: {
     name: string;
     output: string;
@@ -95,8 +96,9 @@ const isPlainNote = async (file: string) =>
 
 test.each(table.cases)('the outputs of every client: $name', async (each) => {
   const out = join(await enterWorkingFolder(each.platform), each.output);
-  const fate = each.withOut ?? each.is;
   for (const path of each.paths) {
+    const isSpecial = process.platform === 'win32' && table.refusedOnWindows.includes(path);
+    const fate = isSpecial ? 'refused' : (each.withOut ?? each.is);
     const [item, ...names] = path.split('/');
     const refused = await writerOf(out, [item!])
       .write(note(0, names.join('/')))
