@@ -141,7 +141,7 @@ const layers: readonly {
   {
     layer: 'dev',
     files: /^web\/dev\//,
-    uses: ['lib', 'text', 'worker', 'signaling', 'samples', 'node', 'terminal'],
+    uses: ['lib', 'values', 'text', 'worker', 'signaling', 'samples', 'node', 'terminal'],
   },
   {
     layer: 'api',

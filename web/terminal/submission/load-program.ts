@@ -21,7 +21,7 @@ import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { openSharedFiles, type SharingTerminal } from './shared-flag.ts';
-import type { Workspace } from './python-outputs.ts';
+import type { Workspace } from './local-python.ts';
 import { pythonImportsOf } from './python-job-dependencies.ts';
 import { throwReadError, pathExists, readTextFile, type InputFiles } from '../input/input-files.ts';
 

@@ -10,7 +10,6 @@ import { sanitizeForTerminal } from '../output/sanitize.ts';
 import { toJsonLine } from '../output/formatted-result-stream.ts';
 import { typedJsonReplacer } from '../../data/text/json/typed-json.ts';
 import type { CommandContext } from '../command-context.ts';
-import type { Workspace } from './python-outputs.ts';
 
 /** Environments on Windows have no python3, so that name would find another Python or none. */
 const defaultCommands = process.platform === 'win32' ? ['python', 'py'] : ['python3', 'python'];
@@ -19,6 +18,14 @@ export class LocalPythonError extends Error {}
 
 /** Python has rejected one request, and takes further ones. */
 export class PythonRefusal extends LocalPythonError {}
+
+/** What Python adds to a job. */
+export interface Workspace {
+  /** The path on disk of each shared file, by its path in the job. */
+  readonly files: Readonly<Record<string, string>>;
+  /** Follows the job's own code. */
+  readonly code: string;
+}
 
 type Message<Answer> =
   | { readonly siteHas: string }

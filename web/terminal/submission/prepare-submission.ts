@@ -12,8 +12,7 @@ import type { SubmitCommand } from '../commands/submit.ts';
 import type { InputFiles } from '../input/input-files.ts';
 import { batchIntervalMs } from '../input/line-batcher.ts';
 import { bindCommand } from './bind-command.ts';
-import { LocalPython } from './local-python.ts';
-import type { Workspace } from './python-outputs.ts';
+import { LocalPython, type Workspace } from './local-python.ts';
 import { loadModule, loadProgram, type JobProgram } from './load-program.ts';
 import {
   openItemSource,

@@ -11,6 +11,7 @@ import {
   LocalPythonError,
   PythonRefusal,
   type PythonSession,
+  type Workspace,
 } from './local-python.ts';
 import { parseSharedFlag } from './shared-flag.ts';
 
@@ -21,13 +22,6 @@ interface FileOptions {
   readonly outputs: readonly string[];
   readonly shared?: readonly string[];
   readonly redundancy?: unknown;
-}
-
-export interface Workspace {
-  /** The path on disk of each shared file, by its path in the job. */
-  readonly files: Readonly<Record<string, string>>;
-  /** Follows the job's own code. */
-  readonly code: string;
 }
 
 export class PythonOutputs {
