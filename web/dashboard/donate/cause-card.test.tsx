@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
 import { TestNetwork, tripleIn, type Tab } from '../../client/sdk/testing/test-network.ts';
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { jobId } from '../../kernel/lib/ids.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
 import { archiveAfterMs } from '../../kernel/limits.ts';
 import { openPage, publicProfile } from '../testing/test-page.ts';
 
@@ -30,17 +33,30 @@ test('a friend sees progress and her share, the end after being away, and her sh
   await card.shows(/Finished: 30 of 30 items doneYou computed .* Thank you!/);
 
   await net.settle(job.delete());
-  await card.shows(/TriplesEnded, and since removedYou computed \d+ items? in/);
+  await card.shows(/TriplesNo longer storedYou computed \d+ items? in/);
 });
 
-test('her share counts an item once, however often it failed', async () => {
+test('her share leaves out failed attempts', async () => {
   const script = (index: number) =>
     index === 0 ? { ms: 10, error: 'No.' } : { ms: 10, value: index };
   const net = await TestNetwork.open('attempts', { groups: 1, size: 2, script });
   const friend = net.tabs[1]!;
   await net.settle((await net.map(5)).done);
   expect(friend.started.length).toBeGreaterThan(5);
-  await openCause(net, friend).shows(/Finished.*You computed 5 items \(100\s%\)/);
+  await openCause(net, friend).shows(/Finished.*You computed 4 items \(80\.0\s%\)/);
+});
+
+test('a job that has arrived before its events is not shown as untouched', async () => {
+  const net = await TestNetwork.open('returning', { groups: 0, size: 3, script: tripleIn(10) });
+  const [owner] = [await net.join('owner', false), await net.join('donor', true)];
+  const job = await net.map(30);
+  await net.settle(job.done);
+  const signed = await net.settle(ledgerClient.fetchJob(owner.kernel.bus, { job: jobId(job.id) }));
+  const friend = await net.join('friend', false);
+  await net.settle(ledgerClient.storeJob(friend.kernel.bus, unwrap(signed).body));
+  const card = openCause(net, friend);
+  await card.shows('items done');
+  expect(card.text).toContain('Finished: 30 of 30');
 });
 
 test('someone who has joined without donating sees the cause, and no welcome page', async () => {

@@ -1,33 +1,61 @@
 // What an invited donor is helping with: the sender's words, and the network's latest jobs.
-import { useCallback, useEffect } from 'react';
+import { useMemo } from 'react';
 import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { SegmentedBar } from '../components/widgets.tsx';
-import { useDeps } from '../shell/deps.ts';
+import { useDeps, useSnapshot, type DashboardDeps } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
+import { joinedMembers } from '../snapshot-store.ts';
 import type { RecentJob } from '../sources/donor-source.ts';
 import { progressMessage, shareMessage } from './cause-progress.ts';
 
 const jobsShown = 3;
 
+/** A job arrives before its events, so an unfinished one is looked up before it is first shown. */
+function createLoader({ donor, lull }: Pick<DashboardDeps, 'donor' | 'lull'>) {
+  const lookedUp = new Set<string>();
+  return async function load(): Promise<readonly RecentJob[]> {
+    const jobs = await donor.recentJobs(jobsShown);
+    const stale = jobs.filter(
+      ({ id, summary }) => summary && !hasEnded(summary) && !lookedUp.has(id),
+    );
+    if (stale.length === 0) return jobs;
+    for (const { id } of stale) lookedUp.add(id);
+    await Promise.allSettled(stale.map(({ id }) => lull.find(id)));
+    return load();
+  };
+}
+
 export function CauseCard({ name, cause }: { name: string; cause: Cause }) {
-  const { donor } = useDeps();
-  const { value: jobs, error } = usePolled(
-    useCallback(() => donor.recentJobs(jobsShown), [donor]),
-    2_000,
-  );
+  const isStarting = useSnapshot(({ phase }) => phase.kind === 'starting');
+  const isAlone = useSnapshot((snapshot) => (joinedMembers(snapshot)?.length ?? 0) <= 1);
   return (
     <section className="card stack" aria-label="Your cause">
       <h2>{name === '' ? 'Your cause' : name}</h2>
       <CauseClaim cause={cause} />
+      {/* The key repeats the lookups once there is somebody to ask. */}
+      {isStarting ? null : <RecentJobs key={String(isAlone)} cause={cause} />}
+    </section>
+  );
+}
+
+function RecentJobs({ cause }: { cause: Cause }) {
+  const { donor, lull } = useDeps();
+  const { value: jobs, error } = usePolled(
+    useMemo(() => createLoader({ donor, lull }), [donor, lull]),
+    2_000,
+  );
+  return (
+    <>
       {jobs?.map((job) => (
         <JobProgress key={job.id} job={job} cause={cause} />
       ))}
       {jobs?.length === 0 ? <p className="sm mute">No job is running.</p> : null}
       {jobs === null && error !== '' ? <p className="sm wrong">{error}</p> : null}
-    </section>
+    </>
   );
 }
 
@@ -38,19 +66,16 @@ function JobProgress({
   job: RecentJob;
   cause: Cause;
 }) {
-  const { lull } = useDeps();
-  const isStale = summary?.partial === true;
-  useEffect(() => {
-    // Another group's job is kept up to date here only once it has been looked up.
-    if (isStale) lull.find(id).catch(() => undefined);
-  }, [lull, id, isStale]);
-  const counts = isStale ? undefined : summary;
+  const counts = summary?.partial ? undefined : summary;
   return (
     <div className="cause-job">
       <div className="between">
-        <b>{summary === undefined ? name : <Link to={`/jobs/${id}`}>{name}</Link>}</b>
+        <b>
+          {summary === undefined ? name : <Link to={`/jobs/${id}`}>{name}</Link>}
+          {summary?.manifest.rerun && ' (rerun)'}
+        </b>
         <span className="sm">
-          {summary === undefined ? 'Ended, and since removed' : counts && progressMessage(counts)}
+          {summary === undefined ? 'No longer stored' : counts && progressMessage(counts)}
         </span>
       </div>
       {summary?.manifest.purpose?.text === cause.purpose ? null : (

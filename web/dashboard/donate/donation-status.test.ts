@@ -28,13 +28,10 @@ describe('the Donate page', () => {
 
   it('explains why a ready tab has no work', () => {
     expect(donationStatusOf(state({}), [], 0, '').message).toBe(
-      'Nobody is using this tab, and it is ready. There is no work right now.',
+      'Nobody is using this tab, and it is ready. Its next work is about to start.',
     );
     expect(donationStatusOf(state({}), [], 0, 'Every part is claimed.').message).toMatch(
       /Every part is claimed\.$/,
-    );
-    expect(donationStatusOf(state({}), [{ ...run, phase: 'fetching' }], 0, '').message).toMatch(
-      /waiting to start\.$/,
     );
   });
 

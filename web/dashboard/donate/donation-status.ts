@@ -35,8 +35,8 @@ export function donationStatusOf(
   const others = resources.anyway?.alone === true ? [] : resources.reasons.slice(1);
   const isPausing =
     resources.limits.shareOfTime < 100 && running.some(({ phase }) => phase === 'waiting');
-  const hasWork = running.some(({ phase }) => phase === 'waiting' || phase === 'fetching');
-  const wait = waitingFor || (hasWork ? 'Its next work is waiting to start.' : '');
+  // The scheduler gives no reason while it holds a part.
+  const wait = waitingFor || 'Its next work is about to start.';
   const status = mainStatus(resources, running, ageMs, isPausing ? pausingMessage : wait);
   const otherReasons = others.map(({ sentence }) => sentence);
   return { otherReasons, ...status };
@@ -114,7 +114,7 @@ function mainStatus(
             : `${reason.code === '' ? 'Nobody is using this tab, so' : `${reason.sentence} Now`} ${computing}. Touch this page and ${busy === 1 ? 'it stops' : 'they stop'} instantly.`
           : resources.workersAllowed === 0
             ? reason.sentence
-            : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this tab, and it is ready.') : reason.sentence} ${waitingFor || 'There is no work right now.'}`;
+            : `${reason.code === '' ? (always ? 'This machine is ready, even while it is in use.' : 'Nobody is using this tab, and it is ready.') : reason.sentence} ${waitingFor}`;
       return {
         heading: 'This tab is donating its idle time',
         message,
@@ -147,7 +147,7 @@ function statusWhileInUse(
     message:
       busy > 0
         ? `${busy} of ${plural(coresOfMachine, 'core')} ${busy === 1 ? 'is' : 'are'} computing, ${whose}.`
-        : `Lull may use ${plural(workersAllowed, 'core')} now, ${whose}. ${waitingFor || 'There is no work right now.'}`,
+        : `Lull may use ${plural(workersAllowed, 'core')} now, ${whose}. ${waitingFor}`,
     tone: 'tide',
     now: {
       text: busy > 0 ? plural(busy, 'core') : 'ready',

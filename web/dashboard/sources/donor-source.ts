@@ -47,7 +47,7 @@ export interface RecentJob {
   readonly name: string;
   /** Undefined once the job has expired or was deleted. */
   readonly summary: JobSummary | undefined;
-  /** Undefined if this machine has not worked on it. */
+  /** Its successful items, and all its time. Undefined if this machine has not worked on the job. */
   readonly share: Pick<Receipt, 'items' | 'cpuMs'> | undefined;
 }
 
@@ -58,6 +58,12 @@ export interface JobReportInput {
   readonly submitter: boolean;
 }
 
+/** A receipt counts failed attempts too, and calls that raised, which the job does not count as done. */
+const shareOf = ({ items, failed, cpuMs }: Receipt, job: JobSummary | undefined) => ({
+  items: Math.min(items - failed, job === undefined || job.partial ? Infinity : job.committed),
+  cpuMs,
+});
+
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
 export function donorSource(bus: () => Bus): DonorSource {
   const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
@@ -65,16 +71,6 @@ export function donorSource(bus: () => Bus): DonorSource {
     unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
   const summaryOf = async (job: JobId) =>
     unwrap(await ledgerClient.listJobs(bus(), { job })).body.jobs.find(({ id }) => id === job);
-  /** A receipt counts repeated runs too. The ledger does not, but credits a shard to its group. */
-  const shareOf = async ({ job, items, cpuMs }: Receipt, summary: JobSummary | undefined) => {
-    if (summary === undefined || summary.partial) return { items, cpuMs };
-    const fold = summary.sharding ? undefined : await ledgerClient.getFold(bus(), { job });
-    if (!fold?.ok) return { items: Math.min(items, summary.committed + summary.failed), cpuMs };
-    const own = fold.value.body.contributors.find(
-      ({ identity }) => identity === bus().self.identity,
-    );
-    return { items: own?.items ?? 0, cpuMs };
-  };
   return {
     async limit(change) {
       unwrap(await resourcesClient.setLimits(bus(), change));
@@ -100,7 +96,7 @@ export function donorSource(bus: () => Bus): DonorSource {
         ids.map(async (id) => {
           const [summary, receipt] = [await summaryOf(id), own.find(({ job }) => job === id)];
           const name = summary?.manifest.name ?? receipt?.name;
-          const share = receipt && (await shareOf(receipt, summary));
+          const share = receipt && shareOf(receipt, summary);
           return name === undefined ? [] : [{ id, name, summary, share }];
         }),
       );

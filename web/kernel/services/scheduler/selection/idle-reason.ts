@@ -41,5 +41,5 @@ export function idleReasonOf({
   if (withWork.length === 0) return 'The open jobs are waiting for more input.';
   const backoffs = withWork.flatMap(({ id }) => backoffReasonOf(id) ?? []);
   if (backoffs.length === withWork.length) return backoffs[0]!;
-  return claimable > 0 ? 'Requesting a part to work on.' : 'All parts are claimed by other donors.';
+  return claimable > 0 ? 'Requesting a part to work on.' : 'No work is available right now.';
 }
