@@ -65,7 +65,7 @@ test('every page passes axe in light and dark mode, and fits a phone', async ({ 
   await expect(page.getByLabel('Reduce')).toHaveAttribute('contenteditable', 'true');
   await look('/jobs/new');
   await goTo(page, `/jobs/${ids[0]}`);
-  await expect(page.getByText('failed: No room at 3')).toBeVisible();
+  await expect(page.getByRole('cell', { name: 'Error: No room at 3' })).toBeVisible();
   await page.getByText('Code and arguments').click();
   await expect(page.getByText('Of another kind').first()).toBeVisible();
   await page.getByText('More', { exact: true }).click();

@@ -24,7 +24,7 @@ test("a pool's page shows calls and tracebacks, and offers nothing that would be
   const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
   await page
     .part('table', 'Results')
-    .shows(/analyse\(6\)six squared.*analyse\(7\)failed: bad sample/);
+    .shows(/analyse\(6\)six squared.*analyse\(7\)ValueError: bad sample/);
   await page.part('region', 'Failed items').shows(`analyse(7)${traceback}`);
   await page.shows('Download CSV');
   await net.settle(job.close());
@@ -35,4 +35,21 @@ test("a pool's page shows calls and tracebacks, and offers nothing that would be
 
   const later = openPage(net, net.tabs[1]!, `/jobs/${job.id}`);
   await later.part('region', 'Failed items').shows(`analyse(7)${traceback}`);
+});
+
+test("a pool's table has no rows for results that were released before the page read them", async () => {
+  const script = () => ({ ms: 100, value: results[0] });
+  const net = await TestNetwork.open('released', { groups: 1, size: 2, script });
+  const items = [6, 7].map((n) => ['<function analyse>', [n], {}]);
+  const job = await net.map(2, {
+    runtime: 'python',
+    open: true,
+    transient: true,
+    inputs: { items },
+  });
+  await net.eventually(() => job.progress.committed === 2);
+  await net.settle(job.release([[0, 1]]));
+  await net.clock.advance(5_000);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Results');
+  await card.shows(/Took1analyse\(7\)six squared.*removed once their script has them/);
 });

@@ -8,6 +8,3 @@ export const isJobOfCalls = (summary: JobSummary | undefined): boolean =>
 /** Whether results have gone to their caller, and are no longer stored. */
 export const hasReleasedResults = (summary: JobSummary | undefined): boolean =>
   (summary?.release?.received?.length ?? 0) > 0;
-
-export const isReleasedItem = (summary: JobSummary | undefined, index: number): boolean =>
-  summary?.release?.received?.some(([first, end]) => first <= index && index < end) ?? false;

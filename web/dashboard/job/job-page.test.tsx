@@ -288,7 +288,7 @@ test('failed items are grouped by cause, and retried by group or all at once', a
   const card = page.part('region', 'Failed items');
   await card.shows('3 items failed, for 2 reasons');
   await card.shows('2 items Error: No tideInputs#2 102#5 105');
-  await page.part('region', 'Results').shows('7107failed: No moon');
+  await page.part('region', 'Results').shows('7107Error: No moon');
   errors.clear();
   await card.click('Retry these items');
   await card.shows(/^1 item failed.*No moon/);

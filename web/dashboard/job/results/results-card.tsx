@@ -9,7 +9,8 @@ import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.t
 import { usePager } from '../../components/pager.tsx';
 import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
-import { hasReleasedResults } from '../calls.ts';
+import { subtract } from '../../../kernel/lib/collections/range-list.ts';
+import { RowCache } from './row-cache.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
 import { layoutOf } from './table-layout.ts';
@@ -24,11 +25,21 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
   const spans = overview?.spans ?? null;
   const summary = useJobSummary(job.id);
-  const [wasLive] = useState(() => !hasEnded(job));
   const layout = layoutOf(summary?.manifest.columns);
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, layout);
-  const rows = useMemo(() => decidedRows(decidedRanges(spans ?? [])), [spans]);
+  const [cache] = useState(() => new RowCache(job, layout));
+  const released = summary?.release?.received;
+  const rows = useMemo(() => {
+    // Of a pool's released results, a page has only those that it fetched in time.
+    const gone = released
+      ? subtract(
+          released,
+          cache.indices.map((i) => [i, i + 1]),
+        )
+      : [];
+    return decidedRows(subtract(decidedRanges(spans ?? []), gone));
+  }, [spans, released, cache]);
   const { columns, version } = loaded;
   const order = useMemo(
     () =>
@@ -38,9 +49,8 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
-  // A page has only those of a pool's results that it fetched before they were released.
-  const isReleased = hasReleasedResults(summary);
-  if (isReleased && !wasLive) return null;
+  const isReleased = released !== undefined && released.length > 0;
+  if (isReleased && rows.count === 0) return null;
   const Figure = tab === 'Plot' ? ResultsPlot : ResultsHistogram;
   return (
     <section className="card stack results-card" aria-label="Results">
@@ -61,9 +71,15 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
               rows={rows}
               order={order}
               sorting={sorting}
-              layout={layout}
+              cache={cache}
               onSort={setSorting}
             />
+            {isReleased ? (
+              <p className="mute sm">
+                Results are removed once their script has them. These are the ones that this page
+                read before that.
+              </p>
+            ) : null}
           </>
         ) : tab === 'JSON' ? (
           <ResultsJson job={job} rows={rows} />

@@ -2,14 +2,9 @@ import { useEffect, useReducer, useRef, useState, type CSSProperties } from 'rea
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
-import { useJobSummary, useSnapshot } from '../../shell/deps.ts';
-import { isReleasedItem } from '../calls.ts';
+import { useSnapshot } from '../../shell/deps.ts';
 import { itemField } from '../../../data/text/csv/input-fields.ts';
-import {
-  cellsAsWritten,
-  type ResultColumn,
-  type TableLayout,
-} from '../../../data/text/csv/result-columns.ts';
+import { cellsAsWritten, type ResultColumn } from '../../../data/text/csv/result-columns.ts';
 import { ResultFileList } from '../../downloads/result-file-list.tsx';
 import { count, duration, formatMultiline, formatInline } from '../../../data/text/format.ts';
 import { errorText, resultFilesOf, resultSummaryOf } from '../../../data/text/program-output.ts';
@@ -17,7 +12,7 @@ import { keyOfColumn, tookKey } from './numeric-columns.ts';
 import type { DecidedRows } from '../../../client/api/decided-ranges.ts';
 import { usePager } from '../../components/pager.tsx';
 import { ImageValue } from './image-value.tsx';
-import { RowCache } from './row-cache.ts';
+import type { RowCache } from './row-cache.ts';
 import { tableRowOf, type ResultRow } from './result-row.ts';
 import { useVisibleRows } from './use-visible-rows.ts';
 
@@ -55,19 +50,17 @@ export function ResultsTable({
   rows,
   order,
   sorting,
-  layout,
+  cache,
   onSort,
 }: {
   job: Job;
   rows: DecidedRows;
   order: Uint32Array | null;
   sorting: Sorting;
-  layout: TableLayout;
+  cache: RowCache;
   onSort: (sorting: Sorting) => void;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
-  const summary = useJobSummary(job.id);
-  const [cache] = useState(() => new RowCache(job, layout));
   const [, redraw] = useReducer((n: number) => n + 1, 0);
   const [open, setOpen] = useState<number | null>(null);
   const phone = usePhone();
@@ -155,9 +148,7 @@ export function ResultsTable({
         <div role="rowgroup">
           <div role="row" className="rows-head" aria-rowindex={1}>
             {head('#', null, 'row-index')}
-            {(phone ? columns.filter(({ source }) => source === 'value').slice(0, 1) : columns).map(
-              columnHead,
-            )}
+            {phone ? null : columns.map(columnHead)}
             <span role="columnheader" className="row-by">
               By
             </span>
@@ -189,7 +180,6 @@ export function ResultsTable({
                     <button
                       type="button"
                       className="link"
-                      disabled={row === undefined && isReleasedItem(summary, item)}
                       aria-expanded={open === item}
                       onClick={() => setOpen(open === item ? null : item)}
                     >
@@ -198,7 +188,7 @@ export function ResultsTable({
                   </span>
                   {row === undefined ? (
                     <span role="cell" className="mute row-waits">
-                      {isReleasedItem(summary, item) ? 'delivered to its script' : '…'}
+                      …
                     </span>
                   ) : (
                     <Cells row={row} own={own} columns={phone ? null : columns} />
@@ -308,7 +298,7 @@ function Cells({
           })}
           title={result.error.message.slice(0, 1_000)}
         >
-          failed: {formatInline(result.error.message, 120)}
+          {formatInline(`${result.error.name || 'Error'}: ${result.error.message}`, 120)}
         </span>
       ) : (
         values.map(cell('value'))

@@ -36,6 +36,10 @@ export class RowCache {
     return this.#rows.get(index);
   }
 
+  get indices(): number[] {
+    return [...this.#rows.keys()];
+  }
+
   /** The input and value columns of the rows fetched so far. */
   get columns(): ResultColumn[] {
     return this.#table.list().filter(({ source }) => source !== 'meta');
