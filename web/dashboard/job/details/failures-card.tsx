@@ -1,4 +1,4 @@
-import { useEffect, useReducer, useState } from 'react';
+import { useEffect, useReducer, useRef, useState } from 'react';
 import type { Job, Overview } from '../../../client/api/types.ts';
 import { describeCall } from '../../../data/text/describe-call.ts';
 import { isJobOfCalls } from '../calls.ts';
@@ -8,7 +8,7 @@ import { count, plural, formatInline } from '../../../data/text/format.ts';
 import { failedRanges } from '../../../client/api/decided-ranges.ts';
 import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { failureGroups, type FailedResult, type FailureGroup } from './failure-groups.ts';
-import { countItems } from '../../../kernel/lib/collections/range-list.ts';
+import { subtract } from '../../../kernel/lib/collections/range-list.ts';
 
 /** The maximum number of failed items that are fetched for grouping. */
 const examinedMax = 1_000;
@@ -139,27 +139,36 @@ function Group({
   );
 }
 
+/** Reads each failure once: a running job adds some at every refresh. */
 function useFailed(
   job: Job,
   ranges: readonly (readonly [number, number])[],
 ): readonly FailedResult[] {
   const [found, setFound] = useState<readonly FailedResult[]>([]);
   const [attempt, retry] = useReducer((n: number) => n + 1, 0);
+  const known = useRef(new Map<number, FailedResult>());
   const stamp = ranges.join(';');
   useEffect(() => {
     let isActive = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
+    const failures = known.current;
+    // An item that is being retried may fail differently.
+    for (const index of failures.keys())
+      if (!ranges.some(([first, end]) => first <= index && index < end)) failures.delete(index);
+    const unread = () =>
+      subtract(
+        ranges,
+        [...failures.keys()].map((i) => [i, i + 1]),
+      );
     const read = async () => {
-      const all: FailedResult[] = [];
-      for (const [first, end] of ranges)
-        for (let at = first; at < end && isActive; at += perRead)
-          all.push(
-            ...(await job.peek(at, Math.min(perRead, end - at))).filter(
-              (result): result is FailedResult => 'error' in result,
-            ),
-          );
-      if (isActive) setFound(all);
-      return all.length < countItems(ranges);
+      for (const [first, end] of unread())
+        for (let at = first; at < end; at += perRead) {
+          const results = await job.peek(at, Math.min(perRead, end - at));
+          if (!isActive) return false;
+          for (const result of results) if ('error' in result) failures.set(result.index, result);
+        }
+      setFound([...failures.values()].toSorted((a, b) => a.index - b.index));
+      return unread().length > 0;
     };
     void read()
       .catch(() => true)
