@@ -12,7 +12,7 @@ export interface Interval {
 }
 
 /** In drawing order: later ones cover earlier ones. */
-export const taskStates = ['revoked', 'running', 'done', 'incomplete', 'straggler'] as const;
+export const taskStates = ['revoked', 'running', 'done', 'straggler'] as const;
 export type TaskState = (typeof taskStates)[number];
 
 export interface Task extends Interval {
@@ -61,7 +61,7 @@ function aligned<T extends Interval & { readonly by: string }>(
 }
 
 export function partTasks(
-  parts: readonly Pick<ComputedPart, 'by' | 'at' | 'tookMs' | 'range' | 'partial'>[],
+  parts: readonly Pick<ComputedPart, 'by' | 'at' | 'tookMs' | 'range'>[],
   bounds: Interval,
 ): Task[] {
   const intervals = parts.map((part) => ({
@@ -70,14 +70,14 @@ export function partTasks(
     end: part.at,
     part,
   }));
-  return aligned(intervals, bounds).map(({ by, start, end, part: { range, partial } }) => ({
+  return aligned(intervals, bounds).map(({ by, start, end, part: { range } }) => ({
     lane: by,
     start,
     end,
     range,
     items: countItems([range]),
     cpuMs: end - start,
-    state: partial ? 'incomplete' : 'done',
+    state: 'done',
   }));
 }
 
@@ -113,7 +113,7 @@ export function leaseTasks(changes: readonly LeaseChange[], bounds: Interval): T
       if (change.kind === 'leased' || ranges.length === 0) continue;
       open = subtract(open, ranges);
       if (change.kind === 'delivered')
-        add(change.failed ? 'incomplete' : 'done', end, ranges, {
+        add('done', end, ranges, {
           cpuMs: change.tookMs,
           delivery: { event, leasedAt: lease.start },
         });

@@ -29,7 +29,6 @@ const legend: Readonly<Record<TaskState, string>> = {
   done: 'computed',
   running: 'leased',
   straggler: `straggler (≥ ${stragglerFactor}× the median)`,
-  incomplete: 'partly computed',
   revoked: 'revoked',
 };
 
@@ -179,8 +178,7 @@ function boxOf(
   const margin = marginOf(lanes);
   const height = (1 - 2 * margin) / lanes[row]!.tracks;
   // States differ in height too, for those who cannot tell the colours apart.
-  const inset =
-    margin * height * { straggler: -1, done: 0, incomplete: 1, running: 1.5, revoked: 2.2 }[state];
+  const inset = margin * height * { straggler: -1, done: 0, running: 1.5, revoked: 2.2 }[state];
   return {
     x: xOf(start),
     y: row + margin + track * height + inset,
