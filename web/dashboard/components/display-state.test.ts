@@ -36,6 +36,13 @@ it('a finished job is shown as successful only if no item failed', () => {
   );
 });
 
+it('a finished job whose data is gone says so', () => {
+  expect(displayStateOf(done, null, true)).toMatchObject({
+    tone: 'mute',
+    beside: 'results removed or offline',
+  });
+});
+
 it('offers prove that a job has no workers only if no reachable peer is working at all', () => {
   const [busy, quiet, silent] = [
     { offer: { sandbox: { claimed: 1 } } },
@@ -54,4 +61,9 @@ it('offers prove that a job has no workers only if no reachable peer is working 
   ]).toEqual([false, null, null, null, true]);
   expect(hasWorkersOf({}, [quiet!], { neighbours: [{}] as never })).toBeNull();
   expect(hasWorkersOf({}, [quiet!], undefined)).toBeNull();
+});
+
+it('a job stops running with its last donor, although results have just arrived', () => {
+  const stopped = { offer: { sandbox: { claimed: 1, workersAllowed: 0 } } } as never;
+  expect(hasWorkersOf({ isAdvancing: true }, [stopped], { neighbours: [] })).toBe(false);
 });

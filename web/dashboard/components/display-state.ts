@@ -10,12 +10,14 @@ import { count, plural } from '../../data/text/format.ts';
 export function displayStateOf(
   { state, items, committed, failed }: Pick<JobSummary, 'state' | 'items' | 'committed' | 'failed'>,
   hasWorkers: boolean | null,
+  isEvicted = false,
 ): DisplayState {
   const plain = (shown: DisplayState['state']): DisplayState => ({
     state: shown,
     tone: toneOfState[shown],
     beside: '',
   });
+  if (isEvicted) return { state, tone: 'mute', beside: 'results removed or offline' };
   if (state === 'done' && failed > 0)
     return committed === 0
       ? {
@@ -28,17 +30,23 @@ export function displayStateOf(
   return plain(isUnderWay && hasWorkers !== null ? (hasWorkers ? 'running' : 'queued') : state);
 }
 
-/**
- * Uses local data only: a job is known to have no workers only if no reachable peer holds any part
- * at all.
- */
+type Members = readonly Pick<Member, 'offer'>[] | undefined;
+type Groups = Pick<GroupsView, 'neighbours'> | undefined;
+
+/** Only the offers of this tab's own group are known. */
+const hasNobody = (what: 'workersAllowed' | 'claimed', members: Members, groups: Groups) =>
+  groups?.neighbours.length === 0 &&
+  members?.every(({ offer }) => offer?.sandbox[what] === 0) === true;
+
+export const canAnyoneCompute = (members: Members, groups: Groups): boolean =>
+  !hasNobody('workersAllowed', members, groups);
+
+/** Uses local data only, which cannot tell whose parts a busy peer holds. */
 export function hasWorkersOf(
   { isAdvancing }: Pick<JobSummary, 'isAdvancing'>,
-  members: readonly Pick<Member, 'offer'>[] | undefined,
-  groups: Pick<GroupsView, 'neighbours'> | undefined,
+  members: Members,
+  groups: Groups,
 ): boolean | null {
-  if (isAdvancing) return true;
-  const isQuiet =
-    members?.every(({ offer }) => offer !== null && offer.sandbox.claimed === 0) === true;
-  return isQuiet && groups?.neighbours.length === 0 ? false : null;
+  if (isAdvancing) return canAnyoneCompute(members, groups);
+  return hasNobody('claimed', members, groups) ? false : null;
 }

@@ -26,7 +26,8 @@ import { ItemsGrid } from './progress/items-grid.tsx';
 import { TiledPicture } from './results/tiled-picture.tsx';
 import { ProgressCard } from './progress/progress-card.tsx';
 import { ResultsCard } from './results/results-card.tsx';
-import { displayStateOf } from '../components/display-state.ts';
+import { joinedMembers } from '../snapshot-store.ts';
+import { canAnyoneCompute, displayStateOf } from '../components/display-state.ts';
 import { otherNetworkHint } from '../formatting/network-names.ts';
 import { StatusNotice } from './status/status-notice.tsx';
 import { SourceCard } from './details/source-card.tsx';
@@ -113,6 +114,9 @@ function FoundJob({ job }: { job: Job }) {
   const manifest = summary?.manifest;
   const overview = useOverview(job);
   const { status, idle } = useGroupStatus(job);
+  const canRun = useSnapshot((snapshot) =>
+    canAnyoneCompute(joinedMembers(snapshot), snapshot.groups?.value),
+  );
   const history = useThroughputHistory(job.id, overview);
   // Shards arrive in bursts, which would show as rates that no donor has.
   const isSharded = summary?.sharding !== undefined;
@@ -124,7 +128,7 @@ function FoundJob({ job }: { job: Job }) {
       ? null
       : displayStateOf(
           { state: job.state, ...job.progress },
-          idle ? false : job.progress.running > 0 ? true : null,
+          idle || !canRun ? false : job.progress.running > 0 ? true : null,
         );
   // If no donor is working on the job, any remaining claim has been released or its tab has closed.
   const spans = useMemo(

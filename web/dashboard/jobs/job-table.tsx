@@ -2,6 +2,7 @@ import { memo, useMemo, useState } from 'react';
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { useWallClock } from '../shell/use-wall-clock.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { isEvictable } from '../../kernel/protocol/objects/retention.ts';
 import type { StorageUse } from '../../client/api/types.ts';
 import {
   DeleteSelected,
@@ -203,7 +204,7 @@ const Row = memo(function Row({
   const hasWorkers = useSnapshot((snapshot) =>
     hasWorkersOf(job, joinedMembers(snapshot), snapshot.groups?.value),
   );
-  const shown = displayStateOf(job, hasWorkers);
+  const shown = displayStateOf(job, hasWorkers, storedBytes === 0 && isEvictable(job.release));
   return (
     <tr>
       <td>
