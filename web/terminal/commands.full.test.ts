@@ -23,7 +23,7 @@ test('a paused job resumes on request, and is listed', async () => {
   expect(JSON.parse(await lull('status', id))).not.toMatchObject({ state: 'paused' });
   await donor.donate(true, { jobs: 'all' });
   expect(await lull('results', id)).toBe('1\n4\n9');
-  expect((await terminal.run(['jobs'], listJobs)).stdout).toMatch(/Squares +done/);
+  expect((await terminal.run(['jobs'], listJobs)).stdout).toMatch(/Squares +done.* k?B\n/);
 });
 
 test.each([false, true])(
@@ -75,6 +75,27 @@ test('a command line gets the cell of a table as written', async () => {
     stdout: expect.stringContaining('Welcome.\n1\n'),
     stderr: expect.stringContaining('Left out row 1: above the header ("Genes").'),
   });
+});
+
+test("a program's failed commands are rerun, and complete its output", async () => {
+  const network = await RunningNetwork.open('rerun', 1);
+  const files = { 'notes.wasm': await notesProgram(), 'a.txt': 'oak\n', 'b.txt': 'elm\nash\n' };
+  const terminal = await TestTerminal.open(() => network.inNode(), files);
+  const flags = ['--program', 'notes.wasm', '--shared', 'a.txt', '--shared', 'b.txt', '--detach'];
+  const { stdout } = await terminal.run(['run', ...flags, 'notes < {}.txt', ':::', 'a', 'x', 'a']);
+  const net = await network.inNode();
+  const first = await net.find(stdout.trim());
+  await first.done;
+  expect(first.progress).toMatchObject({ committed: 2, failed: 1 });
+  const rerun = await net.submit({
+    runtime: 'wasi',
+    code: 'notes < b.txt',
+    programs: { notes: files['notes.wasm'] },
+    shared: { 'b.txt': files['b.txt'] },
+    inputs: { job: first.id, failed: true },
+  });
+  const { exitCode, stdout: output } = await terminal.run(['results', rerun.id]);
+  expect([exitCode, output.match(/[1-9]/g)]).toEqual([0, ['1', '1', '2', '1']]);
 });
 
 test('lull usage prints only the usage of its own identity', async () => {

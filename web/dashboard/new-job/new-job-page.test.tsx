@@ -1,3 +1,4 @@
+import { fireEvent } from '@testing-library/dom';
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
 import { casesFor, table } from '../../client/node/testing/shared-folder-cases.ts';
@@ -352,6 +353,8 @@ test('the failed items are tried and rerun with fixed code, and complete the tab
   const reloaded = openPage(net, tab, `/jobs/${id}`);
   await reloaded.shows('1 rerun from an earlier job');
   await reloaded.part('table', 'Results').shows(/01\.01.*2\.5 at 1.*233/);
+  fireEvent.keyDown(await reloaded.find('application', /^Work of/), { key: 'Home' });
+  await reloaded.part('region', 'Timeline').shows('1 item from item 1');
   expect(await reloaded.download('Download CSV')).toBe(
     'x,result,error\r\n1.0,1,\r\n-2.50,2.5 at 1,\r\n3,3,\r\n',
   );

@@ -1,5 +1,7 @@
 // Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles,
 // and only the latest.
+import { fetchSegment } from '../../client/sdk/storage/put-get-objects.ts';
+import { originalRange, readIndices } from '../../kernel/formats/rerun-indices.ts';
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
@@ -49,6 +51,7 @@ export class TimelineReader {
   readonly #changes = { values: [] as LeaseChange[], next: 0 };
   #bundles = new Map<EventId, { tasks?: Task[]; attempts: number }>();
   #now = 0;
+  #rerunIndices: Uint32Array | undefined;
   #complete: { readonly key: string; readonly timeline: Timeline } | undefined;
 
   constructor(
@@ -104,16 +107,25 @@ export class TimelineReader {
         tasks.at(-tasksMax - 1)?.end ?? 0,
       ),
     );
+    const shown = tasksSince(markStragglers(tasks.slice(-tasksMax), copies), start);
     return {
       by,
       axis: { start, end },
-      tasks: tasksSince(markStragglers(tasks.slice(-tasksMax), copies), start),
+      tasks: await this.#renumbered(shown, summary),
       groups: leased.length === 0 ? [] : [...new Set(ofGroups.map(({ lane }) => lane))],
       serialMs: serialMs(ofGroups, decided, copies),
       elapsedMs: end - createdAt,
       loading,
       isComplete: isAtRest && loading === 0,
     };
+  }
+
+  /** A rerun's events number its items from 0, and its page by the original job. */
+  async #renumbered(tasks: Task[], { manifest: { rerun }, items }: JobSummary): Promise<Task[]> {
+    if (rerun === undefined) return tasks;
+    const segment = (index: number) => fetchSegment(this.bus, rerun.indices, index);
+    const indices = (this.#rerunIndices ??= await readIndices(segment, [0, items]));
+    return tasks.map((task) => ({ ...task, range: originalRange(indices, task.range) }));
   }
 
   async #catchUp(): Promise<void> {

@@ -74,6 +74,8 @@ function describeWait(wait: WaitCause): string {
       return "The results are waiting for their audit, which runs only on the submitter's own machine: in a donating tab, or in the Chromium that the terminal, Node and Python start for it.";
     case 'offline-results':
       return 'Some results cannot be read until the browsers that store them are back online.';
+    case 'evictable-results':
+      return 'Some results are not online, and may have been removed to make room. Their stores get a moment to return.';
     case 'site-upgraded':
       return 'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
   }

@@ -35,3 +35,9 @@ export async function readIndices(
   }
   return indices;
 }
+
+/** The range of the original job that spans these items of its rerun. */
+export const originalRange = (indices: Uint32Array, [first, end]: Readonly<Range>): Range => [
+  indices[first] ?? first,
+  (indices[end - 1] ?? end - 1) + 1,
+];

@@ -1,6 +1,6 @@
 // Implements `lull jobs`.
-import { count } from '../../data/text/format.ts';
-import type { Job } from '../../client/api/types.ts';
+import { bytes, count } from '../../data/text/format.ts';
+import type { Job, StorageUse } from '../../client/api/types.ts';
 import type { ListCommand } from '../commands/jobs.ts';
 import { localTime, statusLine } from '../output/job-status.ts';
 import { exitCodes, stderrReporter, withNet, type CommandContext } from '../command-context.ts';
@@ -10,7 +10,9 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
   return withNet(command, context, async (net) => {
     const jobs = await net.findJobs();
     await context.stdout.write(
-      command.json ? jobs.map((job) => statusLine(job, net)).join('') : tableOf(jobs),
+      command.json
+        ? jobs.map((job) => statusLine(job, net)).join('')
+        : tableOf(jobs, await net.storage()),
     );
     if (!command.quiet)
       for (const { id, notes } of jobs)
@@ -19,7 +21,7 @@ export function listJobs(command: ListCommand, context: CommandContext): Promise
   });
 }
 
-function tableOf(jobs: readonly Job[]): string {
+function tableOf(jobs: readonly Job[], stored: StorageUse): string {
   if (jobs.length === 0) return 'No jobs of this identity were found on any online peer.\n';
   const rows = jobs.map(
     ({ id, name, state, createdAt, expiresAt, progress: { committed, failed, items } }) => [
@@ -29,7 +31,8 @@ function tableOf(jobs: readonly Job[]): string {
       localTime(createdAt),
       ...[committed, failed, items].map((amount) => count(amount)),
       localTime(expiresAt),
+      stored.jobs[id] ? bytes(stored.jobs[id]) : 'nothing online',
     ],
   );
-  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Expires'], ...rows], 4)}\n`;
+  return `${formatColumns([['ID', 'Name', 'State', 'Submitted', 'Done', 'Failed', 'Items', 'Expires', 'Stored'], ...rows], 4)}\n`;
 }

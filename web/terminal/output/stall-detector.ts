@@ -1,7 +1,7 @@
 // Detects that a job makes no progress, and reports why. There is no progress bar to show that when
 // standard error is a file.
 import type { JobStatusReport } from './job-status.ts';
-import { isTransferring } from '../../kernel/lib/jobs/activity.ts';
+import { isTransferring, isWaitingFor } from '../../kernel/lib/jobs/activity.ts';
 
 const stallMs = 10_000;
 const transferEveryMs = 15_000;
@@ -31,7 +31,9 @@ export class StallDetector {
     }
     // A finished job has a reason while its results cannot be fetched.
     const isWaiting =
-      state === 'done' || ((state === 'queued' || state === 'running') && decided < progress.items);
+      state === 'done' ||
+      isWaitingFor(job, 'evictable-results') ||
+      ((state === 'queued' || state === 'running') && decided < progress.items);
     if (!isWaiting || decided !== this.#decided) [this.#decided, this.#since] = [decided, nowMs];
     if (nowMs - this.#since < stallMs || reason === '' || reason === this.#reported)
       return undefined;

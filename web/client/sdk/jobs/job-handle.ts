@@ -124,8 +124,7 @@ export class JobHandle extends JobView implements Job {
   async beginRerun(expires: number): Promise<{ ranges: Range[]; indices: Uint32Array }> {
     const summary = await this.#requireSubmitter();
     const { state, items } = summary;
-    // Stores may remove a cancelled job at any time.
-    if (state !== 'done' && state !== 'failed')
+    if (!hasEnded(summary))
       throw new LullError('refused', `The earlier job is ${state}, so its items cannot be rerun.`);
     const succeeded = (await this.output.reader.spans(0, items))
       .filter(({ outcome }) => outcome === 'ok')

@@ -47,7 +47,7 @@ interface LocalFacts {
   preparation?: string;
   upload?: (Transfer & { readonly isBehind: boolean }) | undefined;
   download?: Transfer | undefined;
-  areResultsOffline?: boolean;
+  unreadable?: 'offline-results' | 'evictable-results' | undefined;
   isInputLost?: boolean;
 }
 
@@ -55,7 +55,7 @@ export class JobLifecycle {
   readonly promises = new JobPromises();
   #phase: Phase = { name: 'preparing' };
   #summary: JobSummary | undefined;
-  readonly #facts: LocalFacts = { areResultsOffline: false };
+  readonly #facts: LocalFacts = {};
   readonly #streaming = deferred<void>();
 
   constructor(
@@ -97,7 +97,7 @@ export class JobLifecycle {
   get activity(): JobActivity {
     const phase = this.#phase;
     const { state } = this;
-    const { preparation = '', upload, download, areResultsOffline, isInputLost } = this.#facts;
+    const { preparation = '', upload, download, unreadable, isInputLost } = this.#facts;
     if (isInputLost) return { kind: 'input-lost' };
     if (phase.name === 'rejected')
       return { kind: 'failed', cause: 'submission', message: phase.message };
@@ -109,8 +109,8 @@ export class JobLifecycle {
     }
     const published = this.#summary?.activity ?? { kind: 'running' };
     if (!['running', 'paused', 'ended'].includes(published.kind)) return published;
-    if (areResultsOffline && state !== 'cancelled')
-      return { kind: 'waiting', cause: 'offline-results' };
+    if (unreadable === 'evictable-results' || (unreadable && state !== 'cancelled'))
+      return { kind: 'waiting', cause: unreadable };
     if (phase.name === 'preparing') return { kind: 'preparing', message: preparation };
     return preparation === '' || published.kind !== 'running'
       ? published

@@ -100,10 +100,13 @@ export class JobOutput {
     const missing = unreadable.map(({ range }) => range);
     await throwIfRemoved(this.host.bus(), this.job.summary!, missing, this.host.wall(), () =>
       this.#lost.areGone(unreadable),
-    );
+    ).catch((error: unknown) => {
+      this.job.report('unreadable', undefined);
+      throw error;
+    });
     // The holders of an evictable job may be online, and have dropped it.
-    const mayBeEvicted = isEvictable(this.job.summary!.release);
-    this.job.report('areResultsOffline', unreadable.length > 0 && !mayBeEvicted);
+    const cause = isEvictable(this.job.summary!.release) ? 'evictable-results' : 'offline-results';
+    this.job.report('unreadable', unreadable.length > 0 ? cause : undefined);
     return this.#lost.recompute(this.job.summary!, unreadable);
   }
 }

@@ -2,12 +2,22 @@
 // those items alone, numbered from 0. The handle stands for the whole: it has every item under its
 // original index, and takes the other results from the earlier job, which it keeps as long as itself.
 import { unknownInput } from '../../../data/text/csv/missing-result.ts';
-import { readIndices } from '../../../kernel/formats/rerun-indices.ts';
-import type { JobActivity } from '../../../kernel/lib/jobs/activity.ts';
-import type { Overview, Progress, Result, Span, StreamOptions } from '../../api/types.ts';
+import { originalRange, readIndices } from '../../../kernel/formats/rerun-indices.ts';
+import { isWaitingFor, type JobActivity } from '../../../kernel/lib/jobs/activity.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
+import type {
+  JobStatus,
+  Overview,
+  Progress,
+  Result,
+  Span,
+  StreamOptions,
+} from '../../api/types.ts';
+import type { Finding } from '../../api/usage-types.ts';
 import { checkIndices, checkItemRange } from '../argument-checks.ts';
 import { LullError, messageOf } from '../errors.ts';
 import type { ValueDecoder } from '../inputs/read-item-input.ts';
+import { jobFindings } from '../status/anomaly-findings.ts';
 import { mergeAdjacentSpans } from '../status/overview.ts';
 import { fetchSegment } from '../storage/put-get-objects.ts';
 import { EarlierResults, isGone } from './earlier-results.ts';
@@ -41,9 +51,9 @@ export class RerunHandle extends JobHandle {
   }
 
   override get activity(): JobActivity {
-    const earlier = this.#earlier?.activity;
-    const holdsUpReaders = earlier?.kind === 'waiting' && earlier.cause === 'offline-results';
-    return holdsUpReaders ? earlier : super.activity;
+    const earlier = this.#earlier;
+    const holdsUpReaders = earlier && isWaitingFor(earlier, 'offline-results', 'evictable-results');
+    return holdsUpReaders ? earlier.activity : super.activity;
   }
 
   override async peek(from: number, max: number): Promise<Result[]> {
@@ -93,6 +103,32 @@ export class RerunHandle extends JobHandle {
         spans.push({ ...span, range: [index, index + 1] });
     const sorted = spans.toSorted((a, b) => a.range[0] - b.range[0]);
     return { ...own, spans: mergeAdjacentSpans(sorted) };
+  }
+
+  override async status(): Promise<JobStatus> {
+    const [{ indices }, own] = await Promise.all([this.#loaded(), super.status()]);
+    const members = own.members.map((member) => ({
+      ...member,
+      runs: member.runs.map((run) => ({ ...run, range: originalRange(indices, run.range) })),
+    }));
+    const histories = own.histories?.map((history) => ({
+      ...history,
+      item: indices[history.item]!,
+    }));
+    return { ...own, members, ...(histories && { histories }) };
+  }
+
+  override async findings(): Promise<Finding[]> {
+    const [{ indices }, { id }] = await Promise.all([this.#loaded(), this.lifecycle.loaded()]);
+    return jobFindings(this.host.bus(), id, hasEnded(this), (range) =>
+      originalRange(indices, range),
+    );
+  }
+
+  override async move(index: number): Promise<boolean> {
+    checkIndices([index]);
+    const { indices, inherited } = await this.#loaded();
+    return !inherited.items.has(index) && super.move(countBelow(indices, index));
   }
 
   override async readInputs(from: number, max: number, decode?: ValueDecoder): Promise<unknown[]> {

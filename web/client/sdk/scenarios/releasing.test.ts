@@ -189,7 +189,7 @@ test('a received job outlasts a reload of its holders, and once evicted says so'
   const removed = error('not-found', 'when room is needed');
   const failure = stale.values().catch((cause: unknown) => cause);
   await net.clock.advance(8_000);
-  expect(stale.reason).not.toContain('back online');
+  expect(stale.reason).toContain('may have been removed');
   expect(await net.settle(failure, 30_000)).toMatchObject(removed);
   await expect(net.settle(stale.retry([0]))).rejects.toMatchObject(removed);
 });

@@ -1,5 +1,7 @@
 // Reruns the failed items of a job with other code.
 import { expect, test } from 'vitest';
+import { ledgerClient } from '../../../kernel/clients/ledger.ts';
+import { unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Inputs, Job, Lull } from '../../api/types.ts';
 import { evaluatingSandbox } from '../testing/evaluating-sandbox.ts';
 import { TestNetwork } from '../testing/test-network.ts';
@@ -129,6 +131,77 @@ test('only failed items of an own job that has ended can be rerun', async () => 
   const theirs = await run(codeOf(1, 'true'), { items: [1] }, net.tabs[1]!.lull);
   await expect(rerun(theirs, 2)).rejects.toThrow('Only the submitter');
   const job = await net.settle(lull.submit({ code: codeOf(1, 'true'), inputs: [1], open: true }));
-  await net.settle(job.cancel());
-  await expect(rerun(job, 2)).rejects.toThrow('is cancelled');
+  await net.settle(job.pause());
+  await expect(rerun(job, 2)).rejects.toThrow('is paused');
+});
+
+/** Items from 3 on never end. */
+const stuckCode = 'export default (n) => (n < 3 ? n : new Promise(() => {}))';
+
+test('the missing items of a cancelled job are rerun', async () => {
+  const { net, lull, run } = await open('cancelled');
+  const first = await net.settle(lull.submit({ code: stuckCode, inputs: [0, 1, 2], open: true }));
+  await net.eventually(() => first.progress.committed === 3);
+  await net.settle(first.append([3, 4]));
+  await net.settle(first.cancel());
+  const rest = await run('export default (n) => -n', { job: first.id, failed: true });
+  expect(await net.settle(rest.values())).toEqual([0, 1, 2, -3, -4]);
+});
+
+test("a rerun's status has the original indices", async () => {
+  const { net, lull, run } = await open('status');
+  const first = await run(codeOf(1, 'i === 7'), { range: [0, 9] });
+  const job = await net.settle(
+    lull.submit({ code: stuckCode, inputs: { job: first.id, failed: true } }),
+  );
+  const runs = async () => (await net.settle(job.status())).members.flatMap((each) => each.runs);
+  await net.eventually(async () => (await runs()).length > 0);
+  expect(await runs()).toMatchObject([{ range: [7, 8] }]);
+  expect(await net.settle(job.move(0))).toBe(false);
+});
+
+test('a checked job is rerun, and checked again', async () => {
+  const { net, lull } = await open('checked');
+  await net.join('second', true, { sandbox: evaluatingSandbox(net.clock) });
+  const run = (code: string, inputs: Inputs) =>
+    net.settle(lull.submit({ code, inputs, redundancy: 2 }));
+  const first = await run(codeOf(1, 'i % 4 === 1'), { range: [0, 12] });
+  await net.settle(first.done);
+  const fixed = await run(codeOf(2, 'false'), { job: first.id, failed: true });
+  expect(await net.settle(fixed.results())).toMatchObject(
+    upTo(12).map((i) => ({
+      index: i,
+      checked: 'agreed',
+      value: { i, version: i % 4 === 1 ? 2 : 1 },
+    })),
+  );
+});
+
+test('a sharded job has a sharded rerun', async () => {
+  let isFixed = false;
+  const script = (index: number) =>
+    !isFixed && index % 2 === 1 ? { ms: 100, error: 'Odd.' } : { ms: 5_000, value: isFixed };
+  const net = await TestNetwork.open('sharded', { groups: 2, size: 2, script });
+  const first = await net.map(24);
+  await net.settle(first.done);
+  isFixed = true;
+  const fixed = await net.map(0, { inputs: { job: first.id, failed: true } });
+  expect(await net.settle(fixed.values())).toEqual(upTo(24).map((i) => i % 2 === 1));
+  const { jobs } = unwrap(await ledgerClient.listJobs(net.tabs[0]!.kernel.bus, {})).body;
+  expect(jobs.map(({ sharding }) => sharding !== undefined)).toEqual([true, true]);
+});
+
+test('a reader waits for earlier results that are offline, and is told why', async () => {
+  const { net, run, rerun } = await open('offline');
+  const first = await run(codeOf(1, 'i === 1'), { range: [0, 3] });
+  const second = await rerun(first, 2);
+  const visitor = await net.join('visitor', false);
+  const found = await net.settle(visitor.lull.find(second.id));
+  await net.settle(visitor.lull.find(first.id));
+  await net.settle(found.peek(1, 1));
+  await net.kill(net.tabs.filter((tab) => tab !== visitor));
+  const reading = found.values();
+  await net.eventually(() => found.reason.includes('back online'));
+  await net.join('donor', true, { sandbox: evaluatingSandbox(net.clock) });
+  expect(await net.settle(reading)).toMatchObject([1, 2, 1].map((version) => ({ version })));
 });

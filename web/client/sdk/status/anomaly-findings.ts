@@ -3,6 +3,7 @@ import type { JobId } from '../../../kernel/lib/ids.ts';
 import { nameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { usageClient } from '../../../kernel/clients/usage.ts';
+import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
 import { valueOf } from '../errors.ts';
 import type { Finding } from '../../api/usage-types.ts';
@@ -61,12 +62,21 @@ export async function appFindings(bus: Bus, app: string): Promise<Finding[]> {
   );
 }
 
-export async function jobFindings(bus: Bus, job: JobId, ended: boolean): Promise<Finding[]> {
+export async function jobFindings(
+  bus: Bus,
+  job: JobId,
+  ended: boolean,
+  renumber = (range: Range) => range,
+): Promise<Finding[]> {
   const runs = ended ? [] : await runsOf(bus, job);
   const reply = await usageClient.listJobFindings(bus, { job, runs }, { timeoutMs: 60_000 });
   const { findings } = valueOf(reply, 'The parts of the job could not be compared').body;
   return largestFirst(
-    findings.map((finding) => ({ ...finding, ongoing: finding.ongoing && !ended })),
+    findings.map((finding) => ({
+      ...finding,
+      range: renumber(finding.range),
+      ongoing: finding.ongoing && !ended,
+    })),
     'items',
   );
 }

@@ -1,20 +1,22 @@
 import type { Job } from '../../../client/api/types.ts';
+import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import { useJobSummary } from '../../shell/deps.ts';
 import { navigate } from '../../shell/router.tsx';
 import { isJobOfCalls } from '../calls.ts';
 
-/** Opens the form with the job's code and its failed items. For the submitter only. */
+/** Opens the form with the job's code and its items without a result. For the submitter only. */
 export function EditAndRerun({ job }: { job: Job }) {
+  const summary = useJobSummary(job.id);
+  const { items, committed } = job.progress;
   // The calls of a pool or a wrapped function belong to their program.
-  const isCalls = isJobOfCalls(useJobSummary(job.id));
-  if (isCalls || (job.state !== 'done' && job.state !== 'failed')) return null;
+  if (isJobOfCalls(summary) || !hasEnded(job) || committed === items) return null;
   return (
     <button
       type="button"
       className="btn small"
       onClick={() => navigate(`/jobs/new?from=${job.id}&failed`)}
     >
-      Edit and rerun the failed items
+      Edit and rerun the {job.state === 'cancelled' ? 'missing' : 'failed'} items
     </button>
   );
 }

@@ -7,6 +7,7 @@ import { Link } from '../../shell/router.tsx';
 import { joinedMembers } from '../../snapshot-store.ts';
 import { Notice } from '../../shell/shell.tsx';
 import { ComputeAnywayButton, ComputingHereNotice } from '../actions/compute-anyway.tsx';
+import { EditAndRerun } from '../actions/edit-and-rerun.tsx';
 import { isJobOfCalls } from '../calls.ts';
 import { donorsAmong, waitingReasonOf } from './waiting-reason.ts';
 
@@ -67,9 +68,14 @@ export function StatusNotice({
   if (job.state === 'cancelled' && job.activity.kind !== 'removed' && !isCalls)
     return (
       <Notice tone="dusk">
-        The job is cancelled: nothing more is computed. Download the results that you want to keep,
-        because a full store may remove them.{' '}
-        <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
+        <div className="notice-row">
+          <p>
+            The job is cancelled: nothing more is computed. Download the results that you want to
+            keep, because a full store may remove them.{' '}
+            <Link to={`/jobs/new?from=${job.id}`}>Resubmit the job</Link>, with or without changes.
+          </p>
+          {mine && summary?.release?.state !== 'discarded' ? <EditAndRerun job={job} /> : null}
+        </div>
       </Notice>
     );
   if (hasEnded(job)) return job.reason === '' ? null : <Notice tone="dusk">{job.reason}</Notice>;

@@ -29,6 +29,8 @@ export type WaitCause =
   | { readonly cause: 'refused' | 'ledger-full'; readonly message: string }
   /** Other peers are online, but no route leads to them. The message is the remedy. */
   | { readonly cause: 'unreachable'; readonly message: string }
+  /** Like 'offline-results', for a job that full stores may remove. */
+  | { readonly cause: 'evictable-results' }
   | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | 'site-upgraded' };
 
 /** Why donors' results differ, if the job's function is not to blame. */
