@@ -134,6 +134,8 @@ function optionsOf(
         label: xLabel,
         labelSize: 18,
         size: 30,
+        // Formatted labels, such as '1 min 40 s', are wider than numbers.
+        ...(formatX && { space: 76 }),
         values: (_, ticks) =>
           ticks.map((tick) =>
             formatX === undefined ? formatSignificant(tick, axisDigits) : formatX(tick),

@@ -37,6 +37,20 @@ export function WelcomePage() {
       </div>
       {error === '' ? null : <Notice tone="coral">{error}</Notice>}
       <div className="ways">
+        <section className="card stack way" aria-label="Run something">
+          <h2 className="way-title">Run something</h2>
+          <p>
+            Write a function, give it a thousand inputs, and collect the results. To see how that
+            looks, let this tab compute a fractal, tile by tile.
+          </p>
+          <p className="sm mute">It computes only this one job, and you can stop it at any time.</p>
+          <div className="actions start">
+            <FirstJobButton />
+            <Link className="sm" to="/samples">
+              See the samples
+            </Link>
+          </div>
+        </section>
         <section className="card stack way" aria-label="Donate time">
           <h2 className="way-title">Donate time</h2>
           <AboutSite />
@@ -59,20 +73,6 @@ export function WelcomePage() {
             <a className="sm" href="#machine">
               What happens on my machine?
             </a>
-          </div>
-        </section>
-        <section className="card stack way" aria-label="Run something">
-          <h2 className="way-title">Run something</h2>
-          <p>
-            Write a function, give it a thousand inputs, and collect the results. To see how that
-            looks, let this tab compute a fractal, tile by tile.
-          </p>
-          <p className="sm mute">It computes only this one job, and you can stop it at any time.</p>
-          <div className="actions start">
-            <FirstJobButton />
-            <Link className="sm" to="/samples">
-              See the samples
-            </Link>
           </div>
         </section>
       </div>

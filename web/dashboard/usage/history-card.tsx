@@ -59,7 +59,7 @@ export function HistoryCard() {
                 ['Parts', 'num wide'],
                 ['Time donated', 'num'],
                 ['Results', 'num wide'],
-                'Outcome',
+                ['Outcome', 'wide'],
                 { unseen: 'More' },
               ]}
             />
@@ -75,7 +75,7 @@ export function HistoryCard() {
                   <td className="num wide">{count(receipt.parts)}</td>
                   <td className="num">{duration(receipt.cpuMs)}</td>
                   <td className="num wide">{bytes(receipt.bytes)}</td>
-                  <td className="sm">{formatVerdicts(receipt)}</td>
+                  <td className="sm wide">{formatVerdicts(receipt)}</td>
                   <td className="num">
                     {jobs?.some(({ id }) => id === receipt.job) === true ? (
                       <button
