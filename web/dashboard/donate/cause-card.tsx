@@ -67,6 +67,7 @@ function JobProgress({
   cause: Cause;
 }) {
   const counts = summary?.partial ? undefined : summary;
+  const fraction = (items: number) => items / Math.max(1, counts?.items ?? 0);
   return (
     <div className="cause-job">
       <div className="between">
@@ -82,7 +83,15 @@ function JobProgress({
         <Purpose manifest={summary?.manifest} />
       )}
       {counts && (
-        <SegmentedBar label={name} value={counts.committed / Math.max(1, counts.items)} thick />
+        <SegmentedBar
+          label={name}
+          value={fraction(counts.committed + counts.failed)}
+          shares={[
+            { tone: 'tide', share: fraction(counts.committed) },
+            { tone: 'coral', share: fraction(counts.failed) },
+          ]}
+          thick
+        />
       )}
       {share && <p className="sm mute">{shareMessage(share, counts)}</p>}
     </div>

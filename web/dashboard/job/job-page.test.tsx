@@ -461,3 +461,13 @@ test('the timeline gives the speed-up, and leads by keyboard from a group to its
   await card.fill('Timeline lanes', 'group');
   await card.field(/1 group/);
 });
+
+test('a cancelled job offers to compute its missing items', async () => {
+  const net = await TestNetwork.open('missing', { groups: 1, size: 1 });
+  const job = await net.map(5);
+  await net.settle(job.cancel());
+  const page = openPage(net, net.tabs[0]!, `/jobs/${job.id}`);
+  await page.click('Edit and rerun the missing items');
+  await page.shows('5 items of triple');
+  expect(page.text).not.toContain('Keep open');
+});

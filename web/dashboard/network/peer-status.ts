@@ -65,7 +65,8 @@ export function peerStatusOf({ status, offer }: Pick<Member, 'status' | 'offer'>
   if (isStoreNode(offer)) return { word: 'storing', tone: 'tide', shape: 'hollow' };
   if (offer.state === 'stopped' && offer.sandbox.workersRunning > 0)
     return { word: 'finishing', tone: 'dusk', shape: 'half' };
-  return offer.state === 'idle' && offer.sandbox.workersRunning > 0
+  // A machine that does not donate may compute its user's own job.
+  return (offer.state === 'idle' || offer.state === 'off') && offer.sandbox.workersRunning > 0
     ? { ...statuses.idle, word: 'computing' }
     : statuses[offer.state];
 }

@@ -118,12 +118,14 @@ export function NewJobPage() {
           </div>
           <div className="card stack">
             <PurposeField draft={draft} wrong={wrong} onChange={change} />
-            <Checkbox
-              label="Keep open"
-              hint="Append more input and close the job on its page. The job can start without input."
-              on={draft.open}
-              onChange={(open) => change({ open })}
-            />
+            {draft.kind === 'failed' && !draft.open ? null : (
+              <Checkbox
+                label="Keep open"
+                hint="Append more input and close the job on its page. The job can start without input."
+                on={draft.open}
+                onChange={(open) => change({ open })}
+              />
+            )}
             {takesOption(draft.runtime, 'layers') ? (
               <Checkbox
                 label="Log file access"

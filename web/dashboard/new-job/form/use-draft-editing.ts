@@ -65,7 +65,7 @@ export function useDraftEditing() {
         return {
           draft: cloned,
           from: failed
-            ? `Fix the code of ${old.name}, then submit it to rerun the failed items.`
+            ? `Edit the code of ${old.name}, then submit it to compute the items without a result.`
             : `Cloned from ${old.name}: change what you like.`,
           message: text,
         };
