@@ -10,6 +10,7 @@ import { usePager } from '../../components/pager.tsx';
 import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
 import { subtract } from '../../../kernel/lib/collections/range-list.ts';
+import { hasReleasedResults } from '../calls.ts';
 import { RowCache } from './row-cache.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
 import { ResultsTable, type Sorting } from './results-table.tsx';
@@ -18,18 +19,23 @@ import { useColumns, type LoadedColumns } from './use-columns.ts';
 
 const tabs = ['Table', 'Plot', 'Histogram', 'JSON'] as const;
 type Tab = (typeof tabs)[number];
+const byIndex: Sorting = { key: null, descending: false };
 
 /** The results as a table, plot, histogram or JSON, updated as more arrive. */
 export function ResultsCard({ job, overview }: { job: Job; overview: Overview | null }) {
-  const [tab, setTab] = useState<Tab>('Table');
-  const [sorting, setSorting] = useState<Sorting>({ key: null, descending: false });
+  const [chosenTab, setTab] = useState<Tab>('Table');
+  const [chosenSorting, setSorting] = useState(byIndex);
   const spans = overview?.spans ?? null;
   const summary = useJobSummary(job.id);
+  const released = summary?.release?.received;
+  // Plots and sorting need all results.
+  const isReleased = hasReleasedResults(summary);
+  const tab = isReleased ? 'Table' : chosenTab;
+  const sorting = isReleased ? byIndex : chosenSorting;
   const layout = layoutOf(summary?.manifest.columns);
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, layout);
   const [cache] = useState(() => new RowCache(job, layout));
-  const released = summary?.release?.received;
   const rows = useMemo(() => {
     // Of a pool's released results, a page has only those that it fetched in time.
     const gone = released
@@ -49,14 +55,13 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
     // oxlint-disable-next-line react/exhaustive-deps -- the columns grow in place: `version` signals a change
     [columns, version, sorting],
   );
-  const isReleased = released !== undefined && released.length > 0;
   if (isReleased && rows.count === 0) return null;
   const Figure = tab === 'Plot' ? ResultsPlot : ResultsHistogram;
   return (
     <section className="card stack results-card" aria-label="Results">
       <div className="between">
         <h2>{hasEnded(job) ? 'Results' : 'Results so far'}</h2>
-        {isReleased && tab === 'Table' ? null : <Tabs tab={tab} onTab={setTab} />}
+        {isReleased ? null : <Tabs tab={tab} onTab={setTab} />}
       </div>
       <div role="tabpanel" id={`panel-${tab}`} aria-label={tab} className="results-panel">
         {overview === null ? (
@@ -72,7 +77,7 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
               order={order}
               sorting={sorting}
               cache={cache}
-              onSort={setSorting}
+              onSort={isReleased ? null : setSorting}
             />
             {isReleased ? (
               <p className="mute sm">

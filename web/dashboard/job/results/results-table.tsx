@@ -58,7 +58,7 @@ export function ResultsTable({
   order: Uint32Array | null;
   sorting: Sorting;
   cache: RowCache;
-  onSort: (sorting: Sorting) => void;
+  onSort: ((sorting: Sorting) => void) | null;
 }) {
   const own = useSnapshot((snapshot) => snapshot.self?.identity);
   const [, redraw] = useReducer((n: number) => n + 1, 0);
@@ -117,7 +117,8 @@ export function ResultsTable({
         <button
           type="button"
           className="sort"
-          onClick={() => onSort({ key, descending: by ? !sorting.descending : key !== null })}
+          disabled={onSort === null}
+          onClick={() => onSort?.({ key, descending: by ? !sorting.descending : key !== null })}
         >
           {label}
           <span aria-hidden="true">{by ? (sorting.descending ? ' ↓' : ' ↑') : ''}</span>
