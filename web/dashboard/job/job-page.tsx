@@ -140,10 +140,10 @@ function FoundJob({ job }: { job: Job }) {
   );
   const isDone = job.state === 'done';
   // Checks can replace results, so they are refetched when a donor is caught, when an audit fails,
-  // and at the end.
+  // and at the end. The manifest, once it has arrived, determines their columns.
   const resultsKey =
     manifest === undefined || !isChecked(manifest)
-      ? ''
+      ? manifest?.nonce
       : `${overview?.caught?.length} ${summary?.audit?.failedSamples} ${ended}`;
   const hasOutcomes = ended || job.progress.committed + job.progress.failed > 0;
   const progressCard = isDone ? null : (

@@ -1,4 +1,4 @@
-import { useMemo, useRef, useState, useCallback, type KeyboardEvent } from 'react';
+import { useEffect, useMemo, useRef, useState, useCallback, type KeyboardEvent } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job, Overview, Result } from '../../../client/api/types.ts';
 import { Skeleton } from '../../components/widgets.tsx';
@@ -9,7 +9,7 @@ import { decidedRanges, decidedRows } from '../../../client/api/decided-ranges.t
 import { usePager } from '../../components/pager.tsx';
 import { useJobSummary } from '../../shell/deps.ts';
 import { useLoaded } from '../../shell/use-loaded.ts';
-import { subtract } from '../../../kernel/lib/collections/range-list.ts';
+import { countItems, subtract } from '../../../kernel/lib/collections/range-list.ts';
 import { hasReleasedResults } from '../calls.ts';
 import { RowCache } from './row-cache.ts';
 import { ResultsHistogram, ResultsPlot } from './results-plots.tsx';
@@ -36,6 +36,13 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
   const needsColumns = tab === 'Plot' || tab === 'Histogram' || sorting.key !== null;
   const loaded = useColumns(job, spans, needsColumns, layout);
   const [cache] = useState(() => new RowCache(job, layout));
+  const decided = useMemo(() => decidedRanges(spans ?? []), [spans]);
+  // Fewer decided items mean that some are being recomputed, so cached rows are stale.
+  const previousCount = useRef(0);
+  useEffect(() => {
+    if (countItems(decided) < previousCount.current) cache.clear();
+    previousCount.current = countItems(decided);
+  }, [cache, decided]);
   const rows = useMemo(() => {
     // Of a pool's released results, a page has only those that it fetched in time.
     const gone = released
@@ -44,8 +51,8 @@ export function ResultsCard({ job, overview }: { job: Job; overview: Overview | 
           cache.indices.map((i) => [i, i + 1]),
         )
       : [];
-    return decidedRows(subtract(decidedRanges(spans ?? []), gone));
-  }, [spans, released, cache]);
+    return decidedRows(subtract(decided, gone));
+  }, [decided, released, cache]);
   const { columns, version } = loaded;
   const order = useMemo(
     () =>

@@ -1,4 +1,4 @@
-import { useEffect, useReducer, useRef, useState, type CSSProperties } from 'react';
+import { useEffect, useReducer, useState, type CSSProperties } from 'react';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
 import type { Job } from '../../../client/api/types.ts';
 import { EmptyState, PeerName, Skeleton } from '../../components/widgets.tsx';
@@ -71,12 +71,6 @@ export function ResultsTable({
       cache.setVisible([]);
     };
   }, [cache]);
-  // Fewer rows mean that items are being recomputed, so cached rows are stale.
-  const previousCount = useRef(0);
-  useEffect(() => {
-    if (rows.count < previousCount.current) cache.clear();
-    previousCount.current = rows.count;
-  }, [cache, rows.count]);
   const total = order?.length ?? rows.count;
   const { first: from, end, pager } = usePager(total, rowsPerPage);
   const shown = end - from;

@@ -60,6 +60,7 @@ export class RowCache {
   clear(): void {
     this.#rows.clear();
     this.#requestedAt.clear();
+    void this.#fetch();
   }
 
   #next(): readonly [first: number, end: number] | undefined {
