@@ -2,29 +2,32 @@
 import { useMemo } from 'react';
 import type { Cause } from '../../kernel/lib/identity/invite-link.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { CauseClaim } from '../components/cause-claim.tsx';
 import { Purpose } from '../components/job-purpose.tsx';
 import { SegmentedBar } from '../components/widgets.tsx';
-import { useDeps, useSnapshot, type DashboardDeps } from '../shell/deps.ts';
+import { useDeps, useSnapshot } from '../shell/deps.ts';
 import { Link } from '../shell/router.tsx';
 import { usePolled } from '../shell/use-polled.ts';
 import { joinedMembers } from '../snapshot-store.ts';
-import type { RecentJob } from '../sources/donor-source.ts';
+import type { DonorSource, RecentJob } from '../sources/donor-source.ts';
 import { progressMessage, shareMessage } from './cause-progress.ts';
 
 const jobsShown = 3;
 
-/** A job arrives before its events, so an unfinished one is looked up before it is first shown. */
-function createLoader({ donor, lull }: Pick<DashboardDeps, 'donor' | 'lull'>) {
-  const lookedUp = new Set<string>();
+/** A job arrives before its events, so an unfinished one catches up before it is first shown. */
+function createLoader(donor: DonorSource) {
+  const caughtUp = new Set<string>();
+  // A job can become partial when this tab moves to another group.
+  const keyOf = ({ id, partial }: JobSummary) => `${id} ${partial}`;
   return async function load(): Promise<readonly RecentJob[]> {
     const jobs = await donor.recentJobs(jobsShown);
-    const stale = jobs.filter(
-      ({ id, summary }) => summary && !hasEnded(summary) && !lookedUp.has(id),
-    );
+    const stale = jobs
+      .flatMap(({ summary }) => summary ?? [])
+      .filter((job) => !hasEnded(job) && !caughtUp.has(keyOf(job)));
     if (stale.length === 0) return jobs;
-    for (const { id } of stale) lookedUp.add(id);
-    await Promise.allSettled(stale.map(({ id }) => lull.find(id)));
+    for (const job of stale) caughtUp.add(keyOf(job));
+    await Promise.all(stale.map((job) => donor.catchUp(job)));
     return load();
   };
 }
@@ -36,16 +39,16 @@ export function CauseCard({ name, cause }: { name: string; cause: Cause }) {
     <section className="card stack" aria-label="Your cause">
       <h2>{name === '' ? 'Your cause' : name}</h2>
       <CauseClaim cause={cause} />
-      {/* The key repeats the lookups once there is somebody to ask. */}
+      {/* The key makes the jobs catch up again once there is somebody to ask. */}
       {isStarting ? null : <RecentJobs key={String(isAlone)} cause={cause} />}
     </section>
   );
 }
 
 function RecentJobs({ cause }: { cause: Cause }) {
-  const { donor, lull } = useDeps();
+  const { donor } = useDeps();
   const { value: jobs, error } = usePolled(
-    useMemo(() => createLoader({ donor, lull }), [donor, lull]),
+    useMemo(() => createLoader(donor), [donor]),
     2_000,
   );
   return (

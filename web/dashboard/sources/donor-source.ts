@@ -1,6 +1,8 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
+import { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
 import { abuseClient } from '../../kernel/clients/abuse.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import { membershipClient } from '../../kernel/clients/membership.ts';
 import { resourcesClient } from '../../kernel/clients/resources.ts';
 import type { JobSelection, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Limits } from '../../kernel/protocol/contracts/resources.ts';
@@ -35,6 +37,8 @@ export interface DonorSource {
   receipts(): Promise<readonly Receipt[]>;
   /** Unfinished jobs, then those that this machine has worked on, then other recent ones. */
   recentJobs(max: number): Promise<readonly RecentJob[]>;
+  /** Fetches the events that this tab lacks. Unlike `lull.find`, it starts no polling. */
+  catchUp(job: JobSummary): Promise<void>;
   /**
    * Blocks the job here and reports it to the operator. Resolves with '' once the report is
    * delivered, or with why it is pending.
@@ -101,6 +105,13 @@ export function donorSource(bus: () => Bus): DonorSource {
         }),
       );
       return jobs.flat();
+    },
+    async catchUp({ id: job, partial }) {
+      // Another group's job is kept up to date here only once it has been looked up.
+      if (partial) await ledgerClient.findJob(bus(), { job });
+      for (const { peer, status } of unwrap(await membershipClient.getView(bus())).body.members)
+        if (status === 'alive' && peer !== bus().self.peer)
+          if ((await catchUpJob(bus(), job, peer)) !== 'no answer') return;
     },
     async report(job, report) {
       const manifest = (await summaryOf(job))?.manifest;
