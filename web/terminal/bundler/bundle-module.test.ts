@@ -62,7 +62,7 @@ test('files, packages and TypeScript become one module, and stack traces map to 
   expect(run({ n: 3 })).toBe(2);
   const [line, column] = placeOf(code, 'new RangeError');
   expect(mapStack(`RangeError: 5 is odd\n    at half (code:${line}:${column})`)).toBe(
-    'RangeError: 5 is odd\n    at half (lib/half.ts:2:20)',
+    `RangeError: 5 is odd\n    at half (${join('lib', 'half.ts')}:2:20)`,
   );
 });
 
