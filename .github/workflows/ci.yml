@@ -27,3 +27,28 @@ jobs:
     with:
       arguments: ${{ matrix.arguments }}
       timeout-minutes: 90
+
+  # .ci/run needs Debian, so these systems run only `npm test`, with the runner's Chrome.
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci
+      - run: npm test
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: ${{ matrix.os }}
+          path: test-results
+          retention-days: 7
