@@ -5,7 +5,10 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-const cache = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'lull-tests');
+export const testCache = join(
+  process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'),
+  'lull-tests',
+);
 
 /** Returns the folder that `build` has filled. `recipe` is everything on which its contents depend. */
 export async function cachedBuild(
@@ -15,9 +18,9 @@ export async function cachedBuild(
 ): Promise<string> {
   const hash = createHash('sha256');
   for (const part of recipe) hash.update(part);
-  const folder = join(cache, `${name}-${hash.digest('hex').slice(0, 12)}`);
+  const folder = join(testCache, `${name}-${hash.digest('hex').slice(0, 12)}`);
   if (existsSync(folder)) return folder;
-  await mkdir(cache, { recursive: true });
+  await mkdir(testCache, { recursive: true });
   const building = await mkdtemp(`${folder}.`);
   try {
     await build(building);
