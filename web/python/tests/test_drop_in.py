@@ -60,8 +60,7 @@ def test_joblib(compare, open_gateway):
 
 def test_dask(compare, open_gateway):
     compare("dask_graphs.py", *DASK)
-    # One for each graph, and one when the classes in echo's arguments first appear.
-    assert len(open_gateway.jobs) == 3
+    assert len(open_gateway.jobs) == 1
     assert not any("import dask" in job.spec["code"] for job in open_gateway.jobs)
 
 
