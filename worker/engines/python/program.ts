@@ -4,6 +4,7 @@ import type { PyProxy } from 'pyodide/ffi';
 import { encodedPythonValue } from '../../../web/kernel/lib/encoding/encoded-python-value.ts';
 import { decodeItemForPython } from '../../../web/data/values/python/decode-item.ts';
 import { encodeValue } from '../../../web/kernel/lib/encoding/value-codec.ts';
+import { pythonCrash, stackOverflow } from '../../../web/kernel/lib/jobs/interpreter-crash.ts';
 import type { ClockState } from '../../item/clock.ts';
 import type { Program, EngineContext } from '../engine.ts';
 import { BytecodeCache } from './bytecode-cache.ts';
@@ -49,13 +50,6 @@ interface ProgramModule extends PyProxy {
 
 /** About how long an interpreter takes to start. */
 const startMs = 2_000;
-
-const stackOverflow = {
-  name: 'RecursionError',
-  message:
-    "The browser's stack is full. Recursion through built-ins such as sum() or map() ends after a few hundred levels: use a for loop there. So does freeing over 1 000 linked objects: unlink them in a loop.",
-  stack: '',
-};
 
 /** The task of the running item. */
 let task: Task | undefined;
@@ -225,11 +219,7 @@ async function programIn(
   const crash = (thrown: unknown): never => {
     onCrash();
     if (/call stack|too much recursion/i.test((thrown as Error).message)) throw stackOverflow;
-    throw {
-      name: 'PythonCrash',
-      message: `Python itself crashed: ${(thrown as Error).message}`,
-      stack: '',
-    };
+    throw pythonCrash((thrown as Error).message);
   };
   const compute = (item: unknown): unknown => {
     let value: unknown;

@@ -4,6 +4,7 @@
 // started die with it. Items are timed by the slot's `workerMs`, which leaves out pauses.
 import { withReadAhead } from '../../lib/async/with-read-ahead.ts';
 import { FaultError } from '../../lib/outcome.ts';
+import { isInterpreterCrash } from '../../lib/jobs/interpreter-crash.ts';
 import { itemBytesMaxOf } from '../../lib/jobs/item-size.ts';
 import type { JobId, RecordId } from '../../lib/ids.ts';
 import { pausedItemMsMin, sandboxCrashesMax } from '../../limits.ts';
@@ -66,6 +67,8 @@ export interface RunResult {
 type SpanEnd =
   | { readonly type: 'finished' }
   | { readonly type: 'full' }
+  /** An item has failed with its interpreter, whose restart must not count as the next one's time. */
+  | { readonly type: 'crashed' }
   /**
    * The run was shortened and all its remaining items have an outcome, but the sandbox is still
    * running later ones.
@@ -385,6 +388,7 @@ export class Run {
       if (end.type === 'full') throw new RunLimitError(fullMessage);
       if (end.type === 'finished') continue;
       this.#slot.killSandbox();
+      if (end.type === 'crashed') continue;
       if (end.cause === 'no-data') throw new RunEndError('no-data', end.message);
       const verdict = judgeCrash(end.cause, this.#slot.supervision, span.end - this.#next);
       if (verdict.blamed && !this.#states.discardAfterFailure(this.#next)) {
@@ -494,6 +498,7 @@ export class Run {
         this.deps.changed(false);
         if (this.#end < span.end && this.#next >= this.#end) resolve({ type: 'shortened' });
         if (this.#isFull && this.#next < span.end) resolve({ type: 'full' });
+        if (results.errors.some(isInterpreterCrash)) resolve({ type: 'crashed' });
         return;
       }
       case 'checkpoint':

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { stackOverflow } from '../../lib/jobs/interpreter-crash.ts';
 import { concatBytes, hexOf } from '../../lib/bytes/bytes.ts';
 import { eventId, jobId, makePeerId, objectId, recordId, groupId } from '../../lib/ids.ts';
 import { FaultError, unwrap, type Outcome } from '../../lib/outcome.ts';
@@ -670,6 +671,17 @@ test('times out an endless item, and continues in a fresh sandbox', async () => 
     { first: 0, careful: true },
     { first: 3, careful: true },
   ]);
+});
+
+test('after an item has crashed its interpreter, the next gets a fresh sandbox', async () => {
+  const { run, sandbox } = await setUp({
+    script: (index) =>
+      index === 1 ? { ms: 500, error: stackOverflow.message } : { ms: 500, value: index },
+  });
+  const { ended, values, errors } = await run([[0, 4]]);
+  expect([ended, [...values.keys()], [...errors.keys()]]).toEqual(['finished', [0, 2, 3], [1]]);
+  expect(sandbox.spans.map(({ first }) => first)).toEqual([0, 2]);
+  expect(sandbox.opened).toHaveLength(2);
 });
 
 test('blames an item that floods under supervision', async () => {
