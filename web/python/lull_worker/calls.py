@@ -6,7 +6,6 @@ import errno
 import inspect
 import io
 import pickle
-import traceback
 import types
 from typing import Any, Callable
 
@@ -21,6 +20,7 @@ from lull_worker.effect_recorder import EffectRecorder
 from lull_worker.notices import log_once
 from lull_worker.numerics.overflow_reports import OverflowReports
 from lull_worker.streams import same_state
+from lull_worker.tracebacks import format_traceback
 
 _TRACEBACK_FRAMES_MAX = 50
 _TRACEBACK_CHARS_MAX = 20_000
@@ -110,7 +110,6 @@ class CallRunner:
         add_error_notes(error)
         assert error.__traceback__ is not None
         frames = error.__traceback__.tb_next
-        lines = traceback.format_exception(type(error), error, frames, -_TRACEBACK_FRAMES_MAX)
         report = Report(
             [
                 (self._loader.numbers.get(id(cls)), cls.__module__, cls.__qualname__)
@@ -119,7 +118,7 @@ class CallRunner:
             tuple(self._sendable(value) for value in content_of(error)),
             {name: self._sendable(value) for name, value in attributes_of(error).items()},
             errno.errorcode.get(error.errno or 0) if isinstance(error, OSError) else None,
-            "".join(lines).rstrip()[-_TRACEBACK_CHARS_MAX:],
+            format_traceback(error, frames, _TRACEBACK_FRAMES_MAX)[-_TRACEBACK_CHARS_MAX:],
             in_initializer,
         )
         return {RAISED: tuple(report)}

@@ -202,3 +202,34 @@ def test_a_crash_while_an_item_loads_never_becomes_a_result(network, script):
     """)
     *crashed, last = lull.map(repr, [main.Fatal(), main.Fatal(), 1], return_exceptions=True)
     assert all("Python itself crashed" in str(error) for error in crashed) and last == "1"
+
+
+FORMULAS = """
+import math
+
+class Namespace:
+    def __getitem__(self, name): return {"x": 3}[name]
+
+def squared(x): return x * x
+OFFSET = 1
+model_matrix = lambda formula: getattr(__import__("builtins"), "eval")(formula, {}, Namespace())
+def unsent(_): return model_matrix("x + OFFSET")
+def sent(_): return sorted({"math", "squared", "OFFSET"} & set(sent.__globals__)), FORMULA
+FORMULA = "y ~ math.log(squared(x))"
+"""
+
+
+def test_what_a_formula_calls_is_sent(network, script, monkeypatch):
+    main = script(FORMULAS)
+    assert lull.map(main.sent, [0])[0][0] == []
+    monkeypatch.setitem(sys.modules, "patsy", sys)
+    assert lull.map(main.sent, [0])[0][0] == ["math", "squared"]
+
+
+def test_another_name_in_a_formula_raises_with_a_hint(open_gateway, script):
+    main = script(FORMULAS)
+    with lull.Pool() as pool, pytest.raises(NameError) as raised:
+        pool.apply(main.unsent, [0])
+    assert "`_ = OFFSET`" in str(raised.value.__cause__)
+    with pytest.raises(lull.ItemError, match="(?s)NameError.*`_ = OFFSET`"):
+        lull.map(main.unsent, [0])

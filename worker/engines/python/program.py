@@ -14,7 +14,7 @@ from importlib.util import find_spec
 from time import monotonic
 
 from _pyodide._importhook import jsfinder
-from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, import_numpy, run_blocking, watch_time_zone
+from lull_worker import SAFE_INTEGER_MAX, File, UnsupportedValue, Worker, add_error_notes, format_traceback, import_numpy, run_blocking, watch_time_zone
 from pyodide import webloop
 from pyodide.ffi import JsBigInt, JsProxy, jsnull, to_js
 from pyodide.webloop import WebLoop
@@ -416,8 +416,7 @@ def tell(error):
     step = error.__traceback__
     while step is not None and step.tb_frame.f_code.co_filename in (__file__, "lull_worker.py"):
         step = step.tb_next
-    report = traceback.TracebackException(type(error), error, step, limit=-FRAMES_MAX, compact=True)
-    stack = "".join(report.format()).rstrip()
+    stack = format_traceback(error, step, FRAMES_MAX)
     # The end says most.
     if len(stack) > STACK_CHARS_MAX:
         stack = f"...{stack[3 - STACK_CHARS_MAX:]}"

@@ -6,8 +6,9 @@ import ast
 import dis
 import importlib.util
 import re
+import sys
 import types
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from lull._shipping.definition import parse_if_valid
@@ -36,6 +37,16 @@ def words_in(value: Any) -> set[str]:
             seen.add(id(value))
             pending += [*value, *value.values()] if isinstance(value, dict) else value
     return words
+
+
+def called_in_formulas(usage: Usage, values: Iterable[Any]) -> list[str]:
+    """`f` and `np` in "y ~ f(x) + np.log(z)". Other names are usually columns, not globals."""
+    if sys.modules.keys().isdisjoint(("patsy", "formulaic")):
+        return []
+    texts = sorted({*usage.strings, *(value for value in values if type(value) is str)})
+    has_one_side = not usage.called.isdisjoint(("dmatrix", "model_matrix"))
+    formulas = [text for text in texts if has_one_side or "~" in text]
+    return re.findall(r"(?<![\w.])(\w+)[\w.]*\(", " ".join(formulas))
 
 
 def imported_modules(source: str | bytes) -> set[str]:

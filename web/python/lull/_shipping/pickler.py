@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from lull._diagnostics.mutations import accumulated_objects, lasting_updates
 from lull._errors import is_lull_module, warn
 from lull._generators import is_generator
-from lull._shipping.analysis import Usage, global_names, words_in
+from lull._shipping.analysis import Usage, called_in_formulas, global_names, words_in
 from lull._shipping.classes import (
     annotations_of,
     class_attributes,
@@ -272,6 +272,7 @@ class JobPickler(pickle.Pickler):
         if {"query", "eval"} & code.usage.attributes:
             # pandas reads the caller's variables in expressions such as "x > @threshold".
             names = names + re.findall(r"@(\w+)", " ".join(sorted(code.usage.strings)))
+        names = names + called_in_formulas(code.usage, roots.values())
         steps += self.namespaces.bind(variables, names)
         is_entry = any(variable.value is function for variable in self.order.trail[:1])
         return steps + self.namespaces.follow(code.usage, roots, function.__name__, is_entry)

@@ -42,6 +42,13 @@ def _platform_notes(error: BaseException) -> Iterator[str]:
     for (cls, text), explanation in _EXPLANATIONS.items():
         if isinstance(error, cls) and text in str(error):
             yield f"Lull: {explanation}"
+    for link in _exception_chain(error):
+        files = [frame.f_code.co_filename for frame, _ in traceback.walk_tb(link.__traceback__)]
+        if type(link) is NameError and files[-1:] == ["<string>"]:
+            yield (
+                "Lull: a global that only a formula or another string names may not be sent. "
+                f"Name it in the function's code too, as in `_ = {link.name}`."
+            )
 
 
 def _missing_package_notes(error: BaseException) -> Iterator[str]:
