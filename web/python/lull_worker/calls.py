@@ -125,8 +125,10 @@ class CallRunner:
 
     def _sendable(self, value: Any) -> Any:
         """An exception that holds a file or the like still arrives, with its repr instead."""
+        encoder = ResultEncoder(self._loader, lambda _: None)
+        encoder.encodes_models = False
         try:
-            ResultEncoder(self._loader, lambda _: None).encode(value)
+            encoder.encode(value)
         except UnsupportedValue:
             return repr(value)
         return value

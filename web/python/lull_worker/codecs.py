@@ -18,12 +18,14 @@ from lull._errors import warn
 from lull._modules import is_own_module, is_standard_module
 from lull._shipping.loader import Loader
 from lull._values.budget import Budget
+from lull._values.data_objects import reduce_data_object
 from lull._values.decoder import Decoder
 from lull._values.encoder import Encoder, label_of
 from lull._values.instances import find_class, is_record_class
 from lull._values.library_results import reduce_library_result
 from lull._values.registry import Reduced, UnsupportedValue, register
 from lull._values.result_pickles import dump_result
+from lull._values.scipy_values import reduce_function_object
 from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
@@ -82,12 +84,19 @@ class InputDecoder(PeerDecoder):
 class WorkerEncoder(Encoder):
     """`reduce_foreign` handles the JavaScript objects that Pyodide exposes."""
 
+    encodes_models = True
+    """Such as splines and estimators, which a receiver may lack the library for."""
+
     def __init__(self, loader: Loader, reduce_foreign: Callable[[Any], Reduced | None]) -> None:
         super().__init__(loader.numbers)
         self._loader, self._reduce_foreign = loader, reduce_foreign
 
     def reduce(self, value: Any) -> Reduced | None:
-        return self._reduce_foreign(value) or reduce_library_result(value) or super().reduce(value)
+        if reduced := self._reduce_foreign(value) or reduce_library_result(value):
+            return reduced
+        if self.encodes_models and self.reference(value) is None:
+            reduced = reduce_function_object(value) or reduce_data_object(value)
+        return reduced or super().reduce(value)
 
 
 class ResultEncoder(WorkerEncoder):

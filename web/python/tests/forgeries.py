@@ -21,13 +21,17 @@ from typing import Any, Callable
 
 import numpy as np
 import pandas as pd
+from scipy import interpolate, optimize, stats
+from sklearn import tree as trees
 from tripwires import NUMBERS, OBJECTS, WIRED, OpenEnum, Pair, function, method
 
 import lull
 from lull._calls.effects import WITH_EFFECTS
 from lull._calls.report import RAISED
+from lull._values.data_objects import reduce_data_object
 from lull._values.encoder import DICT, LIST, TUPLE, Encoder
 from lull._values.msgpack import unpack
+from lull._values.scipy_values import reduce_function_object
 
 Tree = Any
 Place = tuple[int, ...]
@@ -36,8 +40,24 @@ Place = tuple[int, ...]
 _alias_numbers = itertools.count(100)
 
 
+class _DonorEncoder(Encoder):
+    def reduce(self, value: Any) -> Any:
+        return reduce_function_object(value) or reduce_data_object(value) or super().reduce(value)
+
+
 def tree_of(value: Any) -> Tree:
-    return unpack(Encoder(NUMBERS).encode(value))
+    return unpack(_DonorEncoder(NUMBERS).encode(value))
+
+
+def estimator(name: str, nodes: Any = None, **attributes: Any) -> Tree:
+    return ["sklearn.estimator", name, "1.8", tree_of(attributes), tree_of(nodes)]
+
+
+def decision_tree(**changes: Any) -> Tree:
+    """A root with two leaves, and one feature."""
+    nodes = reduce_data_object(trees.DecisionTreeRegressor().fit([[0], [1]], [0, 1]))[-1]
+    nodes.update({name: np.array(column) for name, column in changes.items()})
+    return estimator("DecisionTreeRegressor", nodes, n_features_in_=1, n_outputs_=1)
 
 
 def reference(value: Any) -> Tree:
@@ -69,7 +89,12 @@ def honest_trees() -> list[Tree]:
     labels = pd.Index(["a", np.int64(1)], object, name="n")
     records = np.array([(1, None)], [("a", "i1"), ("b", "O")])
     classes = [(None, "builtins", "Gone"), (NUMBERS[id(WIRED[OSError])], "m", "C")]
+    x = np.arange(2.0)
     values = [
+        *(np.poly1d(x), np.polynomial.Legendre(x), interpolate.PPoly([[1.0]], x)),
+        *(interpolate.BSpline(x, x, 0), interpolate.UnivariateSpline(x, x, k=1)),
+        *(interpolate.interp1d(x, x), optimize.LbfgsInvHessProduct(x[None], x[None])),
+        *(stats.gaussian_kde(x), stats.poisson(1, loc=0), stats.binomtest(1, 2)),
         *([row, row], {1: 2}, {np.int64(1), 2}, frozenset([1]), [0.5] * 9, math.nan, 2**70, 1j),
         *("\ud800", "\ud83d\ude00", bytearray(1), memoryview(b"a"), range(2), slice(1)),
         *(array.array("l", [1]), collections.Counter("a"), collections.OrderedDict(a=1)),
@@ -98,6 +123,8 @@ def honest_trees() -> list[Tree]:
         missing_instance("dataclass", None, "a", 1, [DICT, "a", 1]),
         ["sparse matrix", "csr_array", [TUPLE, 1, 1], tree_of(np.ones(1)), indices],
         ["image", "P", [TUPLE, 1, 1], b"a", [TUPLE, "RGB", [LIST, 0, 0, 0]], [DICT]],
+        decision_tree(),
+        estimator("KMeans", cluster_centers_=x[None], n_features_in_=2, _n_threads=1),
         ["file-path", "a/b", b""],
         ["javascript", b""],
         ["json", "[1]", ""],

@@ -23,8 +23,10 @@ import pytest
 import tripwires
 from forgeries import (
     Tree,
+    decision_tree,
     disguised,
     doubled,
+    estimator,
     instance,
     missing_instance,
     object_array,
@@ -152,8 +154,62 @@ def named_tuple(*parts: Tree) -> Tree:
 
 
 LONG_RANGE = ["range", 0, 10**7, 1]
+ROW, KNOTS = tree_of(np.ones((1, 3))), tree_of(np.arange(4.0))
 REFUSED = {
+    "nothing but data": [
+        estimator("Pipeline", steps=[("a", tripwires.function)]),
+        estimator("Ridge", coef_=tripwires.Pair(1, 2)),
+        [
+            LIST,
+            ["shared", 0, [LIST, CALL]],
+            replaced(estimator("Ridge", a=0), (3, 2), ["alias", 0]),
+        ],
+        ["shared", 0, [LIST, replaced(estimator("Ridge", a=0), (3, 2), ["alias", 0]), CALL]],
+    ],
+    "cannot have its own": [estimator("Ridge", predict=1), estimator("Ridge", __reduce_ex__=1)],
+    "with this value of": [
+        estimator("Pipeline", memory="/any/folder"),
+        estimator("Lasso", warm_start=True),
+        estimator("Lasso", precompute=np.ones((1, 1))),
+        estimator("PolynomialFeatures", interaction_only=5),
+        estimator("RandomForestRegressor", n_jobs=10**6),
+    ],
+    "have scikit-learn 1.8": [replaced(estimator("Ridge"), (2,), "1.7")],
+    "KeyError": [estimator("SVC"), ["scipy.record", "LowLevelCallable", [DICT]]],
+    "malformed tree": [
+        decision_tree(left_child=[3, -1, -1]),
+        decision_tree(left_child=[0, -1, -1]),
+        decision_tree(left_child=[2, -1, -1]),
+        decision_tree(left_child=[-1, 1, -1], right_child=[-1, 2, -1], feature=[0, 0, 0]),
+        decision_tree(right_child=[2, 9, -1]),
+        decision_tree(feature=[1, -2, -2]),
+        decision_tree(feature=[-1, -2, -2]),
+        decision_tree(n_classes=[0]),
+        replaced(decision_tree(), (1,), "Pipeline"),
+    ],
+    "Wrong shape for value": [decision_tree(n_classes=[9])],
+    "malformed centres": [
+        estimator("KMeans", cluster_centers_=np.ones(shape), n_features_in_=2)
+        for shape in [(1, 1), (0, 2)]
+    ],
+    "number of coefficients": [
+        ["scipy.PPoly", "CubicSpline", ROW, tree_of(np.arange(2.0)), True, 0]
+    ],
+    "knots": [
+        ["scipy.BSpline", KNOTS, KNOTS, 3, True, 0],
+        ["scipy.UnivariateSpline", "UnivariateSpline", KNOTS, KNOTS, 3, 0, 0.0],
+    ],
+    "unknown distribution": [["scipy.distribution", "test", [TUPLE], [DICT], None]],
     "expands": [
+        [
+            "scipy.distribution",
+            "norm",
+            [TUPLE, *(tree_of(np.ones(s, "?")) for s in [(1, 10**4), (10**4, 1)])],
+            [DICT],
+            None,
+        ],
+        ["scipy.gaussian_kde", tree_of(np.ones((10**5, 0))), KNOTS, None],
+        ["numpy.poly1d", tree_of(np.ones((0, 10**8))), "x"],
         ["set", doubled(["date", 1, 1, 1], named_tuple)],
         ["set", tree_of(np.int64(1)), LONG_RANGE],
         doubled(tree_of(np.ones(0)), records),

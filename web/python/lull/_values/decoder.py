@@ -12,6 +12,7 @@ from typing import Any, Callable
 from lull._errors import LullError, warn
 from lull._modules import is_own_module
 from lull._values.budget import Budget, cpu_seconds_max, expansion_max
+from lull._values.data_objects import register_data_objects
 from lull._values.instances import (
     class_kind,
     copied_bytes,
@@ -34,6 +35,7 @@ from lull._values.registry import (
     require_type,
 )
 from lull._values.result_pickles import load_result
+from lull._values.scipy_values import register_function_objects
 from lull._values.shapes import (
     DICT,
     LIST,
@@ -47,6 +49,8 @@ from lull._values.shapes import (
 from lull._values.validation import validate_tree
 
 register_library_results()
+register_function_objects()
+register_data_objects()
 # `Decoder.build` makes these, because they depend on the job.
 add_signature("reference", int, str)
 add_signature(

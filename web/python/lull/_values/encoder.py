@@ -131,7 +131,9 @@ class Encoder:
             attributes = {k: v for k, v in attributes.items() if isinstance(k, str)}
         if not is_own_module(type(value).__module__):
             # SciPy's results, for example, keep a module in a private attribute.
-            attributes = {k: v for k, v in attributes.items() if not _is_helper(k, v)}
+            # They find their `_xp` again if it is None.
+            kept = {k: v for k, v in attributes.items() if not _is_helper(k, v)}
+            attributes = {**kept, "_xp": None} if "_xp" in attributes else kept
         self._add_entries(node, attributes, ".{}", depth)
         if aliased is not None:
             # Older decoders ignore this unpaired part.

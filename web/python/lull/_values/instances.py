@@ -41,8 +41,25 @@ _CONTENT: dict[Any, Callable[[Any], Any]] = {
     object: lambda v: None,
 }
 _STATELESS_BASES = (object, abc.ABC, typing.Generic, typing.Protocol, types.SimpleNamespace)
-# Library classes that are nothing but dictionaries with attribute access.
-_RECORD_CLASSES = {("scipy", "OptimizeResult"), ("scipy", "OdeResult"), ("sklearn", "Bunch")}
+# By library: dictionaries with attribute access, and dataclasses that hold only numbers.
+_RECORD_CLASSES = {
+    "scipy": [
+        "BVPResult",
+        "OdeResult",
+        "OptimizeResult",
+        "RootResults",
+        "BarnardExactResult",
+        "BootstrapResult",
+        "BoschlooExactResult",
+        "MonteCarloTestResult",
+        "PageTrendTestResult",
+        "PermutationTestResult",
+        "PowerResult",
+        "RelativeRiskResult",
+        "SomersDResult",
+    ],
+    "sklearn": ["Bunch"],
+}
 # Looked up on the instance when NumPy compares it with a scalar. The interface is a raw pointer.
 _INSTANCE_HOOKS = frozenset(
     ("__array__", "__array_interface__", "__array_prepare__", "__array_wrap__")
@@ -253,7 +270,7 @@ def is_record_class(cls: type) -> bool:
         kind in ("enum", "namedtuple")
         or (kind == "dataclass" and is_own_module(module))
         or (kind == "exception" and module == "builtins")
-        or (module.partition(".")[0], cls.__name__) in _RECORD_CLASSES
+        or cls.__name__ in _RECORD_CLASSES.get(module.partition(".")[0], ())
     )
 
 

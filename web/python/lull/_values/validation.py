@@ -12,6 +12,9 @@ CONTAINER_TAGS = frozenset((LIST, TUPLE, DICT, "set", "frozenset"))
 # Python frees these by recursion in C, so a chain of them, made with aliases, could crash it.
 _CHAINED_TAGS = frozenset(("slice", "method", "deque", "defaultdict", "numpy.array"))
 _CHAIN_LENGTH_MAX = 2000
+# Libraries call the attributes of these objects, which therefore hold none of the job's code.
+_DATA_ONLY_TAGS = frozenset(("scipy.record", "sklearn.estimator"))
+_CODE_TAGS = frozenset(("class", "method", "pickle", "reference"))
 
 
 def validate_tree(tree: list[Any]) -> None:
@@ -21,8 +24,9 @@ def validate_tree(tree: list[Any]) -> None:
 class _Validator:
     def __init__(self) -> None:
         self._kinds: dict[int, Any] = {}
-        # By number: the kind, and the length of the chain.
-        self._shared: dict[int, tuple[Any, int]] = {}
+        # By number: the kind, the length of the chain, and whether it may hold code.
+        self._shared: dict[int, tuple[Any, int, bool]] = {}
+        self._code_count = 0
 
     def visit(self, node: list[Any]) -> int:
         """Returns the length of the longest chain that starts at this node."""
@@ -30,11 +34,12 @@ class _Validator:
         if tag == "shared" or tag == "alias":
             if tag == "shared":
                 self._define(*node[1:])
-            self._kinds[id(node)], length = self._shared[node[1]]
+            self._kinds[id(node)], length, has_code = self._shared[node[1]]
+            self._code_count += has_code
             return length
         if tag == "instance":
             return self._visit_instance(node)
-        length = 0
+        length, code_before = 0, self._code_count
         for part in node:
             if type(part) is list and (below := self.visit(part)) > length:
                 length = below
@@ -42,6 +47,9 @@ class _Validator:
             return length
         if (kind := self._match(tag, node[1:])) != tag:
             self._kinds[id(node)] = kind
+        self._code_count += tag in _CODE_TAGS
+        if tag in _DATA_ONLY_TAGS and self._code_count > code_before:
+            raise ValueError(f"{node[1]:.40} can be returned only if it holds nothing but data")
         if length >= _CHAIN_LENGTH_MAX:
             raise ValueError("it is nested too deeply")
         return length + (tag in _CHAINED_TAGS)
@@ -57,12 +65,14 @@ class _Validator:
         if type(number) is not int or number in self._shared or type(node) is not list:
             raise ValueError("malformed alias")
         # Within a cycle, it has no kind, so only an opaque part can refer to it.
-        self._shared[number] = None, 0
+        self._shared[number] = None, 0, True
+        code_before = self._code_count
         length = self.visit(node)
         kind = self._kinds.get(id(node), node[0])
         if kind in (int, str):
             raise ValueError("malformed alias")
-        self._shared[number] = kind, 0 if kind in CONTAINER_TAGS else length
+        has_code = self._code_count > code_before
+        self._shared[number] = kind, 0 if kind in CONTAINER_TAGS else length, has_code
 
     def _match(self, tag: Any, parts: list[Any]) -> Any:
         if tag not in SIGNATURES:
