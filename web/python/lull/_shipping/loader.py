@@ -25,6 +25,7 @@ from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
+from lull._shipping.narrowed_state import set_compiled_state
 from lull._values.instances import set_attribute
 from lull._values.nans import nan_for
 from lull._values.registry import build
@@ -130,6 +131,9 @@ class Loader(ClassLoader):
 
     def set_slot(self, instance: Any, name: str, value: Any) -> None:
         set_attribute(instance, name, value)
+
+    def compiled_state(self, instance: Any, state: Any) -> None:
+        set_compiled_state(instance, state)
 
     def set_attributes(self, target: Any, attributes: dict[str, Any]) -> None:
         setter = type.__setattr__ if isinstance(target, type) else object.__setattr__

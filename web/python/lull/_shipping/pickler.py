@@ -28,6 +28,7 @@ from lull._shipping.classes import (
     member_attributes,
     registration_steps,
 )
+from lull._shipping.compiled_state import import_name, reduce_compiled
 from lull._shipping.definition import parse_definition, parse_quietly
 from lull._shipping.namespaces import Namespaces
 from lull._shipping.ordering import DEFINITION_TYPES, LoadOrder, Variable
@@ -162,6 +163,8 @@ class JobPickler(pickle.Pickler):
         # The type of Cython's functions claims a module that no package provides.
         if isinstance(value, types.BuiltinFunctionType) or module.startswith("_cython_"):
             module = getattr(value, "__module__", None) or "builtins"
+            if import_name(module) != module and _is_importable(value):
+                return self._reduce_definition(value)
         elif type(value).__name__ == "ufunc":
             public = ("numpy", "scipy.special")
             name = value.__name__
@@ -170,8 +173,8 @@ class JobPickler(pickle.Pickler):
                 return Step("library_attribute", found[0], name).then()
         # A tuple's class decides: those of DataFrame.itertuples() travel without pandas.
         if not self.namespaces.is_own(module) and not isinstance(value, tuple):
-            self.requirements.add_library(module)
-        return reduce_wrapper(value) or NotImplemented
+            self.requirements.add_library(import_name(module))
+        return reduce_wrapper(value) or reduce_compiled(value, self.requirements) or NotImplemented
 
     def reduce_singleton(self, value: Any) -> tuple[Any, ...] | None:
         """Objects such as `scipy.stats.norm` and the generator behind `random.random`."""
@@ -197,7 +200,7 @@ class JobPickler(pickle.Pickler):
             return NotImplemented if module == "builtins" else self._reduce_class(value)
         if is_lull_module(module):
             return getattr, (Step("client_module", module), value.__name__)
-        self.requirements.add_library(module)
+        self.requirements.add_library(import_name(module))
         if (public := _public_module(value)) != module:
             return Step("library_attribute", public, value.__name__).then()
         return NotImplemented
@@ -375,9 +378,10 @@ def _is_importable(value: Any) -> bool:
 
 def _public_module(value: Any) -> str:
     """The shortest import path, since private modules move between versions."""
-    parts = value.__module__.split(".")
+    module = import_name(value.__module__)
+    parts = module.split(".")
     for length in range(1, len(parts)):
         name = ".".join(parts[:length])
         if name in sys.modules and vars(sys.modules[name]).get(value.__name__) is value:
             return name
-    return str(value.__module__)
+    return module

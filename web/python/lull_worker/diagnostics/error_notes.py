@@ -14,10 +14,16 @@ _NARROW_INTEGERS = (
     "donors run a 32-bit Python, so sizes must be below 2**31. "
     "For larger values in an array, create it with dtype=np.int64."
 )
+_NARROW_INDEXES = (
+    "on donors, compiled code takes indexes of 32 bits. Convert yours in the function with "
+    ".astype(np.intp), or create the object that holds them there."
+)
 # By the class of an exception and a part of its message.
 _EXPLANATIONS = {
     (OverflowError, "convert to C "): _NARROW_INTEGERS,
     (OverflowError, "out of bounds for int32"): _NARROW_INTEGERS,
+    (TypeError, "to dtype('int32') according to the rule 'safe'"): _NARROW_INDEXES,
+    (ValueError, "but got 'long long'"): _NARROW_INDEXES,
     (ValueError, " is read-only"): "if this is a memory map, donors have only a copy, so writes to "
     "it would be lost. Return the values instead.",
     (RuntimeError, "start new thread"): "donors cannot start threads. Use a loop in the function.",

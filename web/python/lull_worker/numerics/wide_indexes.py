@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Callable
 
+from lull._calls.import_hooks import when_imported
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native, Wrap
 
@@ -14,6 +15,7 @@ _ARRAY_METHODS = {
     "repeat": Parameter(1, "repeats"),
     "searchsorted": Parameter(3, "sorter"),
 }
+_PEAK_INDEXES = (("_arg_peaks_as_expected", 0), ("_peak_widths", 4), ("_peak_widths", 5))
 # The types that other machines convert to an index without asking.
 _WIDE_INDEX_TYPES = ("q", "I", "L")
 
@@ -39,3 +41,11 @@ def accept_wide_indexes(native: Native) -> None:
         native.wrap_method(numpy.ndarray, name, narrowing(parameter))
     native.wrap_method(numpy.ufunc, "reduceat", narrowing(Parameter(2, "indices")))
     native.wrap_random("binomial", narrowing(Parameter(1, "n")))
+
+    def accept_wide_peaks(signal: Any) -> None:
+        module = vars(signal._peak_finding)
+        for name, position in _PEAK_INDEXES:
+            if name in module:
+                module[name] = narrowing(Parameter(position, ""))(module[name])
+
+    when_imported("scipy.signal", accept_wide_peaks)

@@ -1,0 +1,131 @@
+"""What the pickle of a compiled type may hold, given that pointers and indexes shrink on donors.
+
+Its state may have arrays of numbers and records, whose types Cython checks when it loads them, so
+that a donor can narrow the indexes among them. Raw memory has no type to check, and is refused.
+"""
+
+from __future__ import annotations
+
+import copyreg
+import functools
+import importlib.machinery
+import operator
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from lull._modules import is_standard_module
+from lull._shipping.requirements import Requirements
+from lull._shipping.steps import Step
+from lull._values.registry import Reduced, UnsupportedValue, with_article
+from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
+from lull._values.scipy_values import reduce_function_object
+
+# SciPy's `ckdtreenode`. Loading sets the two pointers from the indexes after them.
+_TREE_NODE = [
+    "split_dim",
+    "children",
+    "split",
+    "start_idx",
+    "end_idx",
+    "less",
+    "greater",
+    "_less",
+    "_greater",
+]
+
+
+def import_name(module: str) -> str:
+    """A Cython module may call itself `_loss` although only `sklearn._loss._loss` imports it."""
+    return str(vars(sys.modules[module])["__spec__"].name) if _is_compiled(module) else module
+
+
+def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] | None:
+    """None if its class has no such state."""
+    cls: type = type(value)
+    if str(cls.__module__).startswith("pandas.") and "_cache" in getattr(value, "__dict__", ()):
+        return _without_cache(value)
+    if spline := _reduce_spline(value):
+        requirements.add_revision(9)
+        return Step("value", *spline).then()
+    owner = _compiled_base(cls)
+    if owner is None or cls in copyreg.dispatch_table or "numpy" not in sys.modules:
+        return None
+    reduced = value.__reduce_ex__(PICKLE_PROTOCOL)
+    if not isinstance(reduced, tuple):
+        return None
+    create, arguments, state, elements, entries, setter = (*reduced, *[None] * 4)[:6]
+    if owner.__name__ == "cKDTree" and (converted := _kd_tree_state(state, value.size)):
+        return create, arguments, converted, elements, entries, setter
+    dtypes = [array.dtype for array in _arrays_in(state)]
+    if any(dtype.str == "|S1" or (dtype.kind == "V" and not dtype.names) for dtype in dtypes):
+        raise UnsupportedValue(
+            f"is {with_article(cls.__name__)}, whose state is raw memory that donors' 32-bit "
+            "Python would misread. Pass its data, and create it in the function or an initializer"
+        )
+    if setter is not None or not any(dtype.names or dtype.str == "<i8" for dtype in dtypes):
+        return reduced
+    requirements.add_revision(9)
+    return create, arguments, Step("compiled_state", value, state), elements, entries, operator.is_
+
+
+def _is_compiled(module: str) -> bool:
+    spec = getattr(sys.modules.get(module), "__spec__", None)
+    is_extension = isinstance(
+        getattr(spec, "loader", None), importlib.machinery.ExtensionFileLoader
+    )
+    return is_extension and not is_standard_module(module)
+
+
+@functools.lru_cache(256)
+def _compiled_base(cls: type) -> type | None:
+    """The base whose compiled code restores the state. NumPy's and pandas' values are portable."""
+    for base in cls.__mro__:
+        module = str(base.__module__)
+        if "__setstate__" in vars(base) and _is_compiled(module):
+            return None if module.partition(".")[0] in UNSTABLE_PICKLES else base
+    return None
+
+
+def _arrays_in(state: Any) -> Iterator[Any]:
+    parts = state.values() if type(state) is dict else state if type(state) is tuple else [state]
+    return (part for part in parts if type(part) is sys.modules["numpy"].ndarray)
+
+
+def _without_cache(value: Any) -> tuple[Any, ...]:
+    """A groupby that has been used keeps this machine's indexes there."""
+    create, arguments, state = (*value.__reduce_ex__(PICKLE_PROTOCOL), None)[:3]
+    if type(state) is dict:
+        state = {name: part for name, part in state.items() if name != "_cache"}
+    return create, arguments, state
+
+
+def _reduce_spline(value: Any) -> Reduced | None:
+    """From its data, because its pickle does not load in another release of SciPy."""
+    if not hasattr(type(value), "construct_fast"):
+        return None
+    added = {name for name in getattr(value, "__dict__", ()) if not name.startswith("_")}
+    return (
+        None
+        if added - {"axis", "c", "extrapolate", "k", "t", "x"}
+        else reduce_function_object(value)
+    )
+
+
+def _kd_tree_state(state: Any, node_count: int) -> tuple[Any, ...] | None:
+    """Converts the nodes, because a tree that is built anew would break ties in another way."""
+    numpy = sys.modules["numpy"]
+    here, there = (
+        numpy.dtype([(name, "f8" if name == "split" else index) for name in _TREE_NODE], align=True)
+        for index in (numpy.intp, numpy.int32)
+    )
+    if type(state) is not tuple or len(state) != 10 or len(state[0]) != node_count * here.itemsize:
+        return None
+    memory, *parameters, indices, box, box_data = state
+    given, nodes = memory.view(here), numpy.zeros(node_count, there)
+    for name in _TREE_NODE:
+        if name not in ("less", "greater"):
+            nodes[name] = given[name]
+    # As an array of strings, it would travel as a list.
+    memory = Step("value", "numpy.array", "|S1", (nodes.nbytes,), nodes.tobytes(), "C")
+    return memory, *parameters, indices.astype(numpy.int32), box, box_data
