@@ -31,7 +31,7 @@ class ItemError(Exception):
             super().__init__(index)
             return
         super().__init__(f"Item {index}: {describe_failure(error)}")
-        self.index = index
+        self.index, self.name = index, error["name"]
         self.input = error.get("input")
         self.results: list[Any] | None = None
         self.__cause__ = RemoteTraceback(error["stack"])

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import concurrent.futures
+import functools
 import threading
 from typing import Any, Callable
 
 from lull._calls.dispatcher import Dispatcher
 from lull._calls.encoding import Invocation
+from lull._calls.local_fallback import LocalFallback
 from lull._calls.options import CALL_OPTIONS
 from lull._unknown_names import notice_near_misses
 
 _DEFAULT_PRE_DISPATCH = "2 * n_jobs"
 _CALLS_IN_FLIGHT = 10_000
+_PROCESS_OPTIONS = ("initargs", "initializer", "max_nbytes", "mmap_mode", "temp_folder")
 
 
 class _JoblibBackend:
@@ -41,7 +44,10 @@ class _JoblibBackend:
         # By default joblib would keep only a few donors busy.
         if getattr(parallel, "pre_dispatch", None) == _DEFAULT_PRE_DISPATCH:
             parallel.pre_dispatch = _CALLS_IN_FLIGHT
-        return self.effective_n_jobs(n_jobs)
+        count = self.effective_n_jobs(n_jobs)
+        options = {k: v for k, v in {**self._defaults, **given}.items() if k in _PROCESS_OPTIONS}
+        self._start_processes = functools.partial(_local_backend, count, parallel, options)
+        return count
 
     def effective_n_jobs(self, n_jobs: int | None) -> int:
         """As for local processes, because scripts split their data by it. 1 means no backend."""
@@ -56,12 +62,14 @@ class _JoblibBackend:
         """Calls overlap if they return generators, and joblib does not say whose a batch is."""
         with self._lock:
             if self._active_calls:
-                self._dispatcher.renew()
+                self._calls.dispatcher.renew()
             else:
                 options = dict(self._settings)
                 start = options.pop("initializer", None), options.pop("initargs", ())
-                self._dispatcher: Dispatcher = Dispatcher(
-                    options, *start, shares_jobs=True, shares_memory_maps=True
+                self._calls: LocalFallback = LocalFallback(
+                    Dispatcher(options, *start, shares_jobs=True, shares_memory_maps=True),
+                    self._start_processes,
+                    bool(options.get("unpickle")),
                 )
             self._active_calls += 1
 
@@ -69,18 +77,17 @@ class _JoblibBackend:
         """Also follows an error or an abandoned generator."""
         with self._lock:
             self._active_calls -= 1
-            dispatcher = None if self._active_calls else self._dispatcher
-        if dispatcher is not None:
-            dispatcher.cancel_all()
-            dispatcher.wait()
+            calls = None if self._active_calls else self._calls
+        if calls is not None:
+            calls.stop()
 
     def submit(self, batch: Any, callback: Callable[[Any], None]) -> Any:
         """Sends the batch's calls one by one, so that donors need no joblib."""
-        futures = [self._dispatcher.submit(Invocation(*call)) for call in batch.items]
+        futures = [self._calls.submit(Invocation(*call)) for call in batch.items]
         countdown = iter(range(len(futures) - 1, -1, -1))
 
-        def on_done(future: concurrent.futures.Future[Any]) -> None:
-            if not future.cancelled() and next(countdown) == 0:
+        def on_done(_: concurrent.futures.Future[Any]) -> None:
+            if next(countdown) == 0:
                 callback(futures)
 
         for future in futures:
@@ -92,6 +99,15 @@ class _JoblibBackend:
 
     def retrieve_result_callback(self, futures: list[concurrent.futures.Future[Any]]) -> list[Any]:
         return [future.result() for future in futures]
+
+
+def _local_backend(n_jobs: int, parallel: Any, options: dict[str, Any]) -> Any:
+    import joblib
+
+    backend = joblib.parallel.LokyBackend(nesting_level=0)
+    # With one process, it would refuse to start.
+    backend.configure(max(min(n_jobs, joblib.cpu_count()), 2), parallel, **options)
+    return backend
 
 
 def register_with_joblib(joblib: Any) -> None:
