@@ -17,8 +17,6 @@ from lull._shipping.narrowed_state import set_compiled_state
 from lull._shipping.pickler import JobPickler
 from lull._values.data_objects import _ESTIMATORS
 
-pytestmark = pytest.mark.filterwarnings("ignore:Donors import sklearn")
-
 
 def assert_close(got, expected, name):
     assert not isinstance(got, Exception), f"{name}: {got} {got.__cause__}"

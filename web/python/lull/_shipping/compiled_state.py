@@ -15,24 +15,12 @@ from collections.abc import Iterator
 from typing import Any
 
 from lull._modules import is_standard_module
+from lull._shipping.narrowed_state import kd_node_layout
 from lull._shipping.requirements import Requirements
 from lull._shipping.steps import Step
 from lull._values.registry import Reduced, UnsupportedValue, with_article
 from lull._values.result_pickles import PICKLE_PROTOCOL, UNSTABLE_PICKLES
 from lull._values.scipy_values import reduce_function_object
-
-# SciPy's `ckdtreenode`. Loading sets the two pointers from the indexes after them.
-_TREE_NODE = [
-    "split_dim",
-    "children",
-    "split",
-    "start_idx",
-    "end_idx",
-    "less",
-    "greater",
-    "_less",
-    "_greater",
-]
 
 
 def import_name(module: str) -> str:
@@ -55,8 +43,9 @@ def reduce_compiled(value: Any, requirements: Requirements) -> tuple[Any, ...] |
     if not isinstance(reduced, tuple):
         return None
     create, arguments, state, elements, entries, setter = (*reduced, *[None] * 4)[:6]
-    if owner.__name__ == "cKDTree" and (converted := _kd_tree_state(state, value.size)):
-        return create, arguments, converted, elements, entries, setter
+    if owner.__name__ == "cKDTree" and (step := _kd_tree_step(value, state)):
+        requirements.add_revision(9)
+        return create, arguments, step, elements, entries, operator.is_
     dtypes = [array.dtype for array in _arrays_in(state)]
     if any(dtype.str == "|S1" or (dtype.kind == "V" and not dtype.names) for dtype in dtypes):
         raise UnsupportedValue(
@@ -112,20 +101,12 @@ def _reduce_spline(value: Any) -> Reduced | None:
     )
 
 
-def _kd_tree_state(state: Any, node_count: int) -> tuple[Any, ...] | None:
-    """Converts the nodes, because a tree that is built anew would break ties in another way."""
-    numpy = sys.modules["numpy"]
-    here, there = (
-        numpy.dtype([(name, "f8" if name == "split" else index) for name in _TREE_NODE], align=True)
-        for index in (numpy.intp, numpy.int32)
-    )
-    if type(state) is not tuple or len(state) != 10 or len(state[0]) != node_count * here.itemsize:
+def _kd_tree_step(tree: Any, state: Any) -> Step | None:
+    """Sends the nodes, because a tree that is built anew would break ties in another way."""
+    layout = kd_node_layout()
+    if type(state) is not tuple or len(state) != 10 or len(state[0]) != tree.size * layout.itemsize:
         return None
-    memory, *parameters, indices, box, box_data = state
-    given, nodes = memory.view(here), numpy.zeros(node_count, there)
-    for name in _TREE_NODE:
-        if name not in ("less", "greater"):
-            nodes[name] = given[name]
-    # As an array of strings, it would travel as a list.
-    memory = Step("value", "numpy.array", "|S1", (nodes.nbytes,), nodes.tobytes(), "C")
-    return memory, *parameters, indices.astype(numpy.int32), box, box_data
+    nodes = state[0].view(layout)
+    # Loading sets these pointers from the indexes after them.
+    columns = {name: nodes[name] for name in layout.names if name not in ("less", "greater")}
+    return Step("kd_tree_state", tree, columns, state[1:])

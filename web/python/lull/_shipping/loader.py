@@ -25,7 +25,7 @@ from lull._errors import ItemError, LullError, LullWarning, warn
 from lull._file import File
 from lull._shipping.class_loader import ClassLoader
 from lull._shipping.definition import Definition, compile_definition
-from lull._shipping.narrowed_state import set_compiled_state
+from lull._shipping.narrowed_state import set_compiled_state, set_kd_tree_state
 from lull._values.instances import set_attribute
 from lull._values.nans import nan_for
 from lull._values.registry import build
@@ -134,6 +134,9 @@ class Loader(ClassLoader):
 
     def compiled_state(self, instance: Any, state: Any) -> None:
         set_compiled_state(instance, state)
+
+    def kd_tree_state(self, tree: Any, columns: dict[str, Any], state: tuple[Any, ...]) -> None:
+        set_kd_tree_state(tree, columns, state)
 
     def set_attributes(self, target: Any, attributes: dict[str, Any]) -> None:
         setter = type.__setattr__ if isinstance(target, type) else object.__setattr__

@@ -16,10 +16,34 @@ def set_compiled_state(instance: Any, state: Any) -> None:
         try:
             instance.__setstate__(_with_narrow_indexes(state))
         except (TypeError, ValueError) as error:
-            raise LullError(
-                f"Donors' 32-bit Python cannot restore this {type(instance).__name__} ({error}). "
-                "Pass its data, and create it in the function or an initializer."
-            ) from None
+            raise _unrestorable(instance, error) from None
+
+
+def kd_node_layout() -> Any:
+    """SciPy's `ckdtreenode` on this machine."""
+    numpy = sys.modules["numpy"]
+    names = "split_dim children split start_idx end_idx less greater _less _greater"
+    fields = [(name, float if name == "split" else numpy.intp) for name in names.split()]
+    return numpy.dtype(fields, align=True)
+
+
+def set_kd_tree_state(tree: Any, columns: dict[str, Any], state: tuple[Any, ...]) -> None:
+    numpy, layout = sys.modules["numpy"], kd_node_layout()
+    leaf = sys.modules["scipy.spatial"].cKDTree([[0.0]]).__getstate__()[0]
+    if len(leaf) != layout.itemsize:
+        raise _unrestorable(tree, "its nodes have another layout")
+    nodes = numpy.zeros(len(columns["split"]), layout)
+    for name, column in columns.items():
+        nodes[name] = column
+    *parameters, indices, box, box_data = state
+    tree.__setstate__((nodes.view("S1"), *parameters, indices.astype(numpy.intp), box, box_data))
+
+
+def _unrestorable(instance: Any, reason: object) -> LullError:
+    return LullError(
+        f"Donors' 32-bit Python cannot restore this {type(instance).__name__} ({reason}). "
+        "Pass its data, and create it in the function or an initializer."
+    )
 
 
 def _with_narrow_indexes(state: Any) -> Any:
