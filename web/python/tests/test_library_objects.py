@@ -56,12 +56,14 @@ def test_everyday_results(scientific):
 
 @pytest.mark.soak_only
 @pytest.mark.parametrize("name", N_JOBS)
-def test_n_jobs(scientific_gateway, name):
+def test_n_jobs(scientific_gateway, name, capsys):
+    _notify_once.cache_clear()
     with joblib.parallel_config(backend="lull"):
         got = N_JOBS[name](-1)
     assert_close(got, N_JOBS[name](1), name)
-    stays_here = ("random forest", "ColumnTransformer", "pairwise_distances")
-    assert bool(scientific_gateway.jobs) or name in stays_here
+    falls_back = name in ("MultiOutput", "ColumnTransformer", "CalibratedClassifierCV")
+    assert ("runs on your own machine" in capsys.readouterr().err) == falls_back
+    assert scientific_gateway.jobs or falls_back or name in ("random forest", "pairwise_distances")
 
 
 @pytest.mark.soak_only

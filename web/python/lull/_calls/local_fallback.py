@@ -112,6 +112,8 @@ def _unreturnable_estimator(call: Invocation) -> str | None:
     """Known before anything is computed. Other results show it only when the first has been."""
     if not str(getattr(call.function, "__module__", "")).startswith("sklearn."):
         return None
+    if call.name == "_fit_classifier_calibrator_pair":
+        return "calibrator"
     keywords = call.kwargs or {}
     if call.name not in _FITTING_TASKS and not keywords.get("return_estimator"):
         return None
