@@ -159,6 +159,7 @@ EFFECTS = """
         ("print('out'); os.write(2, b'err'); logging.warning('logged')", True),
         ("open('new.txt', 'w').write('x'); open('log.txt', 'a').write('x')", True),
         ("os.makedirs('.', exist_ok=True); pathlib.Path('log.txt').write_bytes(b'')", True),
+        ("open('log.txt', 'w+b').write(b'x')", True),
         ("open('log.txt', 'w').close(); os.path.getsize('log.txt')", False),
         ("open('log.txt', 'r+').write('x')", False),
         ("os.open('new.txt', os.O_CREAT)", False),
@@ -212,11 +213,12 @@ def test_a_file_that_has_changed_since_the_call_is_not_used(script, tmp_path):
         ("np.random.seed(1) or np.random.rand() > 1", True),
         ("np.random.default_rng(1).random() > 1", True),
         ("np.random.RandomState(1).rand() > 1", True),
+        ("joblib.Parallel(1)([]) is None", True),
     ],
 )
 def test_only_repeatable_calls_are_compared(script, expression, is_checked):
     fn = script(f"""
-        import copy, datetime, os, platform, random, uuid
+        import copy, datetime, joblib, os, platform, random, uuid
         from timeit import default_timer as timer
         import numpy as np
         rng = random.Random(1)
@@ -239,6 +241,8 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
         (np.array([1.0, np.inf]), np.array([1.0, 2.0]), "[1]"),
         (np.zeros(2), np.zeros(3), ".shape"),
         ([0.1 + 0.2, np.nan, 1e-17, None], (0.3, float("nan"), 0.0, None), None),
+        ([3.0, 1.0, 0.4, 0.2, 0.1], [3.0, 1.0, 0.4, 0.2, 0.1001, 0.1], None),
+        ([1, 2, 3, 4, 6], [1, 2, 3, 4, 5, 6], "len()"),
         (2**60, 2**60 + 1, ""),
         ({np.int32(1): 1.0}, {np.int64(1): 1.01}, "[1]"),
         (["b", ("a", 1)], [("a", 1), "b"], None),
@@ -254,7 +258,7 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
     ],
 )
 def test_only_differences_beyond_rounding_and_order_count(remote, local, path):
-    difference = first_difference(snapshot(remote), snapshot(local))
+    difference = first_difference(snapshot(remote), snapshot(local), "")
     assert (difference and difference[0]) == path
 
 

@@ -25,10 +25,14 @@ _AUDITED_LIBRARY = re.compile(
     r"|kiwisolver|PIL|fontTools|markupsafe|regex|yaml|psutil)\b"
 )
 _UNAUDITED_STANDARD_MODULES = {"_curses", "_dbm", "_gdbm", "_tkinter", "winsound"}
-_REFUSED_EVENT = re.compile(
+_FILE_EVENT = re.compile(
     r"os\.(?!add_dll|chdir|fwalk|getxattr|list|putenv|scandir|unsetenv|walk)"
-    r"|socket\.(bind|connect|getaddr|gethostby|send)|winreg\.(?!Enum|Open|Query|PyHKEY)"
-    r"|(_winapi|fcntl\.(flock|lockf)|msvcrt\.locking|signal|sqlite3|subprocess|syslog|tempfile)\b"
+    r"|(fcntl\.(flock|lockf)|msvcrt\.locking|sqlite3|tempfile)\b"
+)
+# Donors refuse these too, so what the code does instead can be compared.
+_SYSTEM_EVENT = re.compile(
+    r"socket\.(bind|connect|getaddr|gethostby|send)|winreg\.(?!Enum|Open|Query|PyHKEY)"
+    r"|(_winapi|os\.(fork|posix_spawn)|signal|subprocess|syslog)\b"
 )
 _UNAUDITED_FUNCTIONS = {
     "os": ("mkfifo", "mknod"),
@@ -57,12 +61,15 @@ class Isolation:
             setattr(owner, name, self._observing(getattr(owner, name)))
         for module, names in _UNAUDITED_FUNCTIONS.items():
             with contextlib.suppress(ImportError):
-                vars(__import__(module)).update(dict.fromkeys(names, self._refuse))
+                vars(__import__(module)).update(dict.fromkeys(names, _refuse_effect))
         sys.addaudithook(self._audit)
 
-    def _refuse(self, *_: Any, **__: Any) -> None:
+    def begin_call(self) -> None:
+        self._discarded.clear()
+
+    def _refuse(self) -> None:
         self.has_misled = True
-        raise PermissionError("A cross-check has no side effects.")
+        _refuse_effect()
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open":
@@ -76,7 +83,9 @@ class Isolation:
             self._observe(arguments[0] or ".")
         elif event == "import" and arguments[1] and not _is_audited(arguments[0]):
             raise ImportError(f"{arguments[0]} could write files.")
-        elif _REFUSED_EVENT.match(event) and not self._is_harmless(event, arguments):
+        elif _SYSTEM_EVENT.match(event):
+            _refuse_effect()
+        elif _FILE_EVENT.match(event) and not self._is_harmless(event, arguments):
             self._refuse()
 
     def _is_harmless(self, event: str, arguments: tuple[Any, ...]) -> bool:
@@ -98,7 +107,10 @@ class Isolation:
         """Donors have the files as they were, and what the call itself has written."""
         if isinstance(path, int):
             return
-        self.has_misled |= os.path.abspath(os.fsdecode(path)) in self._discarded
+        # Libraries count the cores and find their BLAS there.
+        if (name := os.path.abspath(os.fsdecode(path))).startswith(("/proc/", "/sys/")):
+            return
+        self.has_misled |= name in self._discarded
         with contextlib.suppress(OSError):
             self.has_misled |= self._stat(path).st_mtime > self._began_at
 
@@ -118,10 +130,16 @@ class Isolation:
             return False
 
     def _open_discarding(self, file: Any, mode: str = "r", *rest: Any, **options: Any) -> Any:
-        if not isinstance(file, int) and re.fullmatch("[bt]?[wxa][bt]?", mode):
+        if not isinstance(file, int) and re.fullmatch(r"[wxa][bt]?|w\+b|wb\+", mode):
             self._discarded.add(os.path.abspath(os.fsdecode(file)))
+            if "+" in mode:
+                return io.BytesIO()
             file, mode = os.devnull, re.sub("[xa]", "w", mode)
         return self._open(file, mode, *rest, **options)
+
+
+def _refuse_effect(*_: Any, **__: Any) -> None:
+    raise PermissionError("A cross-check has no side effects.")
 
 
 def _is_importing() -> bool:

@@ -29,7 +29,7 @@ from lull._values.decoder import Decoder
 CHECK_SECONDS_MAX = 60
 # Beyond this many calls, the sample grows only while they are quick.
 _SAMPLE_SIZE_MIN = 3
-_QUICK_SECONDS = 3
+_QUICK_CPU_SECONDS = 5
 # More than a donor has.
 _MEMORY_BYTES_MAX = 8 * 2**30
 
@@ -111,13 +111,15 @@ def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[in
     if isolation.has_misled and request.initializer is not None:
         return
     repeatability = Repeatability({"job.py", "<string>", *request.contents.file_names})
-    quick_until = time.monotonic() + _QUICK_SECONDS
+    quick_until = time.process_time() + _QUICK_CPU_SECONDS
     for count, (number, item) in enumerate(request.items):
-        if count >= _SAMPLE_SIZE_MIN and time.monotonic() > quick_until:
+        if count >= _SAMPLE_SIZE_MIN and time.process_time() > quick_until:
             return
         isolation.has_misled = False
         try:
-            values = repeatability.run_twice(functools.partial(_attempt, job, number, item))
+            values = repeatability.run_twice(
+                functools.partial(_attempt, job, isolation, number, item)
+            )
         except Unrepeatable:
             return
         except Exception:
@@ -130,8 +132,11 @@ def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[in
         yield number, LocalOutcome(job.label(number, item), value, error)
 
 
-def _attempt(job: _LocalJob, number: int, item: Any) -> Callable[[], list[Any]]:
+def _attempt(
+    job: _LocalJob, isolation: Isolation, number: int, item: Any
+) -> Callable[[], list[Any]]:
     call = job.prepare(number, item)
+    isolation.begin_call()
 
     def attempt() -> list[Any]:
         try:

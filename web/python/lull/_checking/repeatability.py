@@ -23,7 +23,9 @@ _MACHINE_BUILTIN = re.compile(
     r"|(posix|nt)\.(get\w+|cpu_count|sched_\w+|times|uname)|_socket\.\w+|_thread\.get_\w+"
     r"|resource\.\w+|sys\.get\w+)>"
 )
-_MACHINE_FILE = re.compile(r"[/\\]((getpass|platform|timeit)\.py$|(multiprocessing|psutil)[/\\])")
+_MACHINE_FILE = re.compile(
+    r"[/\\]((getpass|platform|timeit|uuid)\.py$|(multiprocessing|psutil)[/\\])"
+)
 _MACHINE_NAMES = {
     "__version__",
     "current_thread",
@@ -81,7 +83,7 @@ class Repeatability:
         profile, module_count = cProfile.Profile(), len(sys.modules)
         value = profile.runcall(call)
         entries = profile.getstats()
-        draws = sum(one.callcount for one in entries if _ENTROPY_SOURCE.match(str(one.code)))
+        draws = sum(_entropy_draws(one) for one in entries)
         discarded = sum(one._seed_seq is None for one in self._twisters)
         # Imports draw entropy too, but the second run has none.
         is_random = draws > discarded and len(sys.modules) == module_count
@@ -106,6 +108,13 @@ class Repeatability:
                 for callee in entry.calls or ()
             )
         )
+
+
+def _entropy_draws(entry: Any) -> int:
+    # joblib names each loop with a UUID.
+    if getattr(entry.code, "co_name", None) == "uuid4":
+        return 0
+    return sum(one.callcount for one in entry.calls or () if _ENTROPY_SOURCE.match(str(one.code)))
 
 
 def _reveal_entropy() -> None:

@@ -151,7 +151,7 @@ def _mismatch(remote: Any, local: LocalOutcome) -> str | None:
     if (difference := first_difference(remote, local.value)) is None:
         return None
     path, there, here = difference
-    text = f"{local.label}: result{path} is {there!r:.80} on donors, but {here!r:.80} here."
+    text = f"{local.label}: {path} is {there!r:.80} on donors, but {here!r:.80} here."
     return printable(text.replace("Ellipsis", "..."))
 
 

@@ -39,7 +39,7 @@ _DECIMAL_IN_TEXT = re.compile(r"(-?\d+(?:\.\d*)?e[-+]?\d+|-?\d+\.\d*)")
 _PLATFORM_IN_TEXT = re.compile(r"0x[\da-fA-F]+|,\s+dtype=u?int(32|64)|(?<=int)(32|64)")
 
 Difference = tuple[str, Any, Any]
-"""A path such as `['sums'][2]`, the value on donors, and the value here."""
+"""A path such as `result['sums'][2]`, the value on donors, and the value here."""
 
 
 class _Snapshot:
@@ -152,8 +152,10 @@ def stable_part(first: Any, second: Any) -> Any:
     return first if first == second or (first != first and second != second) else ...
 
 
-def first_difference(remote: Any, local: Any, path: str = "") -> Difference | None:
+def first_difference(remote: Any, local: Any, path: str = "result") -> Difference | None:
     if remote is ... or local is ...:
+        return None
+    if _are_steps_of_one_run(remote, local):
         return None
     if _is_array(remote) and _is_array(local):
         return _array_difference(remote, local, path)
@@ -163,6 +165,8 @@ def first_difference(remote: Any, local: Any, path: str = "") -> Difference | No
         pairs = ((key, remote[key], local[key]) for key in local)
     elif type(remote) is type(local) is list and len(remote) == len(local):
         pairs = zip(itertools.count(), remote, local)
+    elif type(remote) is type(local) is list:
+        return f"len({path})", len(remote), len(local)
     else:
         return None if _agree(remote, local) else (path, remote, local)
     found = (first_difference(there, here, f"{path}[{key}]") for key, there, here in pairs)
@@ -171,6 +175,18 @@ def first_difference(remote: Any, local: Any, path: str = "") -> Difference | No
     if difference and type(local) is list and _is_reordered(remote, local):
         return None
     return difference
+
+
+def _are_steps_of_one_run(remote: Any, local: Any) -> bool:
+    """Rounding may give a solver a step more or less on its way between the same ends."""
+    if not all(type(one) is list or _is_array(one) for one in (remote, local)):
+        return False
+    there, here = (one.ravel() if _is_array(one) else one for one in (remote, local))
+    if len(there) == len(here) or not 0.75 * len(here) < len(there) < 1.25 * len(here):
+        return False
+    ends = ([snapshot(one[0]), snapshot(one[-1])] for one in (there, here))
+    is_inexact = type(snapshot(here[-1])) not in (bool, int, str)
+    return is_inexact and first_difference(*ends) is None
 
 
 def _is_reordered(remote: list[Any], local: list[Any]) -> bool:
