@@ -184,9 +184,8 @@ def _are_steps_of_one_run(remote: Any, local: Any) -> bool:
     there, here = (one.ravel() if _is_array(one) else one for one in (remote, local))
     if len(there) == len(here) or not 0.75 * len(here) < len(there) < 1.25 * len(here):
         return False
-    ends = ([snapshot(one[0]), snapshot(one[-1])] for one in (there, here))
-    is_inexact = type(snapshot(here[-1])) not in (bool, int, str)
-    return is_inexact and first_difference(*ends) is None
+    ends = [snapshot([one[0], one[-1]]) for one in (there, here)]
+    return type(ends[1][1]) not in (bool, int, str) and first_difference(ends[0], ends[1]) is None
 
 
 def _is_reordered(remote: list[Any], local: list[Any]) -> bool:
