@@ -48,7 +48,7 @@ _ESTIMATORS = _modules_by_class(
         "RandomForestRegressor",
         "impute": "SimpleImputer",
         "linear_model": "BayesianRidge ElasticNet ElasticNetCV HuberRegressor Lasso LassoCV "
-        "LinearRegression LogisticRegression Ridge RidgeCV RidgeClassifier",
+        "LinearRegression LogisticRegression Ridge RidgeCV",
         "mixture": "GaussianMixture",
         "naive_bayes": "BernoulliNB GaussianNB MultinomialNB",
         "pipeline": "Pipeline",

@@ -61,8 +61,8 @@ def _fill_arrays(fill: Any) -> Any:
 
 def _reduce_distribution(frozen: Any) -> Reduced | None:
     numpy, family = sys.modules["numpy"], frozen.dist
-    public = vars(sys.modules["scipy.stats"]).get(family.name)
-    if public.__class__ is not family.__class__:
+    public: Any = vars(sys.modules["scipy.stats"]).get(family.name)
+    if type(public) is not type(family):
         return None
 
     def parameter(value: Any) -> Any:
