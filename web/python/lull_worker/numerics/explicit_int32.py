@@ -87,9 +87,10 @@ def _choose_int32_by_caller(numpy: Any) -> None:
         caller = str(sys._getframe(1).f_globals.get("__name__"))
         return numpy.long if caller.startswith(_SOLVERS) else numpy.intc
 
-    # These look it up several times for each number that they draw.
-    plain = types.SimpleNamespace(**{**variables, "int32": numpy.intc})
-    for name in ("mtrand", "_generator", "_bounded_integers"):
+    # These look it up for each number that they draw. `randint` only compares its dtype with it.
+    choices = {"mtrand": numpy.long, "_generator": numpy.intc, "_bounded_integers": numpy.intc}
+    for name, int32 in choices.items():
+        plain = types.SimpleNamespace(**{**variables, "int32": int32})
         vars(sys.modules[f"numpy.random.{name}"])["np"] = plain
     del variables["int32"]
     variables.update(__getattr__=attribute, __dir__=lambda: [*other_names(), "int32"])

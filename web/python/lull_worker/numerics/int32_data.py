@@ -25,10 +25,8 @@ def recognize_int32_data(native: Native) -> None:
     numpy = native.numpy
     dtype, default = numpy.dtype, numpy.dtypes.LongDType
 
-    def call(cls: Any, /, *args: Any, **kwargs: Any) -> Any:
-        if cls is dtype and args and type(args[0]) in (str, list, tuple, dict):
-            args = _respelt(args[0]), *args[1:]
-        return type.__call__(cls, *args, **kwargs)
+    def call(cls: Any, spec: Any, /, *args: Any, **kwargs: Any) -> Any:
+        return type.__call__(cls, _respelt(spec) if cls is dtype else spec, *args, **kwargs)
 
     def reducing(original: Any) -> Callable[..., Any]:
         def reduce(instance: Any) -> Any:
@@ -38,7 +36,10 @@ def recognize_int32_data(native: Native) -> None:
         return reduce
 
     native.set_attribute(type(dtype), "__call__", call)
-    native.words(id(type(dtype)))[_TYPE_CALL] = native.slot_for_method(_TYPE_CALL, "__call__")
+    metaclass = native.words(id(type(dtype)))
+    native.slot("CallType").value = metaclass[_TYPE_CALL]
+    native.slot("CallInPython").value = native.slot_for_method(_TYPE_CALL, "__call__")
+    metaclass[_TYPE_CALL] = native.function("callDtype")
     native.wrap_method(default, "__reduce__", reducing)
     code = property(lambda instance: _DEFAULT_CODE if instance.isnative else ">i4")
     native.set_attribute(default, "str", code)

@@ -35,6 +35,8 @@ _SLOTS = (
     "Int64Dtype",
     "CompareDtypes",
     "CompareInPython",
+    "CallType",
+    "CallInPython",
 )
 _LIBRARY_PATH = "/tmp/lull_numpy.so"
 # In NumPy's C API, `PyUFuncObject`, `PyArray_ArrFuncs` and its array function dispatcher.

@@ -1,13 +1,13 @@
-// Stands before `np.array` and the like, and before comparisons of dtypes. Both are too frequent
+// Stands before `np.array`, `np.dtype` and the like, and comparisons of dtypes. They are too frequent
 // for a Python wrapper, which gets only the calls that may concern it.
-import { PyObject_Vectorcall, PyTuple_Size } from './env';
+import { PyObject_Vectorcall, PyTuple_GetItem, PyTuple_Size } from './env';
 import { dtypeOf, getSlot, Slot, TypeNumber, typeNumberOf, typeOf, word } from './memory';
 
 /** Fields of `PyTypeObject`, in words. */
 const basicSize = 4;
 const flags = 21;
-/** The flags of `list`, `str` and `dict`, in which a dtype can be spelt. */
-const spellingFlags = (1 << 25) | (1 << 28) | (1 << 29);
+/** The flags of `list`, `tuple`, `str` and `dict`, in which a dtype can be spelt. */
+const spellingFlags = (1 << 25) | (1 << 26) | (1 << 28) | (1 << 29);
 
 /**
  * CPython's `PyCFunctionFastWithKeywords`. `module` ends with two functions. The second gets the
@@ -19,6 +19,13 @@ export function divertDtypes(module: usize, args: usize, count: i32, names: usiz
   for (let i = 1; i < total; i++) if (isSpelling(word(args, i))) isDiverted = true;
   const end = module + word(typeOf(module), basicSize);
   return PyObject_Vectorcall(word(end, isDiverted ? -1 : -2), args, count, names);
+}
+
+/** CPython's `ternaryfunc`, for calls of `np.dtype`. */
+export function callDtype(type: usize, args: usize, named: usize): usize {
+  const isSpelt = PyTuple_Size(args) > 0 && isSpelling(PyTuple_GetItem(args, 0));
+  const call = getSlot(isSpelt ? Slot.CallInPython : Slot.CallType);
+  return call_indirect<usize>(call as u32, type, args, named);
 }
 
 /** CPython's `richcmpfunc`, for the dtypes of the default integer and of int64. */

@@ -19,5 +19,6 @@ export declare function PyObject_Vectorcall(
   count: usize,
   names: usize,
 ): usize;
+export declare function PyTuple_GetItem(tuple: usize, index: i32): usize;
 export declare function PyTuple_Size(tuple: usize): i32;
 export declare function PyType_IsSubtype(type: usize, base: usize): bool;

@@ -26,6 +26,8 @@ export enum Slot {
   Int64Dtype,
   CompareDtypes,
   CompareInPython,
+  CallType,
+  CallInPython,
   Count,
 }
 
