@@ -1,4 +1,6 @@
 // The dashboard's dependencies that only need a kernel.
+import { catchUpJob } from '../client/sdk/jobs/catch-up.ts';
+import { readNumbering } from '../client/sdk/jobs/read-numbering.ts';
 import { objectSource } from '../dashboard/sources/object-source.ts';
 import { donorSource } from '../dashboard/sources/donor-source.ts';
 import { resultHealthSource } from '../dashboard/sources/result-health.ts';
@@ -12,9 +14,9 @@ import type { Bus } from '../kernel/service.ts';
 /** `bus` returns that of the current kernel, which changes with a restart. */
 export const kernelSources = (bus: () => Bus) => ({
   objects: objectSource(bus),
-  donor: donorSource(bus),
+  donor: donorSource(bus, catchUpJob),
   keeping: resultHealthSource(bus),
-  timelines: timelineSource(bus),
+  timelines: timelineSource(bus, readNumbering),
   network: networkSource(bus),
   loadHistory: (selection: JobSelection) => loadHistory(bus(), selection),
   trials: trialSource(bus),

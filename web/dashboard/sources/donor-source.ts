@@ -1,5 +1,5 @@
 // The Donate page's kernel requests beyond the public API: limits, pausing, receipts and reports.
-import { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
+import type { catchUpJob } from '../../client/sdk/jobs/catch-up.ts';
 import { abuseClient } from '../../kernel/clients/abuse.ts';
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import { membershipClient } from '../../kernel/clients/membership.ts';
@@ -69,7 +69,7 @@ const shareOf = ({ items, failed, cpuMs }: Receipt, job: JobSummary | undefined)
 });
 
 /** `bus` is a getter, because the kernel restarts when this tab takes over the profile's store. */
-export function donorSource(bus: () => Bus): DonorSource {
+export function donorSource(bus: () => Bus, fetchEvents: typeof catchUpJob): DonorSource {
   const receipts = async () => unwrap(await schedulerClient.listReceipts(bus())).body.receipts;
   const jobIds = async (selection: JobSelection) =>
     unwrap(await ledgerClient.listJobIds(bus(), selection)).body.jobs;
@@ -111,7 +111,7 @@ export function donorSource(bus: () => Bus): DonorSource {
       if (partial) await ledgerClient.findJob(bus(), { job });
       for (const { peer, status } of unwrap(await membershipClient.getView(bus())).body.members)
         if (status === 'alive' && peer !== bus().self.peer)
-          if ((await catchUpJob(bus(), job, peer)) !== 'no answer') return;
+          if ((await fetchEvents(bus(), job, peer)) !== 'no answer') return;
     },
     async report(job, report) {
       const manifest = (await summaryOf(job))?.manifest;

@@ -45,7 +45,11 @@ function finishedJob(groups: number, rounds: number) {
     manifest: { createdAt: 0, redundancy: 1 },
   } as JobSummary;
   return {
-    reader: new TimelineReader({ ask } as unknown as Bus, jobId('a'.repeat(64))),
+    reader: new TimelineReader(
+      { ask } as unknown as Bus,
+      jobId('a'.repeat(64)),
+      async () => (range) => range,
+    ),
     summary,
     fetched,
   };

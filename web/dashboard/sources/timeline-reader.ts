@@ -1,7 +1,5 @@
 // Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles,
 // and only the latest.
-import { fetchSegment } from '../../client/sdk/storage/put-get-objects.ts';
-import { originalRange, readIndices } from '../../kernel/formats/rerun-indices.ts';
 import type { EventId, JobId } from '../../kernel/lib/ids.ts';
 import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
@@ -9,6 +7,7 @@ import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.
 import { ledgerClient } from '../../kernel/clients/ledger.ts';
 import type { ComputedPart, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import {
   extentOf,
@@ -46,17 +45,21 @@ export interface Timeline {
   readonly isComplete: boolean;
 }
 
+/** A rerun's events number its items from 0, and its page by the original job. */
+export type ReadNumbering = (bus: Bus, job: JobSummary) => Promise<(range: Range) => Range>;
+
 export class TimelineReader {
   readonly #parts = { values: [] as ComputedPart[], next: 0 };
   readonly #changes = { values: [] as LeaseChange[], next: 0 };
   #bundles = new Map<EventId, { tasks?: Task[]; attempts: number }>();
   #now = 0;
-  #rerunIndices: Uint32Array | undefined;
+  #renumber: ((range: Range) => Range) | undefined;
   #complete: { readonly key: string; readonly timeline: Timeline } | undefined;
 
   constructor(
     private readonly bus: Bus,
     private readonly job: JobId,
+    private readonly readNumbering: ReadNumbering,
   ) {}
 
   async read(summary: JobSummary, view: TimelineView): Promise<Timeline> {
@@ -107,25 +110,18 @@ export class TimelineReader {
         tasks.at(-tasksMax - 1)?.end ?? 0,
       ),
     );
+    const renumber = (this.#renumber ??= await this.readNumbering(this.bus, summary));
     const shown = tasksSince(markStragglers(tasks.slice(-tasksMax), copies), start);
     return {
       by,
       axis: { start, end },
-      tasks: await this.#renumbered(shown, summary),
+      tasks: shown.map((task) => ({ ...task, range: renumber(task.range) })),
       groups: leased.length === 0 ? [] : [...new Set(ofGroups.map(({ lane }) => lane))],
       serialMs: serialMs(ofGroups, decided, copies),
       elapsedMs: end - createdAt,
       loading,
       isComplete: isAtRest && loading === 0,
     };
-  }
-
-  /** A rerun's events number its items from 0, and its page by the original job. */
-  async #renumbered(tasks: Task[], { manifest: { rerun }, items }: JobSummary): Promise<Task[]> {
-    if (rerun === undefined) return tasks;
-    const segment = (index: number) => fetchSegment(this.bus, rerun.indices, index);
-    const indices = (this.#rerunIndices ??= await readIndices(segment, [0, items]));
-    return tasks.map((task) => ({ ...task, range: originalRange(indices, task.range) }));
   }
 
   async #catchUp(): Promise<void> {

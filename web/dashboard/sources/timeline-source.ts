@@ -1,12 +1,12 @@
 import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Bus } from '../../kernel/service.ts';
-import type { Timeline, TimelineReader, TimelineView } from './timeline-reader.ts';
+import type { ReadNumbering, Timeline, TimelineReader, TimelineView } from './timeline-reader.ts';
 
 /** Returns a reader for one job. Its cache is freed with it. */
 export type TimelineSource = () => (summary: JobSummary, view: TimelineView) => Promise<Timeline>;
 
 export const timelineSource =
-  (bus: () => Bus): TimelineSource =>
+  (bus: () => Bus, readNumbering: ReadNumbering): TimelineSource =>
   () => {
     // Cursors into the ledger do not survive a restart of the kernel.
     let current: { readonly peer: string; readonly reader: TimelineReader } | undefined;
@@ -14,7 +14,7 @@ export const timelineSource =
       const module = await import('./timeline-reader.ts');
       const { peer } = bus().self;
       if (current?.peer !== peer)
-        current = { peer, reader: new module.TimelineReader(bus(), summary.id) };
+        current = { peer, reader: new module.TimelineReader(bus(), summary.id, readNumbering) };
       return current.reader.read(summary, view);
     };
   };
