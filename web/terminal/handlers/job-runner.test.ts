@@ -324,13 +324,9 @@ describe('program output', () => {
     expect(complaints).toContain(
       'lull: Item 2, c.fa: Error: no\uFFFD[2J tree\nlull: 1 item failed.\n',
     );
-    expect((await readdir(join(folder, 'trees'), { recursive: true })).toSorted()).toEqual([
-      '1',
-      '1/more',
-      '1/more/tree.nwk',
-      'a.fa',
-      'a.fa/tree.nwk',
-    ]);
+    expect((await readdir(join(folder, 'trees'), { recursive: true })).toSorted()).toEqual(
+      ['1', '1/more', '1/more/tree.nwk', 'a.fa', 'a.fa/tree.nwk'].map((path) => join(path)),
+    );
   });
 
   test('files of earlier runs are kept and reported, unless they are identical', async () => {

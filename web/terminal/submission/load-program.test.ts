@@ -75,16 +75,18 @@ test('a shared folder includes all its files, under a new name if one is given',
 });
 
 test('the program of a command is found as a shell would find it, or at the path given by --program', async () => {
+  // A backslash is an escape there, on every system.
+  const inCommand = folder.replaceAll('\\', '/');
   expect(await program('run', 'tree -nt {}')).toMatchObject({
     runtime: 'wasi',
     code: 'tree -nt {}',
     programs: { tree: 'tree.wasm' },
   });
-  expect(await program('run', `${folder}/tree -nt {}`)).toMatchObject({
+  expect(await program('run', `${inCommand}/tree -nt {}`)).toMatchObject({
     code: 'tree -nt {}',
     programs: { tree: 'tree.wasm' },
   });
-  expect(await program('run', 'oak {}', '--program', `oak=${folder}/tree.wasm`)).toMatchObject({
+  expect(await program('run', 'oak {}', '--program', `oak=${inCommand}/tree.wasm`)).toMatchObject({
     programs: { oak: 'tree.wasm' },
   });
   await expect(program('run', 'oak {}')).rejects.toThrow(
@@ -93,9 +95,9 @@ test('the program of a command is found as a shell would find it, or at the path
   expect(
     await program(
       'run',
-      `tree {} | ${folder}/tree tree | 'oak' > out/{}`,
+      `tree {} | ${inCommand}/tree tree | 'oak' > out/{}`,
       '--program',
-      `oak=${folder}/tree.wasm`,
+      `oak=${inCommand}/tree.wasm`,
     ),
   ).toMatchObject({
     code: 'tree {} | tree tree | oak > out/{}',
@@ -104,7 +106,7 @@ test('the program of a command is found as a shell would find it, or at the path
   await expect(program('run', 'tree {} | oak | elm')).rejects.toThrow(
     'Cannot find oak.wasm or elm.wasm in the working folder or on the PATH. Specify the location: --program oak=path/to/it.wasm --program elm=path/to/it.wasm',
   );
-  await expect(program('run', `${folder}/linux {}`)).rejects.toThrow(
+  await expect(program('run', `${inCommand}/linux {}`)).rejects.toThrow(
     'linux is not a WebAssembly module.',
   );
 });
