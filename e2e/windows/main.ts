@@ -17,7 +17,6 @@ import { onDriveZ, preallocateStore, Wine } from './wine.ts';
 const limits = { timeout: 1_200_000 };
 const logs = join(root, 'test-results/windows');
 const forWindows = ['--os=win32', '--cpu=x64', '--ignore-scripts', '--no-audit', '--silent'];
-const python = 'C:\\my work\\.venv\\Scripts\\python.exe';
 
 await rm(logs, { recursive: true, force: true });
 await mkdir(logs, { recursive: true });
@@ -25,10 +24,16 @@ const folder = await mkdtemp(join(tmpdir(), 'lull-wine-'));
 const wine = await Wine.create(folder, logs);
 const linux = new Shell(folder);
 const [clone, work] = [join(wine.driveC, 'lull'), join(wine.driveC, 'my work')];
+const packages = join(work, 'site-packages');
 let [invite, origin] = ['', ''];
 
 const inWork = (command: readonly string[], subfolder = '') =>
-  wine.start(join(work, subfolder), command, { LULL_URL: invite }).succeeds();
+  wine
+    .start(join(work, subfolder), command, {
+      LULL_URL: invite,
+      PYTHONPATH: 'C:\\my work\\site-packages',
+    })
+    .succeeds();
 const terminal = (...args: string[]) =>
   inWork(['node', 'node_modules/lull/web/terminal/lull.mjs', ...args]);
 
@@ -58,17 +63,15 @@ async function startSite(): Promise<void> {
   ({ origin } = new URL(invite));
 }
 
-/** As docs/start/install.md says, except that registries are reached from Linux, which has their settings. */
+/** From the site. The installers run on Linux, which has the registries' settings. */
 async function installClients(): Promise<void> {
   await mkdir(work);
   await writeFile(join(work, 'package.json'), '{}');
   await writeFile(join(work, 'lull.tgz'), (await fetch(`${origin}/lull.tgz`)).body!);
   execFileSync('npm', ['install', ...forWindows, './lull.tgz'], { cwd: work });
-  await inWork(['python', '-m', 'venv', '.venv']);
-  const numpy = ['--platform=win_amd64', '--python-version=3.12', '--only-binary=:all:', 'numpy'];
-  const target = join(work, '.venv/Lib/site-packages');
-  execFileSync('python3', ['-m', 'pip', 'install', '--quiet', '--target', target, ...numpy]);
-  await inWork([python, '-m', 'pip', 'install', `${origin}/${wheel}`]);
+  const pip = ['-m', 'pip', 'install', '--quiet', '--target', packages, '--only-binary=:all:'];
+  const platform = ['--platform=win_amd64', '--python-version=3.12'];
+  execFileSync('python3', [...pip, ...platform, 'numpy', `${origin}/${wheel}`]);
 }
 
 before(async () => {
@@ -132,7 +135,7 @@ test("the guide's script finds the periods and saves the spectra", limits, async
     await writeFile(join(work, `guide/data/é${period}.txt`), series.join('\r\n'));
   }
   await writeFile(join(work, 'guide/spectra.py'), code);
-  const { stdout, stderr } = await inWork([python, 'spectra.py'], 'guide');
+  const { stdout, stderr } = await inWork(['python', 'spectra.py'], 'guide');
   assert.equal(stdout, '[16, 8]\n');
   assert.doesNotMatch(stderr, /warning|traceback/i);
   assert.deepEqual(await readdir(join(work, 'guide/results')), ['é4.txt.npy', 'é8.txt.npy']);
@@ -141,7 +144,7 @@ test("the guide's script finds the periods and saves the spectra", limits, async
 test('paths and text files on donors are those of a plain loop', limits, async () => {
   await cp(join(root, 'web/python/tests/windows_cases.py'), join(work, 'rules/windows_cases.py'));
   await cp(join(import.meta.dirname, 'compare_with_loop.py'), join(work, 'rules/main.py'));
-  const { stdout } = await inWork([python, 'main.py', onDriveZ(join(root, 'LICENSE'))], 'rules');
+  const { stdout } = await inWork(['python', 'main.py', onDriveZ(join(root, 'LICENSE'))], 'rules');
   assert.match(stdout, /all agree/);
 });
 

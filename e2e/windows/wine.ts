@@ -48,7 +48,7 @@ export class Wine {
       // Wine would offer to download .NET and a browser, and its C library lacks parts that NumPy needs.
       WINEDLLOVERRIDES: 'mscoree,mshtml=;ucrtbase=n,b',
       NODE_SKIP_PLATFORM_CHECK: '1',
-      NODE_OPTIONS: `--require "Z:${import.meta.dirname}/without-keep-alive.cjs"`,
+      NODE_OPTIONS: `--require "Z:${import.meta.dirname}/wine-workarounds.cjs"`,
       PYTHON_MIRROR: 'off',
       PIP_NO_INDEX: '1',
       npm_config_update_notifier: 'false',
@@ -123,17 +123,11 @@ export class Wine {
   }
 }
 
-/** LMDB cannot grow a mapped file under Wine, so this gives it free pages to reuse. */
+/** LMDB cannot grow a mapped file under Wine, so these are large from the start. */
 export async function preallocateStore(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const name of ['data.mdb', 'owner.mdb']) {
-    const database = open({ path: join(folder, name), overlappingSync: false });
-    // Freed pages become available two transactions later.
-    for (const bytes of [databaseBytes / 4, 1, 1]) {
-      database.putSync('filler', Buffer.alloc(bytes));
-      database.removeSync('filler');
-    }
-    await database.close();
+    await open({ path: join(folder, name) }).close();
     await truncate(join(folder, name), databaseBytes);
   }
 }
