@@ -106,7 +106,7 @@ test('uv installs the client from the addresses in the manuals', limits, async (
 
 test('the terminal maps JavaScript, and Python with its files', limits, async () => {
   await writeFile(join(work, 'square.mjs'), 'export default (n) => n ** 2;');
-  assert.equal((await terminal('map', 'square.mjs', '--range', '1..3')).stdout, '1\n4\n9\n');
+  assert.equal((await terminal('map', 'square.mjs', '--range', '1..4')).stdout, '1\n4\n9\n');
 
   await mkdir(join(work, 'texts'));
   await writeFile(join(work, 'texts/1.txt'), Buffer.from('é\r\n', 'latin1'));
@@ -120,15 +120,13 @@ def run(n):
 `,
   );
   await mkdir(join(work, 'copies'));
-  const flags = ['--range', '1..1', '--shared', 'texts', '--outputs', 'copies'];
+  const flags = ['--range', '1..2', '--shared', 'texts', '--outputs', 'copies'];
   assert.equal((await terminal('map', 'job.py', ...flags)).stdout, 'texts\\1.txt 2\n');
   assert.equal(await readFile(join(work, 'copies/1.txt'), 'latin1'), 'É\r\n');
 });
 
 test("the guide's script finds the periods and saves the spectra", limits, async () => {
-  const [{ code }] = examplesOf(new URL('../../docs/guides/python.md', import.meta.url)) as [
-    { code: string },
-  ];
+  const { code } = examplesOf(new URL('../../docs/guides/python.md', import.meta.url))[0]!;
   await mkdir(join(work, 'guide/data'), { recursive: true });
   for (const period of [4, 8]) {
     const series = Array.from({ length: 64 }, (_, at) => Math.sin((2 * Math.PI * at) / period));
