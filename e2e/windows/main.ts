@@ -121,7 +121,7 @@ def run(n):
   );
   await mkdir(join(work, 'copies'));
   const flags = ['--range', '1..2', '--shared', 'texts', '--outputs', 'copies'];
-  assert.equal((await terminal('map', 'job.py', ...flags)).stdout, 'texts\\1.txt 2\n');
+  assert.equal(JSON.parse((await terminal('map', 'job.py', ...flags)).stdout), 'texts\\1.txt 2');
   assert.equal(await readFile(join(work, 'copies/1.txt'), 'latin1'), 'É\r\n');
 });
 
