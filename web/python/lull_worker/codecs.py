@@ -30,6 +30,7 @@ from lull._values.standard import reduce_standard
 from lull_worker.effect_recorder import ResultWithEffects
 from lull_worker.input_files import InputFiles, InputPath, input_path
 from lull_worker.notices import log_once
+from lull_worker.numerics.integer_limits import DefaultLimit
 
 register("input-path", input_path, str)
 
@@ -135,6 +136,8 @@ class ResultEncoder(WorkerEncoder):
         return _Pickled(dump_result(value, self._loader.numbers), label_of(value))
 
     def reduce(self, value: Any) -> Reduced | None:
+        if type(value) is DefaultLimit:
+            return "int", hex(value.wide)
         if type(value) is _Pickled:
             return "pickle", *value
         is_new_method = type(value) is types.MethodType and self.reference(value) is None
@@ -154,6 +157,8 @@ class CheckpointEncoder(WorkerEncoder):
     """Refuses what would be restored as a substitute."""
 
     def reduce(self, value: Any) -> Reduced | None:
+        if type(value) is DefaultLimit:
+            return "int", hex(value)
         if isinstance(value, InputPath):
             return "input-path", str(value)
         reduced = super().reduce(value)

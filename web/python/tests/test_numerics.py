@@ -44,6 +44,10 @@ np.random.RandomState(1).randint(0, 10**6, 3) ** 2
 np.random.RandomState(1).randint(0, 2**32)
 np.random.default_rng(1).integers(0, 2**40, 3, dtype=int)
 np.iinfo(int).max, np.iinfo(np.arange(2).dtype).min, np.iinfo(np.int32).max
+min(np.iinfo(int).max, 3 * 10**9), max(-3e9, np.iinfo(int).min)
+np.arange(2).min(initial=np.iinfo(int).max), np.array([np.iinfo(int).max, 4], int).min()
+(a := np.arange(3), a.put(0, np.iinfo(int).max), a.argmin(), a[0] == np.iinfo(int).max)[2:]
+np.array(np.arange(3), np.arange(3).dtype.name) * 2**30
 np.full(2, 2**40, int), np.full_like(np.arange(2), 2**40), np.where([0, 1], np.arange(2), 2**40)
 np.min(np.arange(2), initial=2**40), np.array(int32s, int) * 2**30
 saved(np.arange(3)) * 2**30, pickle.loads(pickle.dumps(np.arange(3))) * 2**30
@@ -191,6 +195,7 @@ REPORTED = {
     "np.random.geometric(1e-13, 3)": "geometric() does not fit",
     "np.random.negative_binomial(10, 1e-9)": "negative_binomial() does not fit",
     "np.fromstring('12345678901', int, sep=' ')": "fromstring() does not fit",
+    "np.iinfo(int).max // 2": "np.iinfo(int) has 32 bits",
     "np.random.zipf(1.1)": "zipf() skips numbers",
     "np.arange(4).view(np.uint64)": "in view(), NumPy's default integer takes 4 bytes",
     "np.arange(4).dtype == 'int64'": "a comparison of dtypes went the other way",

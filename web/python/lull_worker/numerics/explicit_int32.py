@@ -119,7 +119,9 @@ def divert_dtypes(native: Native, function: Any, dtype: Parameter) -> None:
         args, kwargs = dtype.replaced_in(args, kwargs, given)
         result = original(*args, **kwargs)
         # NumPy sees no difference between int32 and the default, so a copy keeps the wrong one.
-        is_new = array_type.value and args and result is not args[0]
+        # "int32" may be the default's own name, as in `np.array(x, x.dtype.name)`.
+        is_named = type(given) is str and given == "int32"
+        is_new = array_type.value and args and result is not args[0] and not is_named
         if is_new and type(result) is numpy.ndarray and result.dtype.char in "il":
             result.dtype = numpy.dtype(given).base
         return result

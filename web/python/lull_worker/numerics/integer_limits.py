@@ -1,28 +1,58 @@
-"""Gives the user's `np.iinfo(int)` the limits of int64, and makes room for them in new arrays."""
+"""Keeps the limits of int64 usable as sentinels, although the default integer is narrower."""
 
 from __future__ import annotations
 
 import functools
+import operator
 from typing import Any, Callable
 
-from lull_worker.notices import is_called_by_user
+from lull_worker.notices import is_called_by_user, log_once
 from lull_worker.numerics.arguments import Parameter
 from lull_worker.numerics.native import Native
 from lull_worker.numerics.widening import computes_in_default
 
 _FILL_DTYPE = Parameter(2, "dtype")
+_LIMIT_NOTICE = (
+    "Lull: np.iinfo(int) has 32 bits on donors, in arrays and in arithmetic. "
+    "If your values may exceed that, use np.int64."
+)
+
+
+class DefaultLimit(int):
+    """A sentinel that fits into the default arrays, but compares and returns as int64's limit."""
+
+    @property
+    def wide(self) -> int:
+        return 2**63 - 1 if int(self) > 0 else -(2**63)
+
+    def __repr__(self) -> str:
+        return repr(self.wide)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return int, (int(self),)
+
+    def _compare(self, compare: Callable[[Any, Any], Any], other: Any) -> Any:
+        is_beyond = type(other) in (int, float) and not -(2**31) <= other < 2**31
+        return compare(self.wide if is_beyond else int(self), other)
+
+    __lt__ = functools.partialmethod(_compare, operator.lt)
+    __le__ = functools.partialmethod(_compare, operator.le)
+    __gt__ = functools.partialmethod(_compare, operator.gt)
+    __ge__ = functools.partialmethod(_compare, operator.ge)
 
 
 def widen_limits(native: Native) -> None:
     numpy = native.numpy
 
-    def describing(original: Any) -> Callable[..., Any]:
-        def describe(info: Any, int_type: Any) -> None:
-            original(info, int_type)
-            if info.dtype.char == "l" and is_called_by_user():
-                original(info, numpy.int64)
+    def limit(original: property) -> property:
+        def read(info: Any) -> Any:
+            value = original.__get__(info)
+            if info.dtype.char != "l" or not is_called_by_user():
+                return value
+            log_once(_LIMIT_NOTICE)
+            return DefaultLimit(value)
 
-        return describe
+        return property(read)
 
     def filling(original: Any, is_like: bool = True) -> Callable[..., Any]:
         def fill(*args: Any, **kwargs: Any) -> Any:
@@ -50,7 +80,7 @@ def widen_limits(native: Native) -> None:
 
         return where
 
-    native.wrap_method(numpy.iinfo, "__init__", describing)
+    numpy.iinfo.min, numpy.iinfo.max = limit(numpy.iinfo.min), limit(numpy.iinfo.max)
     native.wrap_function(numpy.full_like, filling)
     native.wrap_function(numpy.where, choosing)
     vars(numpy)["full"] = functools.wraps(numpy.full)(filling(numpy.full, is_like=False))
