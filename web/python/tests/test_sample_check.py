@@ -163,6 +163,7 @@ EFFECTS = """
         ("open('log.txt', 'w').close(); os.path.getsize('log.txt')", False),
         ("open('log.txt', 'r+').write('x')", False),
         ("os.open('new.txt', os.O_CREAT)", False),
+        ("try: open('missing/new.txt', 'w')\n        except OSError: pass", False),
         ("os.mkdir('new')", False),
         ("shutil.rmtree('.', ignore_errors=True)", False),
         ("os.rename('log.txt', 'new.txt')", False),

@@ -129,8 +129,21 @@ class Isolation:
         except OSError:
             return False
 
+    def _require_writable(self, file: Any, mode: str) -> None:
+        """The code may handle the error that it would really get."""
+        try:
+            self._stat(file)
+            is_writable = "x" not in mode and not self._is_folder(file)
+        except FileNotFoundError:
+            is_writable = self._is_folder(os.path.dirname(os.path.abspath(file)))
+        except OSError:
+            is_writable = False
+        if not is_writable:
+            self._refuse()
+
     def _open_discarding(self, file: Any, mode: str = "r", *rest: Any, **options: Any) -> Any:
         if not isinstance(file, int) and re.fullmatch(r"[wxa][bt]?|w\+b|wb\+", mode):
+            self._require_writable(file, mode)
             self._discarded.add(os.path.abspath(os.fsdecode(file)))
             if "+" in mode:
                 return io.BytesIO()
