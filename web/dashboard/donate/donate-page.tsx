@@ -367,7 +367,7 @@ function SessionTotals({ secondTab }: { secondTab: boolean }) {
   return (
     <dl className="sums">
       <div>
-        <dt>Done since this tab was opened</dt>
+        <dt>Computed since this tab was opened</dt>
         <dd>
           {plural(contributed.parts, 'part')}{' '}
           <span className="mute">with {plural(contributed.items, 'item')}</span>
