@@ -21,6 +21,7 @@ export const formats = new Map([
   [11, 'ef48a945'],
   [12, '8c116dcd'],
   [13, 'cbad8978'],
+  [14, '1ee41972'],
 ]);
 
 /** The first format that has each of these. */
@@ -40,6 +41,7 @@ export const since = {
   retention: 12,
   raisedCalls: 13,
   reruns: 13,
+  itemPieces: 14,
 } as const;
 
 /** Longer than one segment. */

@@ -240,9 +240,12 @@ async function callFromPython(page: Page): Promise<string> {
   // Without one, the calls would be released.
   const expiry = await page.evaluate(() => new Date(Date.now() + 14 * 86_400_000).toISOString());
   const raises = has('raisedCalls') ? '\n    pool.submit(pow, 0, -1).exception()' : '';
+  const shares = has('itemPieces')
+    ? '\n    assert list(pool.map(lambda text: len(text), ["tide" * 5000] * 2)) == [20000] * 2'
+    : '';
   await shell.write({
     identity: hexOf(seed),
-    'calls.py': `import lull\nwith lull.Executor(name="Calls", expiresAt="${expiry}") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))${raises}`,
+    'calls.py': `import lull\nwith lull.Executor(name="Calls", expiresAt="${expiry}") as pool:\n    print(list(pool.map(pow, [2, 3], [5, 2])))${raises}${shares}`,
   });
   const env = { LULL_IDENTITY: join(shell.folder, 'identity') };
   const gateway = shell.start(lull('gateway'), env);
