@@ -1,14 +1,7 @@
 // Identities and networks: a submitter returns in another browser, and two networks on one site
 // stay isolated.
 import type { Page } from 'playwright';
-import {
-  busyCode,
-  expect,
-  waitUntilClosable,
-  submitRange,
-  test,
-  type Peer,
-} from '../../harness/cluster.ts';
+import { expect, waitUntilClosable, test, type Peer } from '../../harness/cluster.ts';
 import { createAccessibilityChecker } from '../../harness/accessibility.ts';
 import { donate, waitForMembers, type Profile } from '../../harness/profile.ts';
 import {
@@ -150,6 +143,20 @@ async function inviteLinkOn(page: Page, profile: Profile): Promise<string> {
   await page.getByRole('button', { name: 'Close' }).click();
   return page.evaluate(() => navigator.clipboard.readText());
 }
+/** Submits 100 items from the form, returns to Settings, and resolves with the job's id. */
+async function submitByClicks(page: Page, name: string): Promise<string> {
+  const navigation = page.getByRole('navigation');
+  await navigation.getByRole('link', { name: 'Jobs' }).click();
+  await page.getByRole('button', { name: 'New job' }).click();
+  await page.getByRole('button', { name: 'Map over a range' }).click();
+  await page.getByLabel('Name', { exact: true }).fill(name);
+  await page.getByLabel('Input', { exact: true }).fill('0..100');
+  await page.getByRole('button', { name: 'Submit job' }).click();
+  await page.waitForURL(/\/jobs\/[0-9a-f]{64}$/);
+  const id = page.url().slice(-64);
+  await navigation.getByRole('link', { name: 'Settings' }).click();
+  return id;
+}
 const peersOn = (page: Page) =>
   page.evaluate(() => globalThis.lull.peers().map(({ peer }) => peer as string));
 const selfOn = (page: Page) => page.evaluate(() => globalThis.lull.self.peer as string);
@@ -195,7 +202,7 @@ test('a private network is joined by link and isolated; returning to the public 
   await expect(page.getByRole('button', { name: 'Stop donating' })).toBeVisible();
   await waitForMembers(founder.page, 2);
 
-  const job = await submitRange(founder.page, 'Ours', busyCode(5), 100);
+  const job = await submitByClicks(founder.page, 'Ours');
   const cause = () => page.getByRole('region', { name: 'Your cause' });
   await expect(async () => {
     // Default settings yield to other tests that keep this machine busy.
