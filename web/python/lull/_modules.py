@@ -36,13 +36,13 @@ def is_own_path(path: str) -> bool:
     if sys.platform == "emscripten":
         # A look at the disk would be reported as the job's own.
         return not path.startswith("/lib/python")
-    return not _is_package_path(path) and not _is_standard_path(path)
+    return not _is_package_path(path) and not is_standard_path(path)
 
 
 def is_standard_module(name: str) -> bool:
     top = name.partition(".")[0]
     file = getattr(sys.modules.get(top), "__file__", None)
-    if file is not None and _is_standard_path(file):
+    if file is not None and is_standard_path(file):
         return True
     known = getattr(sys, "stdlib_module_names", sys.builtin_module_names)
     return top in known and (file is None or not file.endswith(".py"))
@@ -66,6 +66,6 @@ def _installed_in(folder: pathlib.Path) -> set[str]:
 
 
 @functools.cache
-def _is_standard_path(path: str) -> bool:
+def is_standard_path(path: str) -> bool:
     library = os.path.dirname(os.path.realpath(functools.__file__))
     return os.path.realpath(path).startswith(library + os.sep) and not _is_package_path(path)

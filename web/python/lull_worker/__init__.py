@@ -217,8 +217,9 @@ class Worker:
         return self._decode_input(data)
 
     def _on_new_code(self) -> None:
+        known = len(self.streams.shared_generators)
         self._watch_generators()
-        if self.streams.replaces_captured and self._index > 0:
+        if len(self.streams.shared_generators) > known and self._index > 0:
             log_once(_STREAMS_NOTICE)
         self.begin_item(self._index, None)
 

@@ -39,6 +39,7 @@ from forgeries import (
 from lull._calls.outcomes import OutcomeDecoder
 from lull._calls.report import RAISED
 from lull._checking.cross_check import mismatches
+from lull._checking.snapshots import snapshot
 from lull._result_decoder import ResultDecoder
 from lull._results import Results
 from lull._values.decoder import ENCODED_VALUE, Decoder
@@ -289,6 +290,7 @@ def test_lulls_own_uses_of_a_result_call_none_of_its_attributes(name: str, conte
     value = decode(["instance", cls, content, "index", index, *methods])
     tripwires.calls.clear()
     assert mismatches(lambda *_: {"a": 2}, None, {0: (0, value)})
+    snapshot(value)
     assert len(Results([value], types.SimpleNamespace(inputs=lambda: [0])).to_pandas()) == 1
     assert not tripwires.calls
 

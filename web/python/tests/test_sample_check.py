@@ -7,12 +7,9 @@ import statistics
 import time
 from unittest import mock
 
-import dask
-import joblib
 import numpy as np
 import pandas as pd
 import pytest
-from scipy.optimize import OptimizeResult
 
 import lull
 from lull._checking import check_process, sample_check
@@ -58,6 +55,10 @@ def test_a_difference_is_reported_and_the_results_arrive(
 
 
 def test_each_kind_of_pool_is_checked(open_gateway, script, warnings_of_checks):
+    # The oldest Python has neither.
+    import dask
+    import joblib
+
     def with_pool(fn):
         with lull.Pool() as pool:
             return list(pool.imap(fn, [1, 100_000]))
@@ -76,6 +77,21 @@ def test_each_kind_of_pool_is_checked(open_gateway, script, warnings_of_checks):
         sample_checks.clear()
         run(script(OVERFLOW).total)
         assert warnings_of_checks() == [f"total(100000): {MISMATCH}"], run.__name__
+
+
+def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, script, capsys):
+    main = script(f"""{OVERFLOW}
+    import copy, random
+    rng = random.Random(1)
+    def draw(_): return rng.random() > 1 or wrap(2**31)
+    def draw_from_copy(_): return copy.deepcopy(rng).random()
+    """)
+    with lull.Executor(strict=True) as pool:
+        assert pool.submit(main.draw, 0).result() == -(2**31)
+        assert 0 <= pool.submit(main.draw_from_copy, 0).result() < 1
+        capsys.readouterr()
+        assert pool.submit(main.total, 100_000).exception().code == "mismatch"
+    assert "random generator" not in capsys.readouterr().err
 
 
 def test_a_table_and_a_modules_text_are_checked(open_gateway, script, warnings_of_checks):
@@ -210,6 +226,7 @@ def test_a_file_that_has_changed_since_the_call_is_not_used(script, tmp_path):
         ("os.getpid() < 0", False),
         ("platform.machine() == ''", False),
         ("hash('a') == 0", False),
+        ("hash((1, 2.5)) == 0", True),
         ("random.seed(1) or random.random() > 1", True),
         ("np.random.seed(1) or np.random.rand() > 1", True),
         ("np.random.default_rng(1).random() > 1", True),
@@ -254,13 +271,26 @@ def test_what_depends_on_earlier_calls_is_not_compared(script):
         (pd.DataFrame({"a": [1]}, dtype="i4"), pd.DataFrame({"a": [1]}), None),
         (pd.DataFrame({"a": [1], "b": ["x"]}), pd.DataFrame({"a": [1], "b": ["y"]}), "['b'][0]"),
         (pd.Series([1], ["x"]), pd.Series([1], ["y"]), "['index'][0]"),
-        (OptimizeResult(x=1.0, nfev=7), OptimizeResult(x=1.0, nfev=9), None),
-        (OptimizeResult(x=1.0), OptimizeResult(x=2.0), "['x']"),
     ],
 )
 def test_only_differences_beyond_rounding_and_order_count(remote, local, path):
     difference = first_difference(snapshot(remote), snapshot(local), "")
     assert (difference and difference[0]) == path
+
+
+def test_of_a_solvers_record_only_the_solution_counts():
+    from scipy.optimize import OptimizeResult
+
+    first, slower, other = (
+        snapshot(OptimizeResult(x=x, nfev=n)) for x, n in [(1, 7), (1, 9), (2, 7)]
+    )
+    assert first_difference(first, slower) is None
+    assert first_difference(first, other) == ("result['x']", 1, 2)
+
+
+def test_a_value_that_only_looks_large_is_not_expanded():
+    values = [np.empty((10**12, 0), object), pd.RangeIndex(10**12), np.empty((10**12, 0))]
+    assert snapshot([*values, pd.DataFrame(index=values[1])]) == [...] * 4
 
 
 def test_a_function_is_checked_ever_more_rarely():

@@ -37,7 +37,7 @@ class CallChecks:
         due = {function for function in functions if sample_checks.is_due(function)}
         sample_checks.count_batch(functions)
         calls, bundle = [call for call in batch if call.function in due], batch[0].bundle
-        if not calls or bundle.captures_generators or (check := self._take()) is None:
+        if not calls or (check := self._take()) is None:
             return
         sample = [calls[at] for at in sample_positions(len(calls))]
         for number, call in enumerate(sample):

@@ -361,7 +361,9 @@ class Dispatcher:
                     return lambda: self._send(activity, batch)  # noqa: B023
                 if not self._unsettled:
                     self._activity, self._has_cancelled = None, False
-                    self._checks.release()
+                    # Otherwise a call is being submitted, and its check has just started.
+                    if not self._holds:
+                        self._checks.release()
                     return None
                 if _is_exiting_after_interrupt():
                     return self.cancel_all

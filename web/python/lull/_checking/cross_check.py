@@ -101,10 +101,7 @@ def mismatches(run: LocalRun, args: Any, cases: Mapping[int, tuple[Any, Any]]) -
 
 
 def _compute_locally(run: LocalRun, index: int, item: Any, args: Any) -> Any:
-    return awaited(run(copy.deepcopy(item), LocalTask(index, args)))
-
-
-def awaited(value: Any) -> Any:
+    value = run(copy.deepcopy(item), LocalTask(index, args))
     if not inspect.iscoroutine(value):
         return value
     import asyncio

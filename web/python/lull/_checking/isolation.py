@@ -16,7 +16,7 @@ import sys
 from collections.abc import Iterable
 from typing import Any, Callable
 
-from lull._modules import is_standard_module
+from lull._modules import is_standard_module, is_standard_path
 from lull._shipping.local_packages import depends_on
 
 # Compiled code raises no audit events. These libraries leave opening files to Python.
@@ -81,7 +81,7 @@ class Isolation:
             self._observe(path)
         elif event in ("os.listdir", "os.scandir") and not _is_importing():
             self._observe(arguments[0] or ".")
-        elif event == "import" and arguments[1] and not _is_audited(arguments[0]):
+        elif event == "import" and arguments[1] and not _is_audited(*arguments[:2]):
             raise ImportError(f"{arguments[0]} could write files.")
         elif _SYSTEM_EVENT.match(event):
             _refuse_effect()
@@ -159,8 +159,9 @@ def _is_importing() -> bool:
     return "importlib" in sys._getframe(2).f_code.co_filename
 
 
-def _is_audited(module: str) -> bool:
-    if is_standard_module(module):
+def _is_audited(module: str, file: str) -> bool:
+    # Python 3.9 has no list of its modules.
+    if is_standard_module(module) or is_standard_path(file):
         return module not in _UNAUDITED_STANDARD_MODULES
     return _AUDITED_LIBRARY.match(module) is not None
 
@@ -171,8 +172,8 @@ def hide_unaudited_libraries(used: Iterable[str]) -> bool:
     unaudited = {
         name.partition(".")[0]
         for name, module in list(sys.modules.items())
-        if str(getattr(module, "__dict__", {}).get("__file__")).endswith(suffixes)
-        and not _is_audited(name)
+        if (file := str(getattr(module, "__dict__", {}).get("__file__"))).endswith(suffixes)
+        and not _is_audited(name, file)
     }
     for name in [name for name in sys.modules if name.partition(".")[0] in unaudited]:
         del sys.modules[name]

@@ -29,7 +29,7 @@ def start_map_check(
 ) -> SampleCheck | None:
     """`items` is None for a table, which only the gateway can read."""
     key = function_key(function)
-    check = None if bundle.captures_generators else sample_checks.start(key, options)
+    check = None if bundle.contents.has_generators else sample_checks.start(key, options)
     sample_checks.count_batch([key])
     if check is None:
         return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import faulthandler
 import functools
+import inspect
 import math
 import os
 import pathlib
@@ -17,7 +18,7 @@ import warnings
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple, NoReturn
 
-from lull._checking.cross_check import LocalTask, awaited, run_of_module
+from lull._checking.cross_check import LocalTask, run_of_module
 from lull._checking.isolation import Isolation, hide_unaudited_libraries
 from lull._checking.repeatability import Repeatability, Unrepeatable
 from lull._checking.snapshots import snapshot, stable_part
@@ -83,9 +84,9 @@ class _LocalJob:
         item = self._decoder.unwrap(encoded)
         if not self._request.are_calls:
             args = self._request.args and self._decoder.decode(self._request.args)
-            return lambda: snapshot(awaited(self._entry_point(item, LocalTask(number, args))))
+            return lambda: snapshot(_awaited(self._entry_point(item, LocalTask(number, args))))
         function, args, kwargs = _last_call(*item)
-        return lambda: snapshot(awaited(function(*args, **kwargs)))
+        return lambda: snapshot(_awaited(function(*args, **kwargs)))
 
     def label(self, number: int, encoded: Any) -> str:
         item, shortener = self._decoder.unwrap(encoded), reprlib.Repr()
@@ -96,6 +97,15 @@ class _LocalJob:
         texts = [shortener.repr(one) for one in args]
         texts += [f"{name}={shortener.repr(one)}" for name, one in kwargs.items()]
         return f"{getattr(function, '__name__', 'call')}({', '.join(texts):.200})"
+
+
+def _awaited(value: Any) -> Any:
+    """In this thread, where the profiler sees it."""
+    if not inspect.iscoroutine(value):
+        return value
+    import asyncio
+
+    return asyncio.run(value)
 
 
 def _last_call(function: Any, args: Any, kwargs: Any) -> tuple[Any, Any, dict[str, Any]]:
@@ -110,7 +120,9 @@ def _local_outcomes(request: CheckRequest, began_at: float) -> Iterator[tuple[in
     job = _LocalJob(request)
     if isolation.has_misled and request.initializer is not None:
         return
-    repeatability = Repeatability({"job.py", "<string>", *request.contents.file_names})
+    repeatability = Repeatability(
+        {"job.py", "<string>", *request.contents.file_names}, request.contents.has_generators
+    )
     quick_until = time.process_time() + _QUICK_CPU_SECONDS
     for count, (number, item) in enumerate(request.items):
         if count >= _SAMPLE_SIZE_MIN and time.process_time() > quick_until:

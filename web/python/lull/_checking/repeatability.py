@@ -5,7 +5,9 @@ Equal results of two runs prove little: a rare event is usually absent from both
 
 from __future__ import annotations
 
+import builtins
 import gc
+import numbers
 import os
 import pickle
 import random
@@ -19,13 +21,14 @@ from lull._generators import default_generators, is_generator
 _ENTROPY_SOURCE = re.compile(r"<built-in method \w+\.(urandom|getrandom)>")
 # Libraries use these for logs and timeouts, so they count only in the user's own code.
 _MACHINE_BUILTIN = re.compile(
-    r"<built-in method (time\.(?!sleep|mktime)\w+|builtins\.(id|hash)|now|today|utcnow"
+    r"<built-in method (time\.(?!sleep|mktime)\w+|builtins\.id|now|today|utcnow"
     r"|(posix|nt)\.(get\w+|cpu_count|sched_\w+|times|uname)|_socket\.\w+|_thread\.get_\w+"
     r"|resource\.\w+|sys\.get\w+)>"
 )
 _MACHINE_FILE = re.compile(
     r"[/\\]((getpass|platform|timeit|uuid)\.py$|(multiprocessing|psutil)[/\\])"
 )
+_GENERATOR_COPY = re.compile(r"random[/\\]_pickle\.py$")
 _MACHINE_NAMES = {
     "__version__",
     "current_thread",
@@ -43,11 +46,13 @@ class Unrepeatable(Exception):
 class Repeatability:
     """Created once the job has loaded. `own_files` are the file names of the user's code."""
 
-    def __init__(self, own_files: Collection[str]) -> None:
-        self._own_files = own_files
+    def __init__(self, own_files: Collection[str], has_generators: bool) -> None:
+        self._own_files, self._has_generators = own_files, has_generators
         self._twisters: list[Any] = []
         if numpy := sys.modules.get("numpy"):
             self._watch_twisters(numpy.random.mtrand)
+        self._has_hashed_text = False
+        self._watch_hashes()
         _reveal_entropy()
         self._generators = [one for one in gc.get_objects() if is_generator(one)]
 
@@ -76,6 +81,21 @@ class Repeatability:
 
         mtrand._MT19937 = Watching("MT19937", (), {})
 
+    def _watch_hashes(self) -> None:
+        """The hash of a text differs in every process, but that of numbers only on donors."""
+        original = hash
+
+        def watched(value: Any, /) -> int:
+            code = sys._getframe(1).f_code
+            self._has_hashed_text |= self._is_own(code) and not _has_only_numbers(value)
+            return original(value)
+
+        vars(builtins)["hash"] = watched
+
+    def _is_own(self, code: Any) -> bool:
+        """Except for `__hash__`, which affects only the order of sets."""
+        return getattr(code, "co_filename", None) in self._own_files and code.co_name != "__hash__"
+
     def _run_profiled(self, call: Callable[[], Any]) -> Any:
         import cProfile
 
@@ -87,15 +107,18 @@ class Repeatability:
         discarded = sum(one._seed_seq is None for one in self._twisters)
         # Imports draw entropy too, but the second run has none.
         is_random = draws > discarded and len(sys.modules) == module_count
-        if is_random or any(self._asks_the_machine(one) for one in entries):
+        # A copy of a generator has the item's own stream on donors, and leaves no trace here.
+        is_random |= self._has_generators and any(_copies_generator(one.code) for one in entries)
+        if (
+            is_random
+            or self._has_hashed_text
+            or any(self._asks_the_machine(one) for one in entries)
+        ):
             raise Unrepeatable
         return value
 
     def _asks_the_machine(self, entry: Any) -> bool:
-        if getattr(entry.code, "co_filename", None) not in self._own_files:
-            return False
-        # It affects only the order of sets.
-        if entry.code.co_name == "__hash__":
+        if not self._is_own(entry.code):
             return False
         names = set(entry.code.co_names)
         return (
@@ -108,6 +131,17 @@ class Repeatability:
                 for callee in entry.calls or ()
             )
         )
+
+
+def _has_only_numbers(value: Any) -> bool:
+    if isinstance(value, (tuple, frozenset)):
+        return all(_has_only_numbers(part) for part in value)
+    return isinstance(value, numbers.Number)
+
+
+def _copies_generator(code: Any) -> bool:
+    is_numpy = _GENERATOR_COPY.search(getattr(code, "co_filename", "")) is not None
+    return is_numpy or code is random.Random.getstate.__code__
 
 
 def _entropy_draws(entry: Any) -> int:

@@ -13,6 +13,7 @@ import decimal
 import enum
 import fractions
 import itertools
+import math
 import pathlib
 import re
 import sys
@@ -24,6 +25,7 @@ from lull._modules import is_own_module
 from lull._values.instances import attributes_of
 
 _PARTS_MAX = 20_000
+_KEY_PARTS_MAX = 16
 _ARRAY_ELEMENTS_MAX = 2_000_000
 _SNAPSHOT_DEPTH_MAX = 30
 # Longer text is often an encoded picture, whose bytes differ.
@@ -43,8 +45,8 @@ Difference = tuple[str, Any, Any]
 
 
 class _Snapshot:
-    def __init__(self) -> None:
-        self._parts_left, self._elements_left = _PARTS_MAX, _ARRAY_ELEMENTS_MAX
+    def __init__(self, parts_max: int = _PARTS_MAX) -> None:
+        self._parts_left, self._elements_left = parts_max, _ARRAY_ELEMENTS_MAX
 
     def of(self, value: Any, depth: int = 0) -> Any:
         """Methods come from the class, since a donor chooses the attributes of the instance."""
@@ -86,29 +88,33 @@ class _Snapshot:
         if size > self._parts_left:
             return ...
         # Keys are outside the limit, because both sides must have all of them.
-        labelled = [(_label(_Snapshot().of(key, _SNAPSHOT_DEPTH_MAX - 2)), v) for key, v in pairs]
+        labelled = [(_label(_Snapshot(_KEY_PARTS_MAX).of(key)), v) for key, v in pairs]
         counts = collections.Counter(label for label, _ in labelled)
         return {label: self.of(v, depth) for label, v in labelled if counts[label] == 1}
 
     def _of_numeric_type(self, cls: Any, value: Any, depth: int) -> Any:
         numpy = sys.modules["numpy"]
-        if hasattr(cls, "iloc"):
-            is_frame = hasattr(cls, "columns")
-            if is_frame and cls.size.fget(value) > self._elements_left:
-                return ...
-            columns = cls.items(value) if is_frame else [("values", value)]
-            arrays = {label: type(column).to_numpy(column) for label, column in columns}
-            return self.of({"index": value.index, **arrays}, depth)
-        if hasattr(cls, "to_numpy") and hasattr(cls, "__len__"):
-            return self.of(cls.to_numpy(value), depth)
         if issubclass(cls, numpy.generic):
             return self.of(cls.item(value), depth)
-        if cls is not numpy.ndarray:
+        is_array = cls is numpy.ndarray
+        if not is_array and not (hasattr(cls, "to_numpy") and hasattr(cls, "__len__")):
             return ...
-        if value.dtype.kind in "biufc" and value.ndim and value.size <= self._elements_left:
-            self._elements_left -= value.size
+        # An empty array or a range may have any length, at no cost to a donor.
+        extent = math.prod(side or 1 for side in value.shape)
+        if extent > self._elements_left:
+            return ...
+        if hasattr(cls, "iloc"):
+            columns = cls.items(value) if hasattr(cls, "columns") else [("values", value)]
+            first = itertools.islice(columns, self._parts_left)
+            arrays = {label: type(column).to_numpy(column) for label, column in first}
+            return self.of({"index": value.index, **arrays}, depth)
+        if not is_array:
+            return self.of(cls.to_numpy(value), depth)
+        self._elements_left -= extent
+        if value.dtype.kind in "biufc" and value.ndim:
             return value.copy()
-        return self.of(value.tolist(), depth) if value.size <= self._parts_left else ...
+        is_small = extent <= self._parts_left and value.itemsize <= 4 * _TEXT_CHARS_MAX
+        return self.of(value.tolist(), depth) if is_small else ...
 
 
 def _is_plain_class(cls: type) -> bool:

@@ -45,6 +45,8 @@ class JobContents(NamedTuple):
     first_lines: list[int]
     file_names: list[str]
     modules: list[str]
+    has_generators: bool
+    """Donors give each item its own stream from these."""
 
 
 class Bundle:
@@ -148,10 +150,13 @@ class Bundle:
             function if isinstance(function, str) else ""
         )
         self.contents = JobContents(
-            data, [*job.sources], [*job.first_lines], [*job.file_aliases.values()], [*modules]
+            data,
+            [*job.sources],
+            [*job.first_lines],
+            [*job.file_aliases.values()],
+            [*modules],
+            bool(job.generators),
         )
-        self.captures_generators = bool(job.generators)
-        """Donors give each item its own stream from these."""
         if len(data) > _INLINE_BYTES_MAX:
             self.files[PICKLE_FILE] = data
             state = f'file="{PICKLE_FILE}"'
