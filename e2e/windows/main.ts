@@ -87,7 +87,7 @@ after(async () => {
   await rm(folder, { recursive: true });
 });
 
-test('the site has the same assets as one built on Linux', async () => {
+void test('the site has the same assets as one built on Linux', async () => {
   const assetsIn = async (top: string) =>
     (await readdir(join(top, 'dist/site/assets')))
       .filter((name) => !name.endsWith('.br'))
@@ -96,7 +96,7 @@ test('the site has the same assets as one built on Linux', async () => {
   assert.deepEqual(await assetsIn(clone), await assetsIn(root));
 });
 
-test('uv installs the client from the addresses in the manuals', limits, async () => {
+void test('uv installs the client from the addresses in the manuals', limits, async () => {
   for (const name of [wheel, 'lull-0.2.0-py3-none-any.whl']) {
     const options = ['--python', 'python3', '--no-index', '--target', name, `${origin}/${name}`];
     const uv = await linux.run([join(testCache, 'uv/bin/uv'), 'pip', 'install', ...options]);
@@ -104,7 +104,7 @@ test('uv installs the client from the addresses in the manuals', limits, async (
   }
 });
 
-test('the terminal maps JavaScript, and Python with its files', limits, async () => {
+void test('the terminal maps JavaScript, and Python with its files', limits, async () => {
   await writeFile(join(work, 'square.mjs'), 'export default (n) => n ** 2;');
   assert.equal((await terminal('map', 'square.mjs', '--range', '1..4')).stdout, '1\n4\n9\n');
 
@@ -125,7 +125,7 @@ def run(n):
   assert.equal(await readFile(join(work, 'copies/1.txt'), 'latin1'), 'É\r\n');
 });
 
-test("the guide's script finds the periods and saves the spectra", limits, async () => {
+void test("the guide's script finds the periods and saves the spectra", limits, async () => {
   const { code } = examplesOf(new URL('../../docs/guides/python.md', import.meta.url))[0]!;
   await mkdir(join(work, 'guide/data'), { recursive: true });
   for (const period of [4, 8]) {
@@ -139,14 +139,14 @@ test("the guide's script finds the periods and saves the spectra", limits, async
   assert.deepEqual(await readdir(join(work, 'guide/results')), ['é4.txt.npy', 'é8.txt.npy']);
 });
 
-test('paths and text files on donors are those of a plain loop', limits, async () => {
+void test('paths and text files on donors are those of a plain loop', limits, async () => {
   await cp(join(root, 'web/python/tests/windows_cases.py'), join(work, 'rules/windows_cases.py'));
   await cp(join(import.meta.dirname, 'compare_with_loop.py'), join(work, 'rules/main.py'));
   const { stdout } = await inWork(['python', 'main.py', onDriveZ(join(root, 'LICENSE'))], 'rules');
   assert.match(stdout, /all agree/);
 });
 
-test('the store has kept running', async () => {
+void test('the store has kept running', async () => {
   const health = (await (await fetch(`${origin}/health`)).json()) as { stores: unknown };
   assert.deepEqual(health.stores, { private: 'ok' });
 });
