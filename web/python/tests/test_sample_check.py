@@ -4,6 +4,7 @@ import fractions
 import os
 import random
 import statistics
+import threading
 import time
 from unittest import mock
 
@@ -12,6 +13,7 @@ import pandas as pd
 import pytest
 
 import lull
+from lull._calls.dispatcher import Dispatcher
 from lull._checking import check_process, sample_check
 from lull._checking.sample_check import sample_checks, sample_positions
 from lull._checking.snapshots import first_difference, snapshot
@@ -92,6 +94,26 @@ def test_a_generator_rules_out_only_the_functions_that_use_it(open_gateway, scri
         capsys.readouterr()
         assert pool.submit(main.total, 100_000).exception().code == "mismatch"
     assert "random generator" not in capsys.readouterr().err
+
+
+def test_calls_that_follow_a_lone_first_one_are_checked(
+    open_gateway, script, warnings_of_checks, monkeypatch
+):
+    total, is_taken, are_submitted = script(OVERFLOW).total, threading.Event(), threading.Event()
+    key = Dispatcher._key
+
+    def slow_key(*arguments):
+        is_taken.set()
+        are_submitted.wait()
+        return key(*arguments)
+
+    monkeypatch.setattr(Dispatcher, "_key", slow_key)
+    with lull.Executor() as pool:
+        pool.submit(total, 1)
+        is_taken.wait()
+        pool.map(total, [2, 100_000])
+        are_submitted.set()
+    assert warnings_of_checks() == [f"total(100000): {MISMATCH}"]
 
 
 def test_a_table_and_a_modules_text_are_checked(open_gateway, script, warnings_of_checks):

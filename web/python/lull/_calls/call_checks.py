@@ -26,6 +26,7 @@ class CallChecks:
         self._options = options
         self._lock = threading.Lock()
         self._waiting: SampleCheck | None = None
+        self._batch_size_max = 0
 
     def expect(self, function: Hashable) -> None:
         """In the caller's thread, which alone can fork safely."""
@@ -35,10 +36,15 @@ class CallChecks:
     def sample(self, batch: list[Call]) -> None:
         functions = {call.function for call in batch}
         due = {function for function in functions if sample_checks.is_due(function)}
-        sample_checks.count_batch(functions)
         calls, bundle = [call for call in batch if call.function in due], batch[0].bundle
-        if not calls or (check := self._take()) is None:
+        check = self._take() if calls else None
+        # A stream's first call may have left alone, with the process that was started for it.
+        if check is None and len(calls) > self._batch_size_max:
+            check = sample_checks.start(calls[0].function, self._options)
+        sample_checks.count_batch(functions)
+        if check is None:
             return
+        self._batch_size_max = max(self._batch_size_max, len(calls))
         sample = [calls[at] for at in sample_positions(len(calls))]
         for number, call in enumerate(sample):
             call.compare = functools.partial(_compare_call, check, number, call.chunk_size)

@@ -177,11 +177,8 @@ class _SampleChecks:
     def is_due(self, function: Hashable) -> bool:
         """For its first batches, and then for the 8th, the 16th and so on."""
         number = self._batches[function] + 1
-        return (
-            (number <= _FIRST_BATCHES or number & (number - 1) == 0)
-            and self._seconds.get(function, 0) < CHECK_SECONDS_MAX
-            and not any(function in check.functions for check in list(self._running))
-        )
+        is_its_turn = number <= _FIRST_BATCHES or number & (number - 1) == 0
+        return is_its_turn and self._seconds.get(function, 0) < CHECK_SECONDS_MAX
 
     def count_batch(self, functions: Iterable[Hashable]) -> None:
         self._batches.update(functions)
