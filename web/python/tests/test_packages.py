@@ -83,7 +83,7 @@ def test_a_change_to_a_librarys_requirement_is_reported(network, install, script
     install("tables", {"tables.py": "import scales"}, ["scales"])
     install("scales", {"scales.py": "UNITS = []"})
     fn = script("import scales, tables\nscales.UNITS.append('m')\ndef fn(_): return dir(tables)").fn
-    with pytest.warns(match="without the change to scales.UNITS"):
+    with pytest.warns(match="without the effect of `scales.UNITS.append"):
         lull.submit(fn, [0])
 
 

@@ -29,6 +29,7 @@ from lull._shipping.steps import Step
 
 _LOSSES_NAMED_MAX = 6
 _SETTER = re.compile(r"(set|register|enable|disable|config|install)\w*|add_type|pickle")
+_MUTATORS = ("append", "extend", "insert", "update")
 # These return the previous setting, which scripts often keep.
 _EXCHANGER = re.compile(r"seterr\w*|setlocale")
 _SETTING_CONTEXT = re.compile(r"(\w+_)?context|\w*options|evaluate|assuming")
@@ -205,7 +206,7 @@ def _changed_by(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
     elif isinstance(node, ast.Call) and _EXCHANGER.fullmatch(callee_of(node)):
         yield node.func, False
     elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
-        if _SETTER.fullmatch(name := callee_of(call)):
+        if _SETTER.fullmatch(name := callee_of(call)) or name in _MUTATORS:
             yield call.args[0] if name == "setattr" else call.func, False
     elif isinstance(node, ast.withitem) and isinstance(call := node.context_expr, ast.Call):
         name = callee_of(call)
