@@ -478,6 +478,14 @@ test('no test is skipped or focused', () => {
   expect(wrong).toEqual([]);
 });
 
+test('no simulation sets a deadline in real time, because it runs at a low priority', () => {
+  const deadline = /\btestTimeout\b|\{ timeout: |^ {0,2}\}, [\d_]+\);/m;
+  const simulations = code.filter((file) =>
+    /^web\/(sim|kernel\/integration)\/.*\.test\.ts$/.test(file),
+  );
+  expect(simulations.filter((file) => deadline.test(read(file)))).toEqual([]);
+});
+
 test('no animation runs forever, because each frame costs the donor CPU time', () => {
   const shown = filesUnder('web').filter(
     (file) => /\.(css|tsx?|html)$/.test(file) && !file.endsWith('.test.ts'),

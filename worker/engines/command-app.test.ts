@@ -24,7 +24,7 @@ beforeAll(async () => {
       facts: readStoppableMetadata(WebAssembly.Module.customSections(module, stoppableSection)),
     });
   }
-}, 60_000);
+});
 
 const moment = (n: number) => ({ at: 1_000 * n, chance: String(n).padEnd(64, 'a') });
 

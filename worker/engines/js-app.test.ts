@@ -102,21 +102,16 @@ test('a plain state is saved as older releases read it', async () => {
   expect(await app.save()).toEqual(encodeValue({ rows: [{ a: 1 }] }));
 });
 
-test(
-  'restores an array of 66 MiB and an object of 1.1 million keys',
-  { timeout: 60_000 },
-  async () => {
-    const state = await afterSleep((s) => {
-      const table: Record<number, number> = (s['table'] = {});
-      for (let i = 0; i < 1.1e6; i++) table[i] = i;
-      s['grid'] = new Float64Array(66 << 17);
-    });
-    expect([
-      (state['table'] as number[])[1_099_999],
-      (state['grid'] as Float64Array).length,
-    ]).toEqual([1_099_999, 66 << 17]);
-  },
-);
+test('restores an array of 66 MiB and an object of 1.1 million keys', async () => {
+  const state = await afterSleep((s) => {
+    const table: Record<number, number> = (s['table'] = {});
+    for (let i = 0; i < 1.1e6; i++) table[i] = i;
+    s['grid'] = new Float64Array(66 << 17);
+  });
+  expect([(state['table'] as number[])[1_099_999], (state['grid'] as Float64Array).length]).toEqual(
+    [1_099_999, 66 << 17],
+  );
+});
 
 test.each([
   ['class Board', () => new Board()],

@@ -17,7 +17,7 @@ beforeAll(async () => {
     for (let n = 0; n < 100_000; n++) store<i32>(buffer + 8, n);
   }`;
   copier = rewrite(await compiled(main, 'const buffer = memory.data(16);'));
-}, 60_000);
+});
 
 const task = { index: 0 };
 const layer: Layer = { kind: 'module', path: 'own.js', options: { from: 1 } };

@@ -15,7 +15,7 @@ beforeAll(async () => {
     pythonAssets().then(unpacked),
     EngineInNode.start('engines/python.ts'),
   ]);
-}, 60_000);
+});
 afterAll(() => python.end());
 
 type Site = readonly (readonly [file: File, ...depends: string[]])[];

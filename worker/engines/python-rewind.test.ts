@@ -22,7 +22,7 @@ beforeAll(async () => {
     'texts/c.txt': 'third',
   });
   wheels = await Promise.all([library, compiledWheel()].map(asPackage));
-}, 120_000);
+});
 afterAll(() => python.end());
 
 const asPackage = async (wheel: File) =>

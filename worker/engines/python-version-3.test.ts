@@ -17,7 +17,7 @@ beforeAll(async () => {
     pythonAssets().then(unpacked),
     EngineInNode.start('engines/python.ts'),
   ]);
-}, 120_000);
+});
 afterAll(() => python.end());
 
 const open = (code: string, semantics: TestEngineJob['semantics'] = {}) =>

@@ -15,7 +15,7 @@ beforeAll(async () => {
     pythonAssets().then(unpacked),
     EngineInNode.start('engines/python.ts'),
   ]);
-}, 60_000);
+});
 afterAll(() => python.end());
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -332,14 +332,14 @@ def run(path, task):
     const [cold, warm] = [await python.run('d/a'), await python.run('d/a')];
     expect((cold as unknown[]).slice(0, 3)).toEqual(['helper', 'real', true]);
     expect(cold).toEqual(warm);
-  }, 60_000);
+  });
 
   test('a file named __proto__ is listed', async () => {
     await open('import os\ndef run(item):\n    return os.listdir("d")', {
       shared: packOf({ 'd/__proto__': 'one', 'd/b': 'two' }),
     });
     expect(await python.run(0)).toEqual(['__proto__', 'b']);
-  }, 60_000);
+  });
 
   test('they can be listed, mapped, appended to and replaced', async () => {
     const code = `
@@ -351,5 +351,5 @@ def run(item):
     return [os.listdir("d"), os.path.getsize("d/c"), open("d/a").read(), open("d/b").read(), mapped]`;
     await open(code, { shared: packOf({ 'd/a': 'one', 'd/b': 'two', 'd/c': 'three' }) });
     expect(await python.run(0)).toEqual([['a', 'b', 'c'], 5, 'one+', 'new', 'three']);
-  }, 60_000);
+  });
 });

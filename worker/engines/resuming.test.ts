@@ -25,7 +25,7 @@ beforeAll(async () => {
     while (memory.grow(1) >= 0);
     write(1, down(1_500 * load<i32>(piece + 8)).toString() + ' ' + memory.grow(1).toString());`;
   stoppable = rewrite(await compiled(main, down));
-}, 60_000);
+});
 
 const task = { index: 0 };
 

@@ -14,7 +14,7 @@ beforeAll(async () => {
     version: 3,
     code: 'tool -S -u -c {} > /dev/stdout',
   });
-}, 60_000);
+});
 const run = async (script: string, index = 0) =>
   (await python.run(`import os, sys, time\n${script}`, { index })) as CommandResult;
 

@@ -20,7 +20,7 @@ let programs: Record<'program' | 'stoppable', Uint8Array>;
 beforeAll(async () => {
   const program = await headProgram();
   programs = { program, stoppable: rewrite(program) };
-}, 60_000);
+});
 
 async function open(
   role: keyof typeof programs,
@@ -71,4 +71,4 @@ print(open("e/one").read(1), open("e/0").read(), open("tmp/packed").read())`;
   const { tool } = await open('program', { code: 'tool -' }, await pythonBytes());
   const stdout = "['2', '3', 'one', '0'] 5000 False 65536\n1 new merged\n";
   for (const index of [0, 1]) expect(await tool.run(script, { index })).toMatchObject({ stdout });
-}, 60_000);
+});

@@ -17,7 +17,7 @@ beforeAll(async () => {
     nj: await compiledProgram('nj'),
   }))
     programs[name] = Uint8Array.from(cappedModule(bytes, pagesOf(memoryMiB)));
-}, 60_000);
+});
 
 const logs: string[] = [];
 const task = { index: 0 };

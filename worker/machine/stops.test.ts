@@ -64,7 +64,7 @@ beforeAll(async () => {
       reading,
     ),
   );
-}, 60_000);
+});
 
 const made = async (text: string): Promise<Machine> => {
   const line = parseCommandLine(text);

@@ -20,7 +20,7 @@ beforeAll(async () => {
   const assets = unpacked(files);
   python = started;
   open = (code) => python.open({ code, shared: [], assets });
-}, 60_000);
+});
 afterAll(() => python.end());
 
 const rows = [0, 30, 60, 90].flatMap((vaccinated) =>

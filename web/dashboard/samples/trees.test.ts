@@ -23,7 +23,7 @@ const own = mkdtempSync(join(tmpdir(), 'lull-trees-'));
 let program: WebAssembly.Module;
 beforeAll(async () => {
   program = await WebAssembly.compile(await compiledProgram('nj'));
-}, 60_000);
+});
 afterAll(() => rmSync(own, { recursive: true }));
 
 /** The command line of the sample, for one item. */

@@ -456,5 +456,5 @@ describe('many small objects', () => {
     );
     expect(messages).toBeLessThan(count);
     expect(seconds).toBeLessThan(90);
-  }, 300_000);
+  });
 });

@@ -1,11 +1,9 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../e2e/harness/soak-size.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import { SeededRng } from '../seeded-rng.ts';
 import { patchHandler } from '../testing/plants.ts';
 import { checkDurability } from './run.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const seeds = Array.from({ length: sized({ ci: 8, soak: 300 }) }, (_, n) => String(n));
 

@@ -22,7 +22,7 @@ describe('several groups converge under churn and partitions', () => {
     });
     expect(result.violations).toEqual([]);
     expect(result).toMatchObject({ groups: 2, jobs: 4 });
-  }, 300_000);
+  });
 
   it('deterministically', async () => {
     const options = {
@@ -36,7 +36,7 @@ describe('several groups converge under churn and partitions', () => {
     const [first, second] = [await runAtScale(options), await runAtScale(options)];
     expect(second.hash).toBe(first.hash);
     expect(second.messages).toBe(first.messages);
-  }, 300_000);
+  });
 });
 
 describe('in two threads', () => {
@@ -54,7 +54,7 @@ describe('in two threads', () => {
     expect(first.violations).toEqual([]);
     expect(first).toMatchObject({ peers: 18, groups: 3, jobs: 2 });
     expect(second.hash).toBe(first.hash);
-  }, 300_000);
+  });
 
   it(
     `${size.peers} tabs converge in more groups than one group has neighbours`,

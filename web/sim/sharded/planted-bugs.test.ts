@@ -12,7 +12,6 @@ import type { PlantedBug } from '../world/world.ts';
 import { shardedPlanOf, type ShardedPlan } from './plan.ts';
 import { runSharded } from './run.ts';
 
-vi.setConfig({ testTimeout: 180_000 });
 afterEach(() => void vi.restoreAllMocks());
 
 /** Two groups, one job, and no faults. */

@@ -1,11 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { blocksContract } from '../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../kernel/protocol/contracts/ledger.ts';
 import { serviceCatalogue } from '../../kernel/service-catalogue.ts';
 import { WeeksRun, type DayReport } from './run.ts';
 
 const isSoak = process.env['SOAK'] === '1';
-vi.setConfig({ testTimeout: isSoak ? 1_800_000 : 300_000 });
 
 const oneGroup = { donors: 3, groupSize: 24 };
 const plans = isSoak

@@ -133,7 +133,6 @@ const cases = fc
 
 test.each(cases)(
   '$ending during lull map --$form',
-  { timeout: 60_000 },
   async ({ at, durations, straggler, endsAfter, ending, form }) => {
     let isFailing = false;
     const group = new TestGroup({

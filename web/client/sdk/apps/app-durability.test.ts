@@ -1,6 +1,6 @@
 // Apps outlive the tabs that keep them: full kernels on a virtual clock, whose stores survive a
 // crash.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { PeerId } from '../../../kernel/lib/ids.ts';
 import { failure, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Storage } from '../../../kernel/platform.ts';
@@ -10,8 +10,6 @@ import { membershipContract } from '../../../kernel/protocol/contracts/membershi
 import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
 import { hostTestApp, upTo } from '../testing/hosted-app.ts';
 import { impostor } from '../testing/impostor.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 type World = Awaited<ReturnType<typeof hostTestApp>>;
 

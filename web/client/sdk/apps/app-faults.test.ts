@@ -1,8 +1,6 @@
 // What follows when an app becomes slow or begins to fail, on full kernels with a virtual clock.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { hostTestApp } from '../testing/hosted-app.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 async function calledApp(donorCount: number, replicas: number) {
   const hosted = await hostTestApp(donorCount, { replicas });

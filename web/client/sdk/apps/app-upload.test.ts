@@ -1,9 +1,7 @@
 // An app's large files are sent while it runs, on full kernels with a virtual clock.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { SharedUplink } from '../../../kernel/testing/shared-uplink.ts';
 import { hostTestApp } from '../testing/hosted-app.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const mebibyte = 2 ** 20;
 const atlas = new Uint8Array(20 * mebibyte).map((_, at) => at / mebibyte);

@@ -1,12 +1,10 @@
 // A small job whose donors leave with its results: full kernels on a virtual clock.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { goneAfterMs } from '../../../kernel/limits.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const donors = [1, 2, 3, 4, 5, 6].map((n) => `donor ${n}`);
 

@@ -1,10 +1,8 @@
 // Audited jobs on full kernels, through the public API.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { scriptedSandbox, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const audited = { redundancy: 'audited', wrongMax: 0.05 } as const;
 const open = (script: (index: number, tab: string) => Scripted) =>

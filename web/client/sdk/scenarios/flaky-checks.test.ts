@@ -1,14 +1,12 @@
 // Checked jobs among honest donors, when the function is flaky or donors come and go: on full
 // kernels, through the public API.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../../e2e/harness/soak-size.ts';
 import { chainResultOf, type Scripted } from '../../../kernel/testing/scripted-sandbox.ts';
 import { seededRandom } from '../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../testing/test-network.ts';
 import type { JobSpec, Result } from '../../api/types.ts';
 import { usageOf } from '../status/usage.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 type Flaky = (index: number, chance: () => number) => Scripted;
 

@@ -1,11 +1,9 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { groupsContract } from '../../../kernel/protocol/contracts/groups.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const text = 'kept somewhere\n'.repeat(10_000);
 

@@ -1,11 +1,9 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Job, JobSpec } from '../../api/types.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 
 // Virtual time does not wait for the SDK's dynamic import.
 await import('../runtimes/python-packages.ts');
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const traceback = (index: number) => `Traceback:\n  File "a.py", line 3\nValueError: bad ${index}`;
 const raised = (index: number) => ({

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sharedFilesMax } from '../../../kernel/limits.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { decodeWire } from '../../../kernel/lib/encoding/wire-codec.ts';
@@ -7,8 +7,6 @@ import type { JobManifest, SharedFile } from '../../../kernel/protocol/jobs/job-
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { TestNetwork } from '../testing/test-network.ts';
 import type { JobSpec } from '../../api/types.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const folderOf = (files: number, bytes = 200): Record<string, string> =>
   Object.fromEntries(Array.from({ length: files }, (_, n) => [`d/${n}`, `${n}`.padEnd(bytes)]));

@@ -1,12 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { groupStatsOf } from '../../../kernel/protocol/contracts/census.ts';
 import { ledgerContract } from '../../../kernel/protocol/contracts/ledger.ts';
 import { membershipContract } from '../../../kernel/protocol/contracts/membership.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../testing/test-network.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const text = 'kept overnight\n'.repeat(10_000);
 const open = (seed: string, size: number, itemMs = 10) =>

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { serviceCatalogue } from '../../../kernel/service-catalogue.ts';
 import { blocksContract } from '../../../kernel/protocol/contracts/blocks.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
@@ -8,8 +8,6 @@ import type { StartOptions } from '../../../kernel/testing/test-group.ts';
 import { checksumIn, checksumsOf, fileItems } from '../testing/file-items.ts';
 import { TestNetwork, type Tab } from '../testing/test-network.ts';
 import type { Job, JobSpec } from '../../api/types.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const files = fileItems(40, 100_000);
 const inputBytes = 4_000_000;

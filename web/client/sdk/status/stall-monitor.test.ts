@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { groupNameOf } from '../../../kernel/lib/identity/generated-names.ts';
 import { unwrap } from '../../../kernel/lib/outcome.ts';
 import { resourcesContract } from '../../../kernel/protocol/contracts/resources.ts';
@@ -6,8 +6,6 @@ import { TestGroup } from '../../../kernel/testing/test-group.ts';
 import { lullOf } from '../testing/lull-of.ts';
 import { TestNetwork, tripled, tripleIn } from '../testing/test-network.ts';
 import { isWaitingFor } from '../../../kernel/lib/jobs/activity.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 test('with full stores a job waits, says why, stops computing, and finishes once there is capacity', async () => {
   let runs = 0;

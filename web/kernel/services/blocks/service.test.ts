@@ -410,7 +410,7 @@ describe('the storage quota', () => {
     await world.clock.advance(2 * day + 120_000);
     expect(await slicesOf(one)).toEqual([]);
     await expect(world.get(one, ref.id)).rejects.toMatchObject({ code: 'not-found' });
-  }, 30_000);
+  });
 
   it('frees slices whose manifest never arrives', async () => {
     world = new World('orphans');

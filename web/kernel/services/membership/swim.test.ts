@@ -285,7 +285,7 @@ describe('a SWIM cluster', () => {
       expect(gone).toBe(0);
       expect(suspected).toBeLessThanOrEqual(1);
     }
-  }, 60_000);
+  });
 
   it('keeps both halves of a partition working, and joins them again when their links do', async () => {
     const cluster = new Cluster(10, 'partition');

@@ -517,7 +517,7 @@ describe('stewards', () => {
       expect(Math.max(...sizes)).toBeGreaterThanOrEqual(smallest);
       expect(Math.max(...sizes) * itemMs).toBeLessThanOrEqual(partTargetMs);
     }
-  }, 20_000);
+  });
 });
 
 describe('submitters', () => {

@@ -1,5 +1,5 @@
 // Sharded jobs under lost groups, partitions and forgery.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { eventId, jobId } from '../../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
@@ -8,8 +8,6 @@ import { scriptedSandbox } from '../../../../kernel/testing/scripted-sandbox.ts'
 import { catchUpJob } from '../../jobs/catch-up.ts';
 import { TestNetwork, tripled, tripleIn, type Tab } from '../../testing/test-network.ts';
 import type { Job } from '../../../api/types.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const homesOf = async ({ kernel }: Tab, { id }: Job) =>
   unwrap(await kernel.bus.ask(ledgerContract, 'leases', 'query', { job: jobId(id) })).body.homes;

@@ -1,5 +1,5 @@
 // Statements, overviews and findings of a job whose donors' events are in bundles.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
 import { schedulerContract } from '../../../../kernel/protocol/contracts/scheduler.ts';
@@ -9,8 +9,6 @@ import { TestNetwork, tripleIn, type Tab } from '../../testing/test-network.ts';
 // The SDK imports these on demand, which virtual time does not wait for.
 import { jobFindings } from '../../status/anomaly-findings.ts';
 import { usageOf } from '../../status/usage.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const itemsIn = (rows: readonly { items: number }[]) =>
   rows.reduce((sum, { items }) => sum + items, 0);

@@ -1,11 +1,9 @@
 // Flaky functions and audits in jobs that span several groups.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { seededRandom } from '../../../../kernel/testing/seeded-random.ts';
 import { TestNetwork, tripled, type Tab } from '../../testing/test-network.ts';
 import { isWaitingFor } from '../../../../kernel/lib/jobs/activity.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const groupsThatRan = (tabs: readonly Tab[]) =>
   new Set(tabs.filter(({ started }) => started.length > 0).map(({ kernel }) => kernel.self.group()))

@@ -1,11 +1,9 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { jobId } from '../../../../kernel/lib/ids.ts';
 import { unwrap } from '../../../../kernel/lib/outcome.ts';
 import { blocksContract } from '../../../../kernel/protocol/contracts/blocks.ts';
 import { ledgerContract } from '../../../../kernel/protocol/contracts/ledger.ts';
 import { TestNetwork, tripleIn } from '../../testing/test-network.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const shapes = [
   ['its own group', { groups: 1, size: 3, viewers: 1 }],

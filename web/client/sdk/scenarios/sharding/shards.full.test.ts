@@ -1,10 +1,8 @@
 // A job that is spread over several groups behaves like one in a single group.
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { sized } from '../../../../../e2e/harness/soak-size.ts';
 import { chainResultOf } from '../../../../kernel/testing/scripted-sandbox.ts';
 import { TestNetwork, tripled, tripleIn } from '../../testing/test-network.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 test('every donor of seven groups computes one job, and each group reads its results', async () => {
   const items = sized({ ci: 130, soak: 260 });
