@@ -4,10 +4,13 @@
 import { existsSync } from 'node:fs';
 import { checkNode } from './node-version.mjs';
 
+const parent = process.ppid;
 checkNode();
 // An installed package is already built, and has no prepare.mjs.
 const prepare = new URL('prepare.mjs', import.meta.url);
 if (existsSync(prepare)) await (await import(prepare.href)).ensureReady();
+// `npm start` was terminated during the build: see npm-shell.ts.
+if (process.env['npm_lifecycle_event'] === 'start' && process.ppid !== parent) process.exit(143);
 const args = process.argv.slice(2);
 // `npm start -- operator` puts "start" first.
 const isForServer =

@@ -5,6 +5,7 @@ import module from 'node:module';
 import { join } from 'node:path';
 import { cacheFolder } from '../client/node/folders.ts';
 import { LullError } from '../client/sdk/errors.ts';
+import { watchNpmShell } from './npm-shell.ts';
 import { parseArguments, type Command } from './parse-arguments.ts';
 import { excludeWorkingFolder } from './program-search.ts';
 import { UsageError } from './commands/definition.ts';
@@ -63,6 +64,8 @@ async function main(): Promise<number> {
     const command = parseArguments(process.argv.slice(2), env, (message) =>
       report(`warning: ${message}`),
     );
+    if (command.kind === 'start' || command.kind === 'store' || command.kind === 'donors')
+      watchNpmShell(() => shutdown.abort(exitCodes.terminated));
     if (
       env['npm_lifecycle_event'] === 'lull' &&
       env['npm_config_loglevel'] !== 'silent' &&

@@ -12,7 +12,8 @@ import { databaseFile } from '../../client/node/store/store-folder.ts';
 import { unwrap } from '../../kernel/lib/outcome.ts';
 import type { Storage } from '../../kernel/platform.ts';
 
-const program = fileURLToPath(new URL('../../../dist/terminal/main.js', import.meta.url));
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const program = join(root, 'dist/terminal/main.js');
 
 let home: string;
 beforeEach(async () => {
@@ -20,9 +21,11 @@ beforeEach(async () => {
   onTestFinished(() => rm(home, { recursive: true }));
 });
 
-function lull(...args: string[]) {
+const lull = (...args: string[]) => run(process.execPath, [program, ...args], home);
+
+function run(command: string, args: string[], cwd: string) {
   const env = { ...process.env, XDG_DATA_HOME: home, XDG_CONFIG_HOME: home };
-  const child = spawn(process.execPath, [program, ...args], { cwd: home, env });
+  const child = spawn(command, args, { cwd, env });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => (output += text));
@@ -151,6 +154,16 @@ test('an invite link outlives a crash and a new port, until it is replaced', asy
   expect(await lull('new-link').ended).toMatch(/^exit 0/);
   const third = await startSite(...flags);
   expect(await keyAndStoreOf(third)).toEqual([expect.not.stringContaining(key), store]);
+});
+
+test('SIGTERM to npm start ends the site and its store', async () => {
+  const flags = ['--port', '0', '--store', '--directory', join(home, 'lab')];
+  const npm = run('npm', ['start', '--', ...flags], root);
+  const url = await npm.says(/http:\S+(?=\n)/);
+  const lastLine = await npm.says(/The store .*\n/);
+  // The output ends only when every process that inherited it has.
+  expect((await npm.stop()).split(lastLine)[1]).toBe('');
+  await expect(fetch(`${url}/health`)).rejects.toThrow('fetch failed');
 });
 
 test('donors wait for their site', async () => {
