@@ -179,6 +179,7 @@ const layers: readonly {
     files: /^web\/client\/node\//,
     uses: [
       'lib',
+      'values',
       'text',
       'protocol',
       'platform',

@@ -20,7 +20,7 @@ function warningOnce(run: Program['run'], warn: () => void): Program['run'] {
 }
 
 /**
- * For the `fetch` that the command line bundles with a job (web/terminal/bundler/shims). Unlike
+ * For the `fetch` that the command line bundles with a job (web/client/node/bundler/shims). Unlike
  * `task.read`, it works while the code loads.
  */
 function provideSharedFiles({ shared, packed, read }: EngineContext): void {

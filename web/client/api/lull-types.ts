@@ -30,7 +30,10 @@ export interface CommandResult {
 export type WrapOptions = Partial<Omit<JobSpec, 'code' | 'inputs' | 'open' | 'reduce'>>;
 
 /** What callers pass: the arguments of the function, without the `task` at the end. */
-type Called<Args extends readonly unknown[]> = Args extends readonly [...infer Leading, infer Last]
+export type Called<Args extends readonly unknown[]> = Args extends readonly [
+  ...infer Leading,
+  infer Last,
+]
   ? unknown extends Last
     ? Args
     : Task extends Last

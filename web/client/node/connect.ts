@@ -9,6 +9,8 @@ import { auditLocally } from './auditing.ts';
 import { handoverOf, withoutHandover, type Handover } from './handover.ts';
 import { defaultIdentityFile, readOrCreateIdentity } from './identity-file.ts';
 import type { LocalDonors } from './local-donors.ts';
+import { bundleModuleFile } from './module-files.ts';
+import type { ModuleMethods } from './module-types.ts';
 import { openChannel } from './open-channel.ts';
 import { NoSiteError, openSite, type OpenedSite } from './open-site.ts';
 import { reduceRunner } from './reduce.ts';
@@ -34,6 +36,9 @@ export interface NodeConnectOptions extends ConnectOptions {
 }
 
 export interface NodeNet extends Omit<Net, 'close'>, Handover {
+  map: ModuleMethods['map'] & Net['map'];
+  wrap: ModuleMethods['wrap'] & Net['wrap'];
+  submit: ModuleMethods['submit'] & Net['submit'];
   /** The site runs inside this process, so its jobs end with the connection. */
   readonly embedded: boolean;
   /** Resolves when the connection has ended for any reason, and its resources are released. */
@@ -110,6 +115,7 @@ async function open(
     onEnd: ended.resolve,
     runReduce: reduceRunner(() => net.self.identity),
     outerNamesOf,
+    bundler: bundleModuleFile,
     beforeStart: (spec) => ensureDonors(spec),
   });
   const { net } = connection;
@@ -149,7 +155,7 @@ async function open(
     const { SitePackages } = await import('../sdk/runtimes/site-packages.ts');
     return SitePackages.open(siteFetch(opened.address));
   };
-  return Object.assign(net, handover, {
+  return Object.assign(net as Net & ModuleMethods, handover, {
     embedded,
     closed,
     hasPythonPackage: async (name: string) => (await sitePackages()).has(name),

@@ -17,7 +17,7 @@ import {
   parseCommandLine,
   withProgramNames,
 } from '../../data/values/wasi/command-line-parser.ts';
-import { bundleModule, type BundledModule } from '../bundler/bundle-module.ts';
+import { bundleModule, type BundledModule } from '../../client/node/bundler/bundle-module.ts';
 import { UsageError } from '../commands/definition.ts';
 import type { SubmitCommand } from '../commands/submit.ts';
 import { openSharedFiles, type SharingTerminal } from './shared-flag.ts';
@@ -80,7 +80,7 @@ export async function loadProgram(
       places: noStackMapping,
     };
   }
-  const loading = readers[runtime](command.code, isApp ? undefined : Object.keys(shared));
+  const loading = readers[runtime](command.code, isApp ? undefined : shared);
   const [{ code, places, assets = {} }, reduce] = await Promise.all([
     loading,
     loadReduceStep(command.reduce, runtime),
@@ -106,12 +106,12 @@ export async function loadProgram(
 
 type Reader = (
   file: string,
-  shared?: readonly string[],
+  shared?: JobProgram['shared'],
 ) => Promise<Pick<JobProgram, 'code' | 'places'> & Partial<Pick<BundledModule, 'assets'>>>;
 
 const readers: Readonly<Record<SourceRuntime, Reader>> = {
   js: async (file, shared) => {
-    const module = await bundleModule(file, await readTextFile(file), shared);
+    const module = await bundleModule(file, await readTextFile(file), { shared });
     return { code: module.code, places: moduleStackMapper(module), assets: module.assets };
   },
   python: async (file) => ({ code: await readTextFile(file), places: pythonStackMapper(file) }),

@@ -7,6 +7,7 @@ import { noSandbox } from '../../client/embed/stub-ports.ts';
 import { jobId } from '../../kernel/lib/ids.ts';
 import { TestGroup, type TestPeer } from '../../kernel/testing/test-group.ts';
 import type { NodeNet } from '../../client/node/connect.ts';
+import type { ModuleMethods } from '../../client/node/module-types.ts';
 import { openPeerChannel } from '../../client/node/peer/peer-channel.ts';
 import { reduceRunner } from '../../client/node/reduce.ts';
 import { deferred } from '../../client/sdk/lib/deferred.ts';
@@ -155,7 +156,7 @@ export class TestGateway {
     });
     await up;
     const submit = net.submit.bind(net);
-    return Object.assign(net, {
+    return Object.assign(net as typeof net & ModuleMethods, {
       embedded: false,
       closed: closed.promise,
       close: stop,

@@ -18,6 +18,8 @@ import { PortEvents } from '../channel.ts';
 import type { NodeNet } from '../connect.ts';
 import { handoverOf } from '../handover.ts';
 import { messageReader, messageWriter } from '../message-codec.ts';
+import { bundleModuleFile } from '../module-files.ts';
+import type { ModuleMethods } from '../module-types.ts';
 import { openPeerChannel } from '../peer/peer-channel.ts';
 import { reduceRunner } from '../reduce.ts';
 
@@ -110,6 +112,7 @@ export class RunningNetwork {
     const connection = createPortConnection(port, 'http://localhost', {
       onEnd: () => closed.resolve(),
       runReduce: reduceRunner((): string => net.self.identity),
+      bundler: bundleModuleFile,
     });
     const { net, up } = connection;
     onTestFinished(close);
@@ -118,7 +121,7 @@ export class RunningNetwork {
       this.notices.push(message);
       this.#onNotice?.(message);
     });
-    return Object.assign(net, handover, {
+    return Object.assign(net as typeof net & ModuleMethods, handover, {
       embedded: false,
       closed: closed.promise,
       pythonVersions: async () => [],

@@ -12,7 +12,7 @@ const pageGlobal =
 const importedModule = /^(?:__vi(?:te_ssr)?_\w*import|_*require$|import_\w)|__WEBPACK_|[a-z]_1$/;
 
 const bundle =
-  'Bundle the code with its imports, as `lull map` does, and pass the source of that module.';
+  'Bundle the code with its imports: use `lull map`, or in Node pass the URL of its module.';
 const raiseTarget = "set the transpiler's target to ES2022 or later, or pass the code as a string.";
 
 const globalObjectUses = (module: ParsedModule) =>
@@ -81,7 +81,7 @@ function explain(request: AnalysisRequest, name: string, member: string | undefi
   const mayBeGenerated = name.startsWith('_') || name.length <= 2;
   return mayBeGenerated
     ? `${outer} If a transpiler added the name, ${raiseTarget}`
-    : `${outer} Code with imports must be bundled, as \`lull map\` does.`;
+    : `${outer} Code with imports must be bundled: use \`lull map\`, or in Node pass the URL of its module.`;
 }
 
 /** Warnings about what is missing without being a free name: `this`, `import()`, `globalThis.x`. */

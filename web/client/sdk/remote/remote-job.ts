@@ -87,6 +87,8 @@ export class RemoteJob extends JobResults implements Job {
   wasRead = false;
   /** Sees appended items before they are sent. */
   checkItems: ((items: unknown) => void) | undefined;
+  /** Maps the stack traces of a bundled module to its source files. */
+  mapStack: ((stack: string) => string) | undefined;
   readonly #listeners = new Listeners();
   #watched = false;
   readonly #promises = new JobPromises();
@@ -153,7 +155,13 @@ export class RemoteJob extends JobResults implements Job {
 
   async *#results(order: ResultOrder): AsyncGenerator<Result, void> {
     if (!this.#isAnnounced) await this.ready;
-    yield* this.host.calls.results(this.key, order);
+    const { mapStack } = this;
+    const results = this.host.calls.results(this.key, order);
+    if (mapStack === undefined) return yield* results;
+    for await (const result of results)
+      yield 'error' in result
+        ? { ...result, error: { ...result.error, stack: mapStack(result.error.stack) } }
+        : result;
   }
 
   /** An older site keeps everything, and an older command line reads ahead of its output. */

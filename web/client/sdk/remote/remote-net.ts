@@ -19,6 +19,7 @@ import { valuesPerMessageMax, type SentJob, type StateUpdate } from './port-prot
 import { remoteApps } from './remote-apps.ts';
 import { RemoteJob, type ReduceRunner, type SentInputs } from './remote-job.ts';
 import type { Analysis } from '../functions/analysis-types.ts';
+import { moduleFileOf, type ModuleBundler } from '../functions/module-file.ts';
 import { Preflight, type OuterNames } from '../functions/preflight.ts';
 import { noticeUnknown, optionNames } from '../option-names.ts';
 import { noProgress } from '../jobs/job-snapshot.ts';
@@ -55,6 +56,7 @@ export interface ConnectionHooks {
   readonly onClose?: () => void;
   readonly runReduce: ReduceRunner;
   readonly outerNamesOf?: OuterNames;
+  readonly bundler?: ModuleBundler;
   /** Awaited before a job is sent. */
   readonly beforeStart?: (spec: JobSpec) => Promise<void>;
 }
@@ -174,6 +176,12 @@ export function createPortConnection(port: Port, site: string, hooks: Connection
       if ((spec.runtime ?? 'js') === 'js') {
         preflight.checkJob(spec);
         job.checkItems = (items) => preflight.checkValues(items);
+      }
+      const file = moduleFileOf(spec.code);
+      if (file !== undefined) {
+        const { code, shared, mapStack } = await file.bundle(hooks.bundler, spec.shared);
+        Object.assign(plain, { code, shared });
+        job.mapStack = mapStack;
       }
       await up;
       // An older site would refuse the option, and its jobs are merely slower.

@@ -1,5 +1,6 @@
 // Converts the arguments of `map`, `run` and `submit` to a `JobSpec`.
 import { jobNameCharsMax } from '../../../kernel/limits.ts';
+import { moduleFileOf } from '../functions/module-file.ts';
 import { moduleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import { badInput } from '../errors.ts';
@@ -23,20 +24,21 @@ export const jobStarters = (
   run: (command, options) => begin(runSpec(command, options)) as Job<never>,
 });
 
-const defaultName = 'map';
+const nameOf = (code: unknown) =>
+  (typeof code === 'function' ? code : moduleFileOf(code))?.name || 'map';
 
 /** @throws LullError 'bad-input' */
 export function submitSpec(spec: Parameters<Lull['submit']>[0]): JobSpec {
   if (typeof spec !== 'object' || spec === null)
     throw badInput('A job must be an object: { name, code, inputs }.');
-  return { name: defaultName, ...spec, inputs: inputsOf(spec.inputs) };
+  return { name: nameOf(spec.code), ...spec, inputs: inputsOf(spec.inputs) };
 }
 
 /** @throws LullError 'bad-input' for invalid options or a function that cannot be sent */
 function mapSpec(fn: MapArguments[0], inputs: MapArguments[1], options: MapArguments[2]): JobSpec {
   checkOptions(options);
   return {
-    name: (typeof fn === 'function' && fn.name) || defaultName,
+    name: nameOf(fn),
     ...options,
     code: typeof fn === 'function' ? moduleSourceOf(fn) : fn,
     inputs: inputsOf(inputs),

@@ -10,6 +10,7 @@ import { CallReceipts } from '../release/call-receipts.ts';
 import { badInput, ItemError, LullError } from '../errors.ts';
 import { jobEndedError } from '../results/collect.ts';
 import { hintAtLogs } from '../results/log-hint.ts';
+import { ModuleFile } from '../functions/module-file.ts';
 import { callsModuleSourceOf } from '../functions/serialize-function.ts';
 import { checkOptions } from '../argument-checks.ts';
 import type { Job, JobSpec, Lull, Result, Wrapped, WrapOptions } from '../../api/types.ts';
@@ -34,7 +35,7 @@ interface Call {
 }
 
 /** Checks the argument lists of some calls, and gives the module that runs them. */
-type CodeFor = (items: readonly (readonly unknown[])[]) => Promise<string>;
+type CodeFor = (items: readonly (readonly unknown[])[]) => Promise<string | ModuleFile>;
 
 /** One job and its calls. */
 interface CallJob {
@@ -54,31 +55,39 @@ export function wrap(
   map: Lull['map'],
   preflight: Preflight,
   clock: Pick<Clock, 'wall' | 'after'>,
-  fn: (...args: never[]) => unknown,
+  fn: ((...args: never[]) => unknown) | URL,
   options?: WrapOptions,
 ): Wrapped<unknown[], unknown> {
   checkOptions(options);
-  if (typeof fn !== 'function')
+  if (typeof fn !== 'function' && !(fn instanceof URL))
     throw badInput('wrap() takes a function. For module source, use map().');
+  const code = fn instanceof URL ? new ModuleFile(fn, true) : fn;
+  const link = code instanceof ModuleFile ? () => code : linkerOf(code, preflight);
+  const codeFor: CodeFor = async (items) => {
+    preflight.checkValues(items);
+    return link(items);
+  };
+  preflight.checkValues(options?.args);
+  const calls = new CallBatcher(map, clock, codeFor, {
+    name: code.name || 'wrap',
+    transient: true,
+    autoRelease: options?.expiresAt === undefined,
+    ...options,
+  });
+  return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
+}
+
+function linkerOf(fn: (...args: never[]) => unknown, preflight: Preflight): CodeFor {
   const source = callsModuleSourceOf(fn);
   // Which parameter receives the task depends on the number of arguments.
   const linked: Promise<string>[] = [];
-  const codeFor: CodeFor = async (items) => {
-    preflight.checkValues(items);
+  return async (items) => {
     const counts = [...new Set(items.map(({ length }) => length))];
     const [code] = await Promise.all(
       counts.map((count) => (linked[count] ??= preflight.link(source, [fn], count))),
     );
     return code!;
   };
-  preflight.checkValues(options?.args);
-  const calls = new CallBatcher(map, clock, codeFor, {
-    name: fn.name || 'wrap',
-    transient: true,
-    autoRelease: options?.expiresAt === undefined,
-    ...options,
-  });
-  return Object.assign((...args: unknown[]) => calls.call(args), { close: () => calls.close() });
 }
 
 class CallBatcher {
@@ -170,7 +179,7 @@ class CallBatcher {
     void callJob?.job.close().catch(() => undefined);
     this.#current = undefined;
     const expiresAt = this.options.expiresAt ?? new Date(this.clock.wall() + lifeMs);
-    const job = this.map(code, { items }, { ...this.options, expiresAt, open: true });
+    const job = this.map(code as string, { items }, { ...this.options, expiresAt, open: true });
     const next: CallJob = {
       job,
       receipts: new CallReceipts(job, this.clock),

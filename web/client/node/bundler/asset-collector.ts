@@ -5,12 +5,11 @@
 //
 // The user's own files are looked up by path, and those of packages by name alone. If two files
 // have the same path or name, the strings that refer to them are rewritten.
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Plugin, PluginContext } from 'rolldown';
 import { isInNodeModules } from './import-tracker.ts';
-import { statOf } from '../input/input-files.ts';
 
 /** The value of `import.meta.url` in a job. */
 export const moduleUrl = 'https://job.invalid/job.mjs';
@@ -51,6 +50,7 @@ export class AssetCollector {
   constructor(
     private readonly entry: string,
     private readonly shared: readonly string[],
+    private readonly spreadsItems: boolean,
   ) {}
 
   /** The files to share, by their paths in the job. */
@@ -70,7 +70,12 @@ export class AssetCollector {
       if (!code.includes(posix.basename(path))) this.#assets.delete(key);
     const paths = Object.keys(this.files);
     const isFetched = (paths.length > 0 || this.#namesSharedFile) && /\bfetch\b/.test(code);
-    if (!this.#isExplicit && !isFetched && !paths.some((path) => path.startsWith(packageFolder)))
+    if (
+      !this.spreadsItems &&
+      !this.#isExplicit &&
+      !isFetched &&
+      !paths.some((path) => path.startsWith(packageFolder))
+    )
       return false;
     // All colliding files are renamed, so that a computed name finds no file rather than the wrong
     // one.
@@ -133,7 +138,9 @@ export class AssetCollector {
       const imports = [`${shimPrefix}fetch`, ...scripts]
         .map((one) => `import ${JSON.stringify(one)};\n`)
         .join('');
-      return `${imports}export * from ${JSON.stringify(this.entry)};\nexport { default } from ${JSON.stringify(this.entry)};`;
+      const entry = JSON.stringify(this.entry);
+      const run = this.spreadsItems ? '(given, task) => run(...given, task)' : 'run';
+      return `${imports}import run from ${entry};\nexport * from ${entry};\nexport default ${run};`;
     }
     if (id.startsWith(shimPrefix)) {
       const { default: code } = await shims[id.slice(shimPrefix.length) as keyof typeof shims]();
@@ -242,7 +249,7 @@ ${script}
 ;return onmessage;
 }).call(scope, scope, scope, scope.postMessage, scope.addEventListener, scope.close));`;
 
-const isFile = async (path: string) => (await statOf(path))?.isFile() === true;
+const isFile = async (path: string) => (await stat(path).catch(() => undefined))?.isFile() === true;
 
 /** Undefined unless the file's text is a valid function body in strict mode. */
 async function classicScriptIn(file: string): Promise<string | undefined> {

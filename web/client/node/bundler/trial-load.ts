@@ -1,7 +1,7 @@
 // Loads a module with only the sandbox's globals, so that a package that needs the DOM fails here
 // rather than on a donor.
 import { Worker } from 'node:worker_threads';
-import { allowedGlobals } from '../../data/values/allowed-globals.ts';
+import { allowedGlobals } from '../../../data/values/allowed-globals.ts';
 
 /** The sandbox's time limit for loading code. */
 const loadMsMax = 4_000;

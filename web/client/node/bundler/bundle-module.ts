@@ -5,9 +5,10 @@ import { SourceMap } from 'node:module';
 import { basename, dirname, extname, join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { OutputChunk, Plugin } from 'rolldown';
-import { allowedGlobals } from '../../data/values/allowed-globals.ts';
+import { allowedGlobals } from '../../../data/values/allowed-globals.ts';
 import { AssetCollector, entryWithShims, moduleUrl } from './asset-collector.ts';
-import { UsageError } from '../commands/definition.ts';
+import { badInput } from '../../sdk/errors.ts';
+import type { JobSpec } from '../../api/types.ts';
 import { trialLoad } from './trial-load.ts';
 import { ImportTracker } from './import-tracker.ts';
 
@@ -21,6 +22,13 @@ export interface BundledModule {
   mapStack(stack: string): string;
 }
 
+export interface BundleOptions {
+  /** The job's shared files; absent for code that cannot read any. */
+  readonly shared?: JobSpec['shared'] | undefined;
+  /** Each item is a list of arguments. */
+  readonly spreadsItems?: boolean;
+}
+
 /** The SDK's limit. */
 const codeBytesMax = 4 * 2 ** 20;
 const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(1);
@@ -28,25 +36,25 @@ const codeLocation = /\bcode:(\d+):(\d+)/g;
 const isTypeScript = (file: string) => /^\.([cm]?ts|[jt]sx)$/.test(extname(file));
 
 /**
- * `text` is the content of `file`, and is sent unchanged if it imports nothing. `shared`: the paths
- * of the job's shared files; absent for code that cannot read any.
- * @throws UsageError for an import that cannot be resolved, or cannot work in the sandbox
+ * `text` is the content of `file`, and is sent unchanged if it imports nothing.
+ * @throws LullError 'bad-input' for an import that cannot be resolved, or cannot work in the sandbox
  */
 export async function bundleModule(
   file: string,
   text: string,
-  shared?: readonly string[],
+  { shared, spreadsItems = false }: BundleOptions = {},
 ): Promise<BundledModule> {
   const plain = {
     code: text,
     assets: {},
     mapStack: (stack: string) => stack.replaceAll(codeLocation, `${basename(file)}:$1:$2`),
   };
-  if (!isTypeScript(file) && !/\b(import|from|require|fetch|Worker)\b/.test(text)) return plain;
+  if (!spreadsItems && !isTypeScript(file) && !/\b(import|from|require|fetch|Worker)\b/.test(text))
+    return plain;
   const entry = await realpath(file);
   const folder = dirname(entry);
   const imports = new ImportTracker(folder);
-  const assets = shared && new AssetCollector(entry, shared);
+  const assets = shared && new AssetCollector(entry, Object.keys(shared), spreadsItems);
   const plugins = [...(assets ? [assets.plugin] : []), imports.plugin];
   const first = await runBundler(entry, entry, text, plugins);
   const hasAssets = assets?.finalize(first.code) === true;
@@ -66,19 +74,18 @@ export async function bundleModule(
     };
   };
   if (Buffer.byteLength(code) > codeBytesMax)
-    throw new UsageError(
+    throw badInput(
       `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB.`,
     );
   const thrown = await trialLoad(code);
-  if (thrown !== undefined && imports.isRefusal(thrown.message))
-    throw new UsageError(thrown.message);
+  if (thrown !== undefined && imports.isRefusal(thrown.message)) throw badInput(thrown.message);
   // Other errors are ignored: the sandbox may behave differently from Node.
   const [, name] = /^(\w+) is not defined$/.exec(thrown?.message ?? '') ?? [];
   if (name !== undefined && !allowedGlobals.has(name)) {
     const user = imports.describeImporter(
       sourceLocationOf(thrown!.line, thrown!.column)?.file ?? entry,
     );
-    throw new UsageError(
+    throw badInput(
       `${user} uses "${name}" while loading, but jobs run in a Web Worker with no DOM, file system or network.`,
     );
   }
@@ -140,7 +147,7 @@ async function runBundler(
     const [firstLine] = stripVTControlCharacters(message)
       .replace(/^\[\w+\] /, '')
       .split('\n');
-    throw new UsageError(
+    throw badInput(
       `${relative('', id)}${loc === undefined ? '' : `:${loc.line}:${loc.column + 1}`}: ${firstLine}`,
     );
   }

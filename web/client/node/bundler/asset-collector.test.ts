@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { expect, onTestFinished, test } from 'vitest';
-import { allowedGlobals } from '../../data/values/allowed-globals.ts';
-import { assemble } from '../../../worker/machine/testing/wat.ts';
+import { allowedGlobals } from '../../../data/values/allowed-globals.ts';
+import { assemble } from '../../../../worker/machine/testing/wat.ts';
 import { bundleModule } from './bundle-module.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;
@@ -35,11 +35,7 @@ async function bundle(job: string, files: Files, shared: Files = {}) {
     await mkdir(dirname(join(folder, name)), { recursive: true });
     await writeFile(join(folder, name), content);
   }
-  const { code, assets } = await bundleModule(
-    join(folder, 'src/job.mjs'),
-    job,
-    Object.keys(shared),
-  );
+  const { code, assets } = await bundleModule(join(folder, 'src/job.mjs'), job, { shared });
   const contents = Object.entries(shared).map(([path, content]) => [path, Buffer.from(content)]);
   for (const [path, file] of Object.entries(assets)) contents.push([path, await readFile(file)]);
   async function run(isOldDonor = false): Promise<unknown> {

@@ -1,0 +1,20 @@
+// `map`, `wrap` and `submit` of a module on disk, which is bundled with its imports.
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { badInput } from '../sdk/errors.ts';
+import type { ModuleBundler } from '../sdk/functions/module-file.ts';
+import { blobOf } from './shared-files.ts';
+
+export const bundleModuleFile: ModuleBundler = async ({ url, spreadsItems }, shared = {}) => {
+  if (url.protocol !== 'file:')
+    throw badInput(`A module must be a file, as in new URL('./job.ts', import.meta.url): ${url}`);
+  const file = fileURLToPath(url);
+  const text = await readFile(file, 'utf8').catch(({ code }: NodeJS.ErrnoException) => {
+    throw badInput(`${file} cannot be read (${code}).`);
+  });
+  const { bundleModule } = await import('./bundler/bundle-module.ts');
+  const { code, assets, mapStack } = await bundleModule(file, text, { shared, spreadsItems });
+  const files = { ...shared };
+  for (const [path, asset] of Object.entries(assets)) files[path] = await blobOf(asset);
+  return { code, shared: files, mapStack };
+};
