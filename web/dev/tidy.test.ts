@@ -536,7 +536,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: '2da7af9725623b5a',
+    signed: '68399e35dac5723c',
     usage: '10470af9394ff89e',
   },
 };

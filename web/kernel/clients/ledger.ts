@@ -36,6 +36,7 @@ export const ledgerClient = createClient(ledgerContract, {
   listBatches: ['batches', 'query'],
   listEffectiveAppends: ['batches', 'lookup'],
   listComputedParts: ['events', 'query'],
+  listMilestones: ['events', 'lookup'],
   createEvent: ['events', 'create'],
   storeEvents: ['events', 'insert'],
   exchangeClocks: ['clocks', 'query'],

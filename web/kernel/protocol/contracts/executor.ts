@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { sharedObjectsMax, checkpointChainMax } from '../../limits.ts';
 import { contract, operation } from '../contract.ts';
 import { runtimes } from '../../lib/jobs/runtimes.ts';
+import { abandonedRunSchema, phasesSchema } from '../jobs/phases.ts';
 import { storedAnswerSchema } from '../jobs/votes.ts';
 import { checkpointsPerReplyMax } from './queue.ts';
 import { sharedFileSchema } from '../jobs/job-manifest.ts';
@@ -82,6 +83,7 @@ const resultBlobs = listOf(
     used: v.optional(usedSchema),
     endedAt: v.optional(amount),
     hasReceipts: v.optional(v.boolean()),
+    phases: v.optional(phasesSchema),
   }),
   1_024,
 );
@@ -194,6 +196,8 @@ export const executorContract = contract({
           /** The ranges of items to compute, in ascending order. */
           ranges: v.pipe(listOf(rangeSchema, 1_024), v.minLength(1)),
           check: v.optional(checkSchema),
+          /** From the claim. The run's results report it. */
+          abandoned: v.optional(abandonedRunSchema),
           /** Checkpoints to resume from, each item's furthest first. */
           saved: v.optional(
             listOf(

@@ -8,9 +8,11 @@ import {
   jobIdSchema,
   natural,
   objectIdSchema,
+  peerIdSchema,
   rangeSchema,
   teamMarkSchema,
 } from '../schemas.ts';
+import { phasesSchema } from '../jobs/phases.ts';
 
 export const contributorSchema = v.strictObject({
   identity: identityIdSchema,
@@ -47,6 +49,7 @@ export type DonorWork = v.InferOutput<typeof donorWorkSchema>;
 export const computedPartSchema = v.strictObject({
   event: eventIdSchema,
   by: identityIdSchema,
+  actor: v.optional(peerIdSchema),
   at: amount,
   range: rangeSchema,
   round: natural,
@@ -55,9 +58,24 @@ export const computedPartSchema = v.strictObject({
   result: objectIdSchema,
   tookMs: amount,
   team: v.optional(teamMarkSchema),
+  phases: v.optional(phasesSchema),
 });
 export type ComputedPart = v.InferOutput<typeof computedPartSchema>;
 export const partsPerReplyMax = 512;
+
+/** An event that explains why donors did not compute, dated by its author's clock. */
+export const milestoneSchema = v.variant('kind', [
+  v.strictObject({ kind: v.literal('appended'), at: amount, first: natural }),
+  v.strictObject({ kind: v.literal('retried'), at: amount, round: natural }),
+  v.strictObject({ kind: v.picklist(['paused', 'resumed']), at: amount }),
+  v.strictObject({
+    kind: v.literal('interrupted'),
+    at: amount,
+    actor: peerIdSchema,
+    ranMs: amount,
+  }),
+]);
+export type Milestone = v.InferOutput<typeof milestoneSchema>;
 
 /** A delivery, and the items that have their outcome from it. */
 export const countedDeliverySchema = v.strictObject({

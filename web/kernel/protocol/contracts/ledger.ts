@@ -58,6 +58,7 @@ import {
   contributorSchema,
   countedDeliverySchema,
   donorWorkSchema,
+  milestoneSchema,
   partsPerReplyMax,
   teamContributionSchema,
   teamContributionsMax,
@@ -542,6 +543,12 @@ export const ledgerContract = contract({
         'local',
         v.strictObject({ job: jobIdSchema, from: natural }),
         v.strictObject({ parts: listOf(computedPartSchema, partsPerReplyMax), next: natural }),
+      ),
+      /** A page of milestones, in order of arrival. Repeat from `next` until it stops advancing. */
+      lookup: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, from: natural }),
+        v.strictObject({ milestones: v.array(milestoneSchema), next: natural }),
       ),
       /**
        * Numbers, signs and stores an event, and sends it to the members. Replies when

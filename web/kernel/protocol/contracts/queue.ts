@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { jobsMax, recordsPerJobMax } from '../../limits.ts';
 import { checkpointSchema, newCheckpointSchema } from '../checkpoints/checkpoint.ts';
 import { contract, operation } from '../contract.ts';
+import { abandonedRunSchema } from '../jobs/phases.ts';
 import { recordsPerMessageMax, labelsSchema, recordSliceBytesMax } from '../jobs/queue-record.ts';
 import {
   amount,
@@ -31,6 +32,8 @@ const claimSchema = v.strictObject({
   fence: natural,
   /** When the lease ends unless it is renewed, on this tab's own monotonic clock (rule 4). */
   stopAt: amount,
+  /** An earlier run of these items, for the job's timeline. */
+  abandoned: v.optional(abandonedRunSchema),
 });
 export type Claim = v.InferOutput<typeof claimSchema>;
 

@@ -30,6 +30,7 @@ import {
 import { jobInputSchema, type JobManifest } from './job-manifest.ts';
 import { laneSchema } from '../checkpoints/lane.ts';
 import { layerSchema, layersMax } from './layers.ts';
+import { phasesSchema } from './phases.ts';
 import {
   deliverySchema,
   gapsSchema,
@@ -159,6 +160,8 @@ export const eventBodySchema = v.variant('kind', [
         unsteady: v.optional(gapsSchema),
       }),
     ),
+    /** Since the author's last result for the job. They do not affect the fold. */
+    phases: v.optional(phasesSchema),
   }),
   /**
    * The author has computed these items, and withholds the result until enough others have too, so

@@ -58,8 +58,13 @@ export class RunQueue {
     return this.#allowed;
   }
 
+  /** How many workers may compute at once. */
+  get usable(): number {
+    return Math.min(this.#allowed, this.#softLimit);
+  }
+
   get hasFreeWorker(): boolean {
-    return this.#running.length < Math.min(this.#allowed, this.#softLimit);
+    return this.#running.length < this.usable;
   }
 
   all(): Run[] {

@@ -2,6 +2,7 @@
 // index.
 import type { Range } from '../../protocol/schemas.ts';
 import type { CollectedBlob } from './result-collector.ts';
+import type { TimedBlob } from './phase-recorder.ts';
 import type { LocalItemState } from './item-resume-states.ts';
 
 export const blobBuffersOf = (blobs: readonly CollectedBlob[]) => blobs.map(({ bytes }) => bytes);
@@ -19,8 +20,8 @@ export const describeItemState = (saved: LocalItemState | undefined, first: numb
         data: saved.chunks.map((_, index) => first + index),
       };
 
-export const describeBlobs = (blobs: readonly CollectedBlob[]) =>
-  blobs.map(({ range, batch, failed, tookMs, endedAt, used, hasReceipts }, data) => ({
+export const describeBlobs = (blobs: readonly TimedBlob[]) =>
+  blobs.map(({ range, batch, failed, tookMs, endedAt, used, hasReceipts, phases }, data) => ({
     used,
     hasReceipts,
     range: pair(range),
@@ -29,4 +30,5 @@ export const describeBlobs = (blobs: readonly CollectedBlob[]) =>
     data,
     tookMs,
     endedAt,
+    ...(phases.length > 0 && { phases }),
   }));

@@ -190,6 +190,14 @@ export class Run {
     return this.stopCostMs;
   }
 
+  get phase(): Running['phase'] {
+    return this.#slot.phase;
+  }
+
+  get hasCrashed(): boolean {
+    return this.#slot.hasCrashed;
+  }
+
   get activity(): WorkerSlot['activity'] {
     return this.#slot.activity;
   }

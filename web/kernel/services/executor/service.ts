@@ -14,6 +14,7 @@ import { runDepsOfCheck } from './check-deps.ts';
 import { jobDataDepsOf } from './job-data-deps.ts';
 import { createLocalRuns } from './local-run-handlers.ts';
 import { mayPauseRuns } from './pause-policy.ts';
+import { PhaseRecorder } from './phase-recorder.ts';
 import { blobBuffersOf, describeBlobs, describeItemState } from './run-replies.ts';
 import type { RunDeps } from './run-deps.ts';
 import { Run } from './run.ts';
@@ -58,6 +59,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
   const runs = new RunQueue(clock, memory);
   const { cores } = runs;
   const publisher = new RunPublisher(context, () => runs.all());
+  const phases = new PhaseRecorder(clock, () => ({
+    workers: runs.usable,
+    rests: pace.shareOfTime < 100,
+    leased: cores.leased,
+  }));
   const localRuns = createLocalRuns(platform, (object) => source.shared(object));
   /** The current system call layers of each job. */
   const layers = new Map<JobId, readonly Layer[]>();
@@ -90,6 +96,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     platform.sandbox.warm(runs.allowed > 0);
     if (runs.allowed === 0) source.clearCaches();
     runs.admit();
+    phases.observe();
   };
 
   const layersChanged = (jobs: readonly JobSummary[]) => {
@@ -119,7 +126,11 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     },
     leave: (run) => runs.leave(run),
     requeue: (run) => runs.requeue(run),
-    changed: (immediately) => (immediately ? publisher.publishNow() : publisher.publishSoon()),
+    changed: (immediately) => {
+      phases.observe();
+      if (immediately) publisher.publishNow();
+      else publisher.publishSoon();
+    },
     log: (job, index, text) => context.publish('logs', { job, index, text }),
   };
   const prefetch: MigrationPrefetch = new MigrationPrefetch(deps);
@@ -128,7 +139,7 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
     contract: executorContract,
     handlers: {
       runs: {
-        submit: async ({ job, record, ranges, saved, check }) => {
+        submit: async ({ job, record, ranges, saved, check, abandoned }) => {
           if (runs.size >= runsMax)
             throw new FaultError('overloaded', `This tab already has ${runsMax} parts to run.`);
           if (runs.allowed === 0 || isFinishing)
@@ -146,14 +157,16 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
             check ? runDepsOfCheck(check, ranges[0]!, deps, comparators) : deps,
           );
           runs.add(run);
+          phases.begin(run, abandoned);
           publisher.publishNow();
           try {
-            const { blobs, saved: left, ...result } = await run.result();
+            const outcome = await run.result();
+            const { blobs, saved: left, ...result } = outcome;
             const buffers = blobBuffersOf(blobs);
             return new WithBuffers(
               {
                 ...result,
-                blobs: describeBlobs(blobs),
+                blobs: describeBlobs(phases.end(run, outcome)),
                 saved: describeItemState(left, buffers.length),
               },
               [...buffers, ...(left?.chunks ?? [])],
@@ -188,8 +201,10 @@ export const executorService: ServiceFactory<typeof executorContract> = (context
       reservations: { replace: ({ appsMiB }) => memory.reserveForApps(appsMiB).then(() => ({})) },
       finished: {
         delete: ({ record }) => {
-          const blobs = runs.find(record)?.takeFinished();
-          if (blobs === undefined) throw notRunning();
+          const run = runs.find(record);
+          const finished = run?.takeFinished();
+          if (run === undefined || finished === undefined) throw notRunning();
+          const blobs = phases.attach(run, finished);
           return new WithBuffers({ blobs: describeBlobs(blobs) }, blobBuffersOf(blobs));
         },
       },

@@ -101,6 +101,10 @@ export class WorkerSlot {
     return this.#sandbox?.loadMs ?? 0;
   }
 
+  get hasCrashed(): boolean {
+    return this.#crashes > 0;
+  }
+
   get stopped(): boolean {
     return this.#phase === 'stopping';
   }

@@ -162,7 +162,13 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
           return summary === undefined || !hasEnded(summary);
         });
         const delayMsOf = (job: JobId) => delaysMs[requested.indexOf(job)] ?? 0;
-        return { ...(await claimant.claim(open, delayMsOf)), waiting: claimant.waiting(open) };
+        const { claim, tried } = await claimant.claim(open, delayMsOf);
+        const abandoned = claim && runs.abandonedIn(claim);
+        return {
+          claim: abandoned ? { ...claim, abandoned } : claim,
+          tried,
+          waiting: claimant.waiting(open),
+        };
       },
       query: () => ({ claims: claimant.list() }),
       delete: ({ record, how, avoidMs, successor }) => {

@@ -25,6 +25,7 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
         first: fc.nat(2_000_000),
         items: fc.integer({ min: 1, max: 9_000 }),
         fails: fc.boolean(),
+        startupMs: fc.option(fc.nat(9_000), { nil: undefined }),
         round: fc.oneof(
           { weight: 3, arbitrary: fc.constant(0) },
           { weight: 1, arbitrary: fc.integer({ min: 1, max: 2 ** 40 }) },
@@ -34,12 +35,13 @@ const body: fc.Arbitrary<EventBody> = fc.oneof(
         result: fc.nat().map(someObject),
         tookMs: fc.oneof(fc.nat(100_000), fc.double({ min: 0, max: 1e9, noNaN: true })),
       })
-      .map(({ first, items, fails, batch, ...rest }) => ({
+      .map(({ first, items, fails, batch, startupMs: ms, ...rest }) => ({
         ...computed([first, first + items], {
           failed: fails ? [[first, first + 1]] : [],
           ...(batch !== undefined && { batch }),
           ...rest,
         }),
+        ...(ms !== undefined && { phases: [{ kind: 'startup' as const, start: -ms, ms }] }),
       })),
   },
   {

@@ -51,6 +51,7 @@ const itemMax = 0xffff_ffff;
  */
 const packedBytesMax = 300;
 const wrapBytes = 100;
+const phaseBytesMax = 110;
 
 /** Events for one message, packed where possible. */
 export interface EventChunk {
@@ -208,10 +209,8 @@ export class EventTable {
   /** An upper bound on the event's size in a message. */
   sentBytesAt(row: number): number {
     if (this.#verbatim.has(row)) return this.verbatimBytesAt(row) + wrapBytes;
-    return (
-      packedBytesMax +
-      12 * this.#rare[this.#view.getUint32(row * rowBytes + rareAt, true)]!.failed.length
-    );
+    const rare = this.#rare[this.#view.getUint32(row * rowBytes + rareAt, true)]!;
+    return packedBytesMax + 12 * rare.failed.length + phaseBytesMax * (rare.phases?.length ?? 0);
   }
 
   /** These events for one message. All must have been added as signed. */

@@ -14,6 +14,7 @@ import {
   type LedgerEvent,
   type SignedEvent,
 } from '../../../protocol/jobs/ledger-event.ts';
+import { phasesSchema } from '../../../protocol/jobs/phases.ts';
 import {
   amount,
   bytes,
@@ -34,6 +35,7 @@ const rareSchema = v.strictObject({
   failed: listOf(rangeSchema, failedRangesMax),
   /** String fields without a column of their own. */
   more: v.record(text(40), text(200)),
+  phases: v.optional(phasesSchema),
 });
 export type RareFields = v.InferOutput<typeof rareSchema>;
 
@@ -79,11 +81,11 @@ export interface EventAuthor {
 
 /** Everything else has a column of its own in a row. */
 export function rareFieldsOf(body: ComputedBody): RareFields {
-  const { batch, failed } = body;
+  const { batch, failed, phases } = body;
   const more: RareFields['more'] = {};
   for (const [field, value] of Object.entries(body))
     if (!inColumns.has(field) && typeof value === 'string') more[field] = value;
-  return { ...(batch !== undefined && { part: batch }), failed, more };
+  return { ...(batch !== undefined && { part: batch }), failed, more, ...(phases && { phases }) };
 }
 
 /** A computed event with its fields in the order in which they are signed. */
@@ -95,7 +97,7 @@ export function computedEvent(
     n,
     at,
   }: EventAuthor & { readonly job: JobId; readonly n: number; readonly at: number },
-  { part: batch, failed, more }: RareFields,
+  { part: batch, failed, more, phases }: RareFields,
   {
     range,
     round,
@@ -123,6 +125,7 @@ export function computedEvent(
       resultHash,
       tookMs,
       ...more,
+      ...(phases && { phases }),
     },
   };
 }

@@ -3,6 +3,7 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.ts';
 import { IntervalClock } from '../../../lib/distributed/interval-clock.ts';
 import { FaultError, unwrap } from '../../../lib/outcome.ts';
 import type { Call } from '../../../service.ts';
+import { milestonesOf } from '../milestones.ts';
 import {
   replyToClocks,
   forkedActors,
@@ -57,6 +58,7 @@ export function eventHandlers(
   return {
     events: {
       query: async ({ job, from }) => (await logOf(job)).parts(from),
+      lookup: async ({ job, from }) => milestonesOf(await logOf(job), from),
       create: async ({ job, body, acknowledged, at }) => {
         const log = router.logFor(await logOf(job), body);
         if (log === undefined)

@@ -356,12 +356,13 @@ export class JobLog {
     const parts: ComputedPart[] = [];
     let row = from;
     for (; row < this.#table.size && parts.length < max; row++) {
-      const { identity: by, at, body } = this.#table.eventAt(row);
+      const { identity: by, actor, at, body } = this.#table.eventAt(row);
       if (body.kind !== 'computed' || body.shard !== undefined) continue;
-      const { range, round, failed, result, tookMs, team } = body;
+      const { range, round, failed, result, tookMs, team, phases } = body;
       parts.push({
         event: this.#table.idAt(row),
         by,
+        actor,
         at,
         range,
         round,
@@ -369,6 +370,7 @@ export class JobLog {
         result,
         tookMs,
         team,
+        ...(phases && { phases }),
       });
     }
     return { parts, next: row };

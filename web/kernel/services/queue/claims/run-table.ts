@@ -1,14 +1,19 @@
 // The long runs of the group, as their donors announce them (rule 4). An announcement names its own
 // items, so it needs neither the record nor its holders, and is understood in any group.
 import type { JobId, PeerId, RecordId } from '../../../lib/ids.ts';
-import { leaseMs } from '../../../limits.ts';
+import { leaseMs, longRunMsMin } from '../../../limits.ts';
 import type { Clock } from '../../../platform.ts';
-import type { AnnouncedRun } from '../../../protocol/contracts/queue.ts';
+import type { AnnouncedRun, Claim } from '../../../protocol/contracts/queue.ts';
+import type { AbandonedRun } from '../../../protocol/jobs/phases.ts';
 import type { QueueMembers } from '../queue-members.ts';
 import type { QueuedRecord, RecordIndex } from '../records/record-index.ts';
 
+const abandonedMax = 256;
+
 export interface KnownRun extends AnnouncedRun {
   readonly owner: PeerId;
+  /** When it began, and when it was last known to compute, by this tab's clock. */
+  readonly worked: readonly [from: number, until: number];
   /**
    * Records of the same items, queued while the run was unknown or paused. Later ones are a
    * steward's deliberate copies, and stay claimable.
@@ -24,6 +29,7 @@ export class RunTable {
   /** Indexes, because every claim asks about many records. */
   #byRecord = new Map<RecordId, KnownRun>();
   #superseded = new Set<RecordId>();
+  #abandoned: KnownRun[] = [];
 
   constructor(
     private readonly clock: Clock,
@@ -36,7 +42,13 @@ export class RunTable {
     if (!this.group.isAlive(owner)) return [];
     const before = this.of(owner);
     const superseded: RecordId[] = [];
-    const runs = announced.map((run): KnownRun => {
+    const now = this.clock.now();
+    const runs = announced.map((heard): KnownRun => {
+      const [from, to] = before.find(({ record }) => record === heard.record)?.worked ?? [
+        now - (heard.isPaused ? 0 : longRunMsMin),
+        now,
+      ];
+      const run = { ...heard, worked: [from, heard.isPaused ? to : now] as const };
       if (run.isPaused) return { ...run, owner, supersedes: new Set() };
       const known = before.find(({ record, isPaused }) => record === run.record && !isPaused);
       if (known !== undefined) return { ...run, owner, supersedes: known.supersedes };
@@ -67,9 +79,24 @@ export class RunTable {
   /** Forgets the runs of members that are lost, or have not repeated them within a lease. */
   expire(): void {
     const { size } = this.#byOwner;
-    for (const [owner, { until }] of this.#byOwner)
-      if (this.clock.now() >= until || !this.group.isAlive(owner)) this.#byOwner.delete(owner);
+    for (const [owner, { runs, until }] of this.#byOwner) {
+      if (this.clock.now() < until && this.group.isAlive(owner)) continue;
+      this.#byOwner.delete(owner);
+      this.#abandoned = [...this.#abandoned, ...runs].slice(-abandonedMax);
+    }
     if (this.#byOwner.size < size) this.#index();
+  }
+
+  /** The forgotten run whose first item the claim has. */
+  abandonedIn({ job, round, range: [first, end] }: Claim): AbandonedRun | undefined {
+    const run = this.#abandoned.findLast(
+      (one) =>
+        one.job === job && one.round === round && first <= one.range[0] && one.range[0] < end,
+    );
+    if (run === undefined) return undefined;
+    const [from, until] = run.worked;
+    const startedAgoMs = Math.round(this.clock.now() - from);
+    return { owner: run.owner, startedAgoMs, ms: Math.round(until - from) };
   }
 
   of(owner: PeerId): readonly KnownRun[] {

@@ -19,6 +19,7 @@ import { durabilityClient } from '../../../clients/durability.ts';
 import { ledgerClient } from '../../../clients/ledger.ts';
 import type { EventBody } from '../../../protocol/jobs/ledger-event.ts';
 import { isVoted, type JobManifest } from '../../../protocol/jobs/job-manifest.ts';
+import { longestPhases, type Phase } from '../../../protocol/jobs/phases.ts';
 import type { Lane } from '../../../protocol/checkpoints/lane.ts';
 import { jobTagOf } from '../../../protocol/objects/release.ts';
 import type { Range } from '../../../protocol/schemas.ts';
@@ -42,6 +43,7 @@ const storeBytesPerMs = 10;
  * longer, since each attempt uploads it.
  */
 const fullRetryMsMax = 15_000;
+const quickUploadMs = 250;
 
 export interface FinishedRun {
   readonly range: Range;
@@ -53,6 +55,7 @@ export interface FinishedRun {
   readonly endedAt?: number | undefined;
   readonly used?: ResourceUsage | undefined;
   readonly hasReceipts?: boolean | undefined;
+  readonly phases?: readonly Phase[] | undefined;
 }
 
 /** A run's result for some items, as it is announced. */
@@ -62,6 +65,17 @@ export interface PlannedResult extends PlannedEvent {
   readonly resumed?: boolean;
   readonly lane?: Lane | undefined;
   readonly opens?: { readonly salt: Uint8Array; readonly seals: EventId[] };
+}
+
+/** The run's phases and its upload, for an event dated `at`. A quick upload holds up no core. */
+function phasesOf(run: FinishedRun, at: number, storingSince: number, storedAt: number): Phase[] {
+  const { phases = [], endedAt = at, tookMs } = run;
+  const ms = Math.round(storedAt - storingSince);
+  const upload = { kind: 'transfer' as const, start: Math.round(storingSince - at), ms };
+  return longestPhases([
+    ...phases.map((phase) => ({ ...phase, start: phase.start + Math.round(endedAt - at) })),
+    ...(ms > Math.max(quickUploadMs, tookMs / 2) ? [upload] : []),
+  ]);
 }
 
 export class Committer {
@@ -121,8 +135,11 @@ export class Committer {
     run: FinishedRun,
     results: readonly PlannedResult[],
   ): Promise<boolean> {
+    const { clock } = this.context.platform;
+    const storingSince = clock.wall();
     const result = await this.#storeWhenPossible(job, manifest, run);
     if (result === undefined) return false;
+    const storedAt = clock.wall();
     const items = run.range[1] - run.range[0];
     for (const { range, failed, round, resultHash, near, opens, resumed, lane } of results) {
       const tookMs = (run.tookMs * (range[1] - range[0])) / items;
@@ -130,6 +147,8 @@ export class Committer {
       const at =
         run.endedAt &&
         Math.round(Math.max(0, run.endedAt - (run.tookMs * (run.range[1] - range[1])) / items));
+      const phases =
+        at && range[0] === run.range[0] ? phasesOf(run, at, storingSince, storedAt) : [];
       const body: EventBody = {
         kind: 'computed',
         ...(run.batch !== null && { batch: run.batch }),
@@ -145,6 +164,7 @@ export class Committer {
         ...(opens !== undefined && { opens }),
         ...(resumed && { resumed }),
         ...(lane && { lane }),
+        ...(phases.length > 0 && { phases }),
       };
       if ((await this.announce(job, body, at)) === undefined) return false;
     }

@@ -112,7 +112,13 @@ export class PartRunner {
         );
     const reply = await executorClient.run(
       this.context,
-      { job: job.id, record: claim.record, ranges, saved: [...checkpointed.saved] },
+      {
+        job: job.id,
+        record: claim.record,
+        ranges,
+        saved: [...checkpointed.saved],
+        abandoned: claim.abandoned,
+      },
       { timeoutMs: runTimeoutMs },
     );
     part.onRunEnded(

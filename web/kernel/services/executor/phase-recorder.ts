@@ -1,0 +1,194 @@
+// Records what this tab's time goes to besides computing, job by job, and attaches that to the job's
+// next result. So it costs no events of its own, and what follows a donor's last result is not told.
+import { evictOldest } from '../../lib/collections/evict-oldest.ts';
+import { subtract, takeLast } from '../../lib/collections/range-list.ts';
+import type { JobId } from '../../lib/ids.ts';
+import type { Clock } from '../../platform.ts';
+import { longestPhases, type AbandonedRun, type Phase } from '../../protocol/jobs/phases.ts';
+import type { CollectedBlob } from './result-collector.ts';
+import type { Run, RunResult } from './run.ts';
+
+const jobsMax = 16;
+/** A run always spends a little on passing items and results between page and sandbox. */
+const overheadShareMin = 0.1;
+
+export type TimedBlob = CollectedBlob & { readonly phases: Phase[] };
+
+export interface Capacity {
+  /** How many workers the donor allows now. */
+  readonly workers: number;
+  /** Whether the donor's limit makes cores rest between items. */
+  readonly rests: boolean;
+  /** How many of the workers apps hold. */
+  readonly leased: number;
+}
+
+/** Closed phases, by the wall clock, and the one that is still going on. */
+class PhaseLog {
+  #closed: Phase[] = [];
+  #open: { readonly kind: Phase['kind']; readonly start: number } | undefined;
+
+  add(...phases: Phase[]): void {
+    this.#closed = longestPhases([...this.#closed, ...phases]);
+  }
+
+  enter(kind: Phase['kind'] | undefined, now: number): void {
+    if (kind === this.#open?.kind) return;
+    if (this.#open !== undefined) this.add({ ...this.#open, ms: now - this.#open.start });
+    this.#open = kind && { kind, start: now };
+  }
+
+  /** Removes and returns everything up to `now`. */
+  take(now: number): Phase[] {
+    const kind = this.#open?.kind;
+    this.enter(undefined, now);
+    this.enter(kind, now);
+    return this.#closed.splice(0);
+  }
+}
+
+interface JobTimes {
+  readonly log: PhaseLog;
+  /** The most workers that the job has had at once. */
+  workersMax: number;
+}
+
+interface RunTimes {
+  readonly log: PhaseLog;
+  /** When its sandbox had started. */
+  readyAt?: number | undefined;
+  /** The part of its `workerMs` that earlier blobs explain. */
+  reportedMs: number;
+  /** An earlier run of the same items. Only a run with a result reports it, so that only one does. */
+  predecessor: Phase[];
+}
+
+export class PhaseRecorder {
+  readonly #jobs = new Map<JobId, JobTimes>();
+  readonly #runs = new Map<Run, RunTimes>();
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly capacity: () => Capacity,
+  ) {}
+
+  begin(run: Run, abandoned: AbandonedRun | undefined): void {
+    const { job, saved = [] } = run.request;
+    const times = this.#jobs.get(job) ?? { log: new PhaseLog(), workersMax: 0 };
+    this.#jobs.delete(job);
+    evictOldest(this.#jobs.set(job, times), jobsMax);
+    const predecessor = abandoned && {
+      kind: saved.length > 0 ? ('saved' as const) : ('lost' as const),
+      start: this.#now - abandoned.startedAgoMs,
+      ms: abandoned.ms,
+      of: abandoned.owner,
+    };
+    this.#runs.set(run, {
+      log: new PhaseLog(),
+      reportedMs: 0,
+      predecessor: predecessor ? [predecessor] : [],
+    });
+    this.observe();
+  }
+
+  /** Call whenever a run or the capacity has changed. */
+  observe(): void {
+    const now = this.#now;
+    for (const [run, times] of this.#runs) {
+      times.log.enter(standstillOf(run), now);
+      if (run.activity === 'starting') times.readyAt = undefined;
+      else if (run.activity === 'computing') times.readyAt ??= now;
+    }
+    const { workers, rests, leased } = this.capacity();
+    const runs = [...this.#runs.keys()];
+    const running = runs.filter(({ phase }) => phase === 'running');
+    const fetching = runs.filter(({ phase }) => phase === 'fetching');
+    const busy = running.length + leased;
+    for (const [job, times] of this.#jobs) {
+      const isOwn = ({ request }: Run) => request.job === job;
+      const own = running.filter(isOwn).length;
+      times.workersMax = Math.max(times.workersMax, own);
+      const isShort = own < times.workersMax;
+      let kind: Phase['kind'] | undefined;
+      if (busy < workers && fetching.some(isOwn)) kind = 'transfer';
+      else if (isShort && (rests || workers < times.workersMax)) kind = 'paused';
+      else if (isShort && busy > own) kind = 'otherJobs';
+      times.log.enter(kind, now);
+    }
+  }
+
+  /** Adds the phases so far to results of the run. */
+  attach(run: Run, blobs: readonly CollectedBlob[]): TimedBlob[] {
+    if (blobs.length === 0) return [];
+    const times = this.#runs.get(run)!;
+    const own = times.log.take(this.#now);
+    times.reportedMs += msIn(own, 'startup') + tookMsOf(blobs);
+    const ofJob = this.#jobs.get(run.request.job)?.log.take(this.#now) ?? [];
+    const phases = [...times.predecessor.splice(0), ...own, ...ofJob];
+    const blobOf = ({ start }: Phase) =>
+      blobs.find(({ endedAt }) => start < endedAt) ?? blobs.at(-1);
+    return blobs.map((blob) => ({
+      ...blob,
+      phases: longestPhases(phases.filter((phase) => blobOf(phase) === blob)).map((phase) => ({
+        ...phase,
+        start: phase.start - Math.round(blob.endedAt),
+      })),
+    }));
+  }
+
+  /** Like `attach`, for the last results. Without any, the phases wait for another run's. */
+  end(run: Run, result: RunResult): TimedBlob[] {
+    const times = this.#runs.get(run)!;
+    const own = times.log.take(this.#now);
+    const log = this.#jobs.get(run.request.job)?.log;
+    // Nobody commits the results of a check, although it has worked for the job.
+    const blobs = run.request.isPausable ? result.blobs : [];
+    log?.add(...this.#unreported(run, result, own, tookMsOf(blobs)));
+    if (blobs.length > 0) times.log.add(...own);
+    else log?.add(...own.map(withoutResult));
+    const timed = this.attach(run, blobs);
+    this.#runs.delete(run);
+    this.observe();
+    return blobs.length > 0 ? timed : result.blobs.map((blob) => ({ ...blob, phases: [] }));
+  }
+
+  /** The time for which the run has held its worker, and that neither results nor start-up explain. */
+  #unreported(run: Run, result: RunResult, own: readonly Phase[], tookMs: number): Phase[] {
+    const { readyAt = this.#now, reportedMs } = this.#runs.get(run)!;
+    const lostMs = Math.round(result.interrupted?.ranMs ?? 0);
+    const ms = Math.round(result.workerMs - reportedMs - msIn(own, 'startup') - tookMs - lostMs);
+    const held = subtract(
+      [[readyAt, this.#now]],
+      own.map(({ start, ms: length }) => [start, start + length]),
+    );
+    const lost = takeLast(held, lostMs);
+    const as = (kind: Phase['kind'], ranges: typeof held) =>
+      ranges.map(([start, end]) => ({ kind, start, ms: end - start }));
+    const phases = as('lost', lost);
+    if (result.saved !== undefined || !run.request.isPausable)
+      return [...phases, ...as('saved', takeLast(subtract(held, lost), ms))];
+    if (ms < overheadShareMin * result.workerMs || run.hasCrashed) return phases;
+    return [...phases, { kind: this.capacity().rests ? 'paused' : 'transfer', start: readyAt, ms }];
+  }
+
+  get #now(): number {
+    return Math.round(this.clock.wall());
+  }
+}
+
+function standstillOf({ activity, phase }: Run): Phase['kind'] | undefined {
+  if (activity === 'starting') return 'startup';
+  return activity === 'suspended' || phase === 'paused' ? 'suspended' : undefined;
+}
+
+/** Another run's event will carry the phase, and that run did not stand still. */
+const withoutResult = (phase: Phase): Phase => ({
+  ...phase,
+  kind: phase.kind === 'startup' ? 'lost' : 'paused',
+});
+
+const msIn = (phases: readonly Phase[], kind: Phase['kind']): number =>
+  phases.reduce((sum, phase) => sum + (phase.kind === kind ? phase.ms : 0), 0);
+
+const tookMsOf = (blobs: readonly CollectedBlob[]): number =>
+  blobs.reduce((sum, { tookMs }) => sum + tookMs, 0);
