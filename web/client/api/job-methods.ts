@@ -2,6 +2,7 @@
 // plain data.
 import type { LayerSpec } from './layer-spec.ts';
 import type { TableCell } from '../../data/values/table-cell.ts';
+import type { JobTiming } from '../../data/timing/time-uses.ts';
 import type { Overview } from './overview-types.ts';
 import type { Result } from './result-types.ts';
 import type { JobStatus, Standing } from './status-types.ts';
@@ -86,6 +87,8 @@ export interface JobMethods<Value = unknown> {
   status(): Promise<JobStatus>;
   /** @deprecated Use `status`. */
   standing(): Promise<Standing>;
+  /** Where the donors' time went. For a running job, it may be five seconds old. */
+  timing(): Promise<JobTiming>;
   /** Items whose time, system calls, memory or output stand out, the largest deviation first. */
   findings(): Promise<Finding[]>;
   /** The job's source code as submitted. `reduce` is null if the job has no reduce step. */
@@ -177,6 +180,10 @@ export const jobMethods: Readonly<Record<JobMethod, MethodDescriptor>> = {
       summary: 'Who works on the job, and why others do not',
       returns: 'Standing',
     },
+  },
+  timing: {
+    costly: true,
+    http: { verb: 'get', summary: "Where the donors' time went", returns: object },
   },
   findings: {
     costly: true,

@@ -49,6 +49,8 @@ export interface JobStatus {
    * browser knows of none.
    */
   readonly histories?: readonly ItemHistory[];
+  /** The job's largest loss of time and its remedy, from `timing()`. Absent if there is none. */
+  readonly advice?: string;
 }
 
 /** Who has computed an unfinished item so far, and for how long. */
@@ -77,7 +79,7 @@ export interface ItemHistory {
 /** @deprecated Use `JobStatus`. */
 export interface Standing extends Omit<
   JobStatus,
-  'members' | 'message' | 'leasedItems' | 'histories'
+  'members' | 'message' | 'leasedItems' | 'histories' | 'advice'
 > {
   readonly members: readonly MemberStanding[];
   readonly sentence: string;

@@ -2,6 +2,7 @@
 export type { Inputs, ObjectRef, SharedData } from './data.ts';
 export type { JobActivity } from '../../kernel/lib/jobs/activity.ts';
 export type { JobSpec } from './job-spec.ts';
+export type { JobTiming } from '../../data/timing/time-uses.ts';
 export type { Limits } from '../../kernel/protocol/contracts/resources.ts';
 export type { Contributor, Overview, Span } from './overview-types.ts';
 export type { ItemFailure, Result } from './result-types.ts';

@@ -20,6 +20,7 @@ import { checkItemRange } from '../argument-checks.ts';
 import { reduceProgram } from '../inputs/store-shared-files.ts';
 import { toStanding } from '../status/deprecated-standing.ts';
 import { queryJobStatus } from '../status/job-status.ts';
+import { TimingReader } from '../status/timing-reader.ts';
 import type {
   Job,
   JobState,
@@ -28,6 +29,7 @@ import type {
   ReduceOptions,
   Result,
   JobStatus,
+  JobTiming,
   Standing,
   StreamOptions,
 } from '../../api/types.ts';
@@ -59,6 +61,7 @@ export abstract class JobView extends JobResults {
     () => ({ ...this.lifecycle.summary!, items: this.itemCount }),
   );
   readonly #listeners = new Listeners();
+  readonly #timing: TimingReader;
 
   constructor(
     protected readonly host: JobHost,
@@ -72,6 +75,7 @@ export abstract class JobView extends JobResults {
       this.#listeners.notify();
     });
     this.poller = new JobPoller(host, this.lifecycle, () => this.#listeners.size > 0);
+    this.#timing = new TimingReader(host);
     this.output = new JobOutput(host, this.lifecycle, this.autoRelease);
   }
 
@@ -202,10 +206,19 @@ export abstract class JobView extends JobResults {
 
   async status(): Promise<JobStatus> {
     const { id, away, home } = await this.lifecycle.loaded();
+    const [status, timing] = await Promise.all([
+      queryJobStatus(this.host.bus(), id),
+      this.timing().catch(() => undefined),
+    ]);
     return {
-      ...(await queryJobStatus(this.host.bus(), id)),
+      ...status,
       ...(away && { homeGroup: groupNameOf(home) }),
+      ...(timing?.advice && { advice: timing.advice }),
     };
+  }
+
+  async timing(): Promise<JobTiming> {
+    return this.#timing.read(await this.lifecycle.loaded());
   }
 
   async standing(): Promise<Standing> {

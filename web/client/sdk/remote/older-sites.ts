@@ -24,6 +24,7 @@ export const laterMethods: readonly string[] = [
   'storage',
   'extend',
   'item-pieces',
+  'timing',
 ];
 
 /** Such a site sends only a message. Node must recognise an audit, or it would never start one. */

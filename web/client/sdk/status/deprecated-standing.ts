@@ -7,6 +7,7 @@ export function toStanding({
   message,
   leasedItems,
   histories,
+  advice: _advice,
   ...status
 }: JobStatus): Standing {
   return {

@@ -12,7 +12,7 @@ export function uncovered<P extends { readonly range: Range }>(
   const sorted = covers.toSorted((a, b) => a[0] - b[0]);
   const open: P[] = [];
   let at = 0;
-  let reach = 0; // one past the last item covered by anything seen so far
+  let reach = -Infinity; // one past the last item covered by anything seen so far
   for (const span of spans) {
     let first = span.range[0];
     const end = span.range[1];

@@ -1,0 +1,146 @@
+// Reads what a job's ledger says about time, incrementally. Cursors into the ledger do not survive a
+// restart of the kernel.
+import { ledgerClient } from '../../kernel/clients/ledger.ts';
+import type { EventId, JobId } from '../../kernel/lib/ids.ts';
+import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
+import { unwrap } from '../../kernel/lib/outcome.ts';
+import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
+import type {
+  ComputedPart,
+  JobSummary,
+  Milestone,
+} from '../../kernel/protocol/contracts/ledger.ts';
+import { isVoted } from '../../kernel/protocol/jobs/job-manifest.ts';
+import type { Bus } from '../../kernel/service.ts';
+import type { JobHistory } from './donor-reports.ts';
+import { alignedParts, type Interval } from './intervals.ts';
+
+/** How many bundles one reader holds. */
+export const bundlesMax = 96;
+const concurrency = 6;
+const fetchTimeoutMs = 5_000;
+
+/** From the lease to the delivery. */
+export interface DeliveryTimes extends Interval {
+  readonly event: EventId;
+}
+
+const isDecided = ({ committed, failed, items }: JobSummary) => committed + failed >= items;
+/** No donor has work, although an open job may get more. */
+export const isAtRest = (job: JobSummary): boolean => hasEnded(job) || isDecided(job);
+
+export class JobRecords {
+  readonly #parts: Pages<ComputedPart> = { values: [], next: 0 };
+  readonly #changes: Pages<LeaseChange> = { values: [], next: 0 };
+  readonly #milestones: Pages<Milestone> = { values: [], next: 0 };
+  #bundles = new Map<EventId, { parts?: ComputedPart[]; attempts: number }>();
+  #now = 0;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly job: JobId,
+  ) {}
+
+  get leaseChanges(): readonly LeaseChange[] {
+    return this.#changes.values;
+  }
+
+  /** From the submission until the last `catchUp`. */
+  boundsOf({ manifest: { createdAt } }: JobSummary): Interval {
+    return { start: createdAt, end: Math.max(this.#now, createdAt + 1) };
+  }
+
+  /** The parts that were not computed in a shard. */
+  directParts(summary: JobSummary): ComputedPart[] {
+    return alignedParts(this.#parts.values, this.boundsOf(summary));
+  }
+
+  historyOf(summary: JobSummary, parts: readonly ComputedPart[]): JobHistory {
+    return {
+      bounds: this.boundsOf(summary),
+      // Two deliveries of a shard may hold the same part.
+      parts: [...new Map(parts.map((part) => [part.event, part])).values()],
+      milestones: this.#milestones.values,
+      isChecked: isVoted(summary.manifest),
+      isDecided: isDecided(summary),
+    };
+  }
+
+  /** @throws FaultError */
+  async catchUp(): Promise<void> {
+    const { bus, job } = this;
+    await readPages(this.#parts, async (from) => {
+      const { parts, next } = unwrap(await ledgerClient.listComputedParts(bus, { job, from })).body;
+      return { values: parts, next };
+    });
+    await readPages(this.#milestones, async (from) => {
+      const { milestones, next } = unwrap(
+        await ledgerClient.listMilestones(bus, { job, from }),
+      ).body;
+      return { values: milestones, next };
+    });
+    await readPages(this.#changes, async (from) => {
+      const { changes, next, now } = unwrap(
+        await ledgerClient.listLeaseChanges(bus, { job, from }),
+      ).body;
+      this.#now = now;
+      return { values: changes, next };
+    });
+  }
+
+  /**
+   * Fetches up to `fetchesMax` more of these deliveries, and evicts all others. `missing` counts those
+   * that have not arrived.
+   */
+  async deliveredParts(
+    deliveries: readonly DeliveryTimes[],
+    fetchesMax: number,
+  ): Promise<{ parts: ComputedPart[]; missing: number }> {
+    const requested = deliveries.map((delivery) => ({
+      delivery,
+      entry: this.#bundles.get(delivery.event) ?? { attempts: 0 },
+    }));
+    this.#bundles = new Map(requested.map(({ delivery, entry }) => [delivery.event, entry]));
+    const missing = () => requested.filter(({ entry }) => entry.parts === undefined);
+    const queue = missing()
+      .toSorted((a, b) => a.entry.attempts - b.entry.attempts)
+      .slice(0, fetchesMax)
+      .values();
+    const work = async () => {
+      for (const { delivery, entry } of queue) {
+        entry.attempts++;
+        const reply = await ledgerClient.readDelivery(
+          this.bus,
+          { job: this.job, event: delivery.event },
+          { timeoutMs: fetchTimeoutMs },
+        );
+        if (!reply.ok) return;
+        entry.parts = alignedParts(reply.value.body.parts, delivery);
+      }
+    };
+    await Promise.all(Array.from({ length: concurrency }, work));
+    return {
+      parts: requested.flatMap(({ entry }) => entry.parts ?? []),
+      missing: missing().length,
+    };
+  }
+}
+
+interface Pages<T> {
+  readonly values: T[];
+  next: number;
+}
+
+async function readPages<T>(
+  read: Pages<T>,
+  pageAt: (from: number) => Promise<Pages<T>>,
+): Promise<void> {
+  for (let from = -1; from !== read.next;) {
+    from = read.next;
+    const { values, next } = await pageAt(from);
+    // A concurrent call has read this page.
+    if (from !== read.next) continue;
+    read.values.push(...values);
+    read.next = next;
+  }
+}
