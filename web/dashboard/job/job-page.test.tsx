@@ -462,6 +462,18 @@ test('the timeline gives the speed-up, and leads by keyboard from a group to its
   await card.field(/1 group/);
 });
 
+test('the timeline divides the time of a job, and names its largest loss', async () => {
+  const net = await openGroup('advice', {
+    size: 3,
+    script: (index) => ({ ms: index === 0 ? 1_000 : 20_000, value: 0 }),
+  });
+  const job = await net.map(2);
+  await net.settle(job.done);
+  const card = openPage(net, net.tabs[0]!, `/jobs/${job.id}`).part('region', 'Timeline');
+  await card.shows(/Waiting for the last items took 4\d % of the donors' time/);
+  await card.shows(/computing 5\d\.\d\s%.*waiting for the last items 4\d\.\d\s%/);
+});
+
 test('a cancelled job offers to compute its missing items', async () => {
   const net = await TestNetwork.open('missing', { groups: 1, size: 1 });
   const job = await net.map(5);

@@ -34,7 +34,9 @@ function finishedJob(groups: number, rounds: number) {
   ) => {
     if (resource === 'deliveries') fetched.push(event);
     const page = resource === 'history' ? changes.slice(from, from + 1_000) : [];
-    return success({ body: { changes: page, parts: [], next: from + page.length, now: 1e9 } });
+    return success({
+      body: { changes: page, parts: [], milestones: [], next: from + page.length, now: 1e9 },
+    });
   };
   const items = groups * rounds;
   const summary = {

@@ -1,29 +1,26 @@
 // Reads a job's timeline from the ledger, incrementally. Only the view by donor fetches bundles,
 // and only the latest.
-import type { EventId, JobId } from '../../kernel/lib/ids.ts';
-import { hasEnded } from '../../kernel/lib/jobs/terminal-states.ts';
-import { unwrap } from '../../kernel/lib/outcome.ts';
-import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import { ledgerClient } from '../../kernel/clients/ledger.ts';
-import type { ComputedPart, JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
+import { extentOf, type Interval } from '../../data/timing/intervals.ts';
+import { bundlesMax, isAtRest, JobRecords } from '../../data/timing/job-records.ts';
+import { timeAccountOf } from '../../data/timing/time-account.ts';
+import type { JobId } from '../../kernel/lib/ids.ts';
+import type { JobSummary } from '../../kernel/protocol/contracts/ledger.ts';
 import { quorumOf } from '../../kernel/protocol/jobs/job-manifest.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../kernel/service.ts';
 import {
-  extentOf,
   leaseTasks,
   partTasks,
+  segmentTask,
   serialMs,
   markStragglers,
   tasksSince,
-  type Interval,
   type Task,
 } from './timeline-tasks.ts';
 
-const bundlesMax = 96;
-const tasksMax = 12_000;
-const concurrency = 6;
-const fetchTimeoutMs = 5_000;
+const tasksMax = 24_000;
+/** Bundles arrive in steps, so that the timeline fills meanwhile. */
+const fetchesPerRead = 24;
 
 /** Groups, all donors, or the donors of one group. */
 export type TimelineView =
@@ -41,7 +38,7 @@ export interface Timeline {
   readonly loading: number;
   /** Since the submission. The axis is shorter if there are too many tasks to draw. */
   readonly elapsedMs: number;
-  /** No further task can appear, so every gap is idle time. */
+  /** No further task can appear. */
   readonly isComplete: boolean;
 }
 
@@ -49,23 +46,22 @@ export interface Timeline {
 export type ReadNumbering = (bus: Bus, job: JobSummary) => Promise<(range: Range) => Range>;
 
 export class TimelineReader {
-  readonly #parts = { values: [] as ComputedPart[], next: 0 };
-  readonly #changes = { values: [] as LeaseChange[], next: 0 };
-  #bundles = new Map<EventId, { tasks?: Task[]; attempts: number }>();
-  #now = 0;
+  readonly #records: JobRecords;
   #renumber: ((range: Range) => Range) | undefined;
   #complete: { readonly key: string; readonly timeline: Timeline } | undefined;
 
   constructor(
     private readonly bus: Bus,
-    private readonly job: JobId,
+    job: JobId,
     private readonly readNumbering: ReadNumbering,
-  ) {}
+  ) {
+    this.#records = new JobRecords(bus, job);
+  }
 
   async read(summary: JobSummary, view: TimelineView): Promise<Timeline> {
     const key = JSON.stringify([summary.events, summary.state, view]);
     if (this.#complete?.key === key) return this.#complete.timeline;
-    await this.#catchUp();
+    await this.#records.catchUp();
     const timeline = await this.#build(summary, view);
     if (timeline.isComplete) this.#complete = { key, timeline };
     return timeline;
@@ -73,16 +69,18 @@ export class TimelineReader {
 
   async #build(summary: JobSummary, view: TimelineView): Promise<Timeline> {
     const { createdAt, home } = summary.manifest;
-    const bounds = { start: createdAt, end: Math.max(this.#now, createdAt + 1) };
-    const direct = partTasks(this.#parts.values, bounds);
-    const leases = leaseTasks(this.#changes.values, bounds);
+    const records = this.#records;
+    const bounds = records.boundsOf(summary);
+    const directParts = records.directParts(summary);
+    const direct = partTasks(directParts);
+    const leases = leaseTasks(records.leaseChanges, bounds);
     const lastResultAt = extentOf([...direct, ...leases.filter(({ delivery }) => delivery)]).end;
     const decided = summary.committed + summary.failed;
-    const isAtRest = hasEnded(summary) || decided >= summary.items;
-    const end = isAtRest ? Math.max(lastResultAt, createdAt + 1) : bounds.end;
+    const isOver = isAtRest(summary);
+    const end = isOver ? Math.max(lastResultAt, createdAt + 1) : bounds.end;
     // The end of a job closes its leases without an event.
     const leased = leases.map((task): Task =>
-      isAtRest && task.state === 'running'
+      isOver && task.state === 'running'
         ? { ...task, state: 'revoked', end: Math.max(task.start, end) }
         : task,
     );
@@ -94,13 +92,15 @@ export class TimelineReader {
       by === 'group'
         ? []
         : inOrderOfEnd(leased.filter(({ delivery, lane }) => delivery && isShown(lane)));
-    const bundles = await this.#fetch(deliveries.slice(-bundlesMax));
-    const loading = bundles.filter((bundle) => bundle === undefined).length;
-    const tasks = inOrderOfEnd(
-      by === 'group'
-        ? ofGroups
-        : [...(isShown(home) ? direct : []), ...bundles.flatMap((bundle) => bundle ?? [])],
+    const { parts, missing: loading } = await records.deliveredParts(
+      deliveries
+        .slice(-bundlesMax)
+        .map(({ delivery, end }) => ({ event: delivery!.event, start: delivery!.leasedAt, end })),
+      fetchesPerRead,
     );
+    const ofDonors = () =>
+      timeAccountOf(records.historyOf(summary, [...(isShown(home) ? directParts : []), ...parts]));
+    const tasks = inOrderOfEnd(by === 'group' ? ofGroups : ofDonors().segments.map(segmentTask));
     // Work that is left out must not look like idle time, so the axis begins after it.
     const start = Math.min(
       end - 1,
@@ -114,77 +114,15 @@ export class TimelineReader {
     const shown = tasksSince(markStragglers(tasks.slice(-tasksMax), copies), start);
     return {
       by,
-      axis: { start, end },
-      tasks: shown.map((task) => ({ ...task, range: renumber(task.range) })),
+      axis: { start, end: Math.max(end, tasks.at(-1)?.end ?? end) },
+      tasks: shown.map((task) => ({ ...task, range: task.range && renumber(task.range) })),
       groups: leased.length === 0 ? [] : [...new Set(ofGroups.map(({ lane }) => lane))],
       serialMs: serialMs(ofGroups, decided, copies),
       elapsedMs: end - createdAt,
       loading,
-      isComplete: isAtRest && loading === 0,
+      isComplete: isOver && loading === 0,
     };
-  }
-
-  async #catchUp(): Promise<void> {
-    const { bus, job } = this;
-    await readPages(this.#parts, async (from) => {
-      const { parts, next } = unwrap(await ledgerClient.listComputedParts(bus, { job, from })).body;
-      return { values: parts, next };
-    });
-    await readPages(this.#changes, async (from) => {
-      const { changes, next, now } = unwrap(
-        await ledgerClient.listLeaseChanges(bus, { job, from }),
-      ).body;
-      this.#now = now;
-      return { values: changes, next };
-    });
-  }
-
-  /** Fetches a few more of these deliveries, and evicts all others. */
-  async #fetch(deliveries: readonly Task[]): Promise<(Task[] | undefined)[]> {
-    const requested = deliveries.map(({ delivery, end }) => ({
-      ...delivery!,
-      end,
-      entry: this.#bundles.get(delivery!.event) ?? { attempts: 0 },
-    }));
-    this.#bundles = new Map(requested.map(({ event, entry }) => [event, entry]));
-    const missing = requested
-      .filter(({ entry }) => entry.tasks === undefined)
-      .toSorted((a, b) => a.entry.attempts - b.entry.attempts);
-    const queue = missing.slice(0, 4 * concurrency).values();
-    const work = async () => {
-      for (const { event, leasedAt, end, entry } of queue) {
-        entry.attempts++;
-        const reply = await ledgerClient.readDelivery(
-          this.bus,
-          { job: this.job, event },
-          { timeoutMs: fetchTimeoutMs },
-        );
-        if (!reply.ok) return;
-        entry.tasks = partTasks(reply.value.body.parts, { start: leasedAt, end });
-      }
-    };
-    await Promise.all(Array.from({ length: concurrency }, work));
-    return requested.map(({ entry }) => entry.tasks);
   }
 }
 
 const inOrderOfEnd = (tasks: readonly Task[]): Task[] => tasks.toSorted((a, b) => a.end - b.end);
-
-interface Pages<T> {
-  readonly values: T[];
-  next: number;
-}
-
-async function readPages<T>(
-  read: Pages<T>,
-  pageAt: (from: number) => Promise<Pages<T>>,
-): Promise<void> {
-  for (let from = -1; from !== read.next;) {
-    from = read.next;
-    const { values, next } = await pageAt(from);
-    // A concurrent call has read this page.
-    if (from !== read.next) continue;
-    read.values.push(...values);
-    read.next = next;
-  }
-}

@@ -1,85 +1,54 @@
 // Turns ledger events into tasks on one time axis. Pure.
+import { aligned, type Interval } from '../../data/timing/intervals.ts';
+import type { Segment } from '../../data/timing/time-account.ts';
+import { timeUses } from '../../data/timing/time-uses.ts';
+import { groupBy } from '../../kernel/lib/collections/group-by.ts';
 import type { EventId } from '../../kernel/lib/ids.ts';
 import { countItems, hull, subtract } from '../../kernel/lib/collections/range-list.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
 import type { ComputedPart } from '../../kernel/protocol/contracts/ledger.ts';
 import type { Range } from '../../kernel/protocol/schemas.ts';
 
-/** In wall-clock milliseconds. */
-export interface Interval {
-  readonly start: number;
-  readonly end: number;
-}
-
 /** In drawing order: later ones cover earlier ones. */
-export const taskStates = ['revoked', 'running', 'done', 'straggler'] as const;
+export const taskStates = ['revoked', 'running', ...timeUses.toReversed(), 'straggler'] as const;
 export type TaskState = (typeof taskStates)[number];
 
 export interface Task extends Interval {
   /** An identity or a group. */
   readonly lane: string;
+  /** The donor's core. */
+  readonly track?: number;
   readonly state: TaskState;
-  readonly range: Range;
+  readonly range: Range | undefined;
   readonly items: number;
   readonly cpuMs: number;
   readonly delivery?: { readonly event: EventId; readonly leasedAt: number };
 }
 
-export function groupBy<T>(values: readonly T[], keyOf: (value: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const value of values) {
-    const key = keyOf(value);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(value);
-  }
-  return groups;
-}
-
-export const extentOf = (intervals: readonly Interval[]): Interval => ({
-  start: intervals.reduce((min, { start }) => Math.min(min, start), Infinity),
-  end: intervals.reduce((max, { end }) => Math.max(max, end), -Infinity),
-});
-
-/**
- * Authors' clocks differ, so each author's intervals are shifted together, by the smallest offset
- * that puts them within `bounds`.
- */
-function aligned<T extends Interval & { readonly by: string }>(
-  intervals: readonly T[],
-  bounds: Interval,
-): T[] {
-  const clamp = (at: number) => Math.max(bounds.start, Math.min(bounds.end, at));
-  return [...groupBy(intervals, ({ by }) => by).values()].flatMap((own) => {
-    const { start, end } = extentOf(own);
-    const shift = Math.min(Math.max(0, bounds.start - start), bounds.end - end);
-    return own.map((interval) => ({
-      ...interval,
-      start: clamp(interval.start + shift),
-      end: clamp(interval.end + shift),
-    }));
-  });
-}
-
-export function partTasks(
+/** The parts must be aligned. */
+export const partTasks = (
   parts: readonly Pick<ComputedPart, 'by' | 'at' | 'tookMs' | 'range'>[],
-  bounds: Interval,
-): Task[] {
-  const intervals = parts.map((part) => ({
-    by: part.by,
-    start: part.at - part.tookMs,
-    end: part.at,
-    part,
-  }));
-  return aligned(intervals, bounds).map(({ by, start, end, part: { range } }) => ({
+): Task[] =>
+  parts.map(({ by, at, tookMs, range }) => ({
     lane: by,
-    start,
-    end,
+    start: at - tookMs,
+    end: at,
     range,
     items: countItems([range]),
-    cpuMs: end - start,
-    state: 'done',
+    cpuMs: tookMs,
+    state: 'computing',
   }));
-}
+
+export const segmentTask = ({ donor, core, use, start, end, range }: Segment): Task => ({
+  lane: donor,
+  track: core,
+  state: use,
+  start,
+  end,
+  range,
+  items: range === undefined ? 0 : countItems([range]),
+  cpuMs: use === 'computing' ? end - start : 0,
+});
 
 /**
  * A task for each delivery, and one for the rest of a lease that is still open or ended by
@@ -113,7 +82,7 @@ export function leaseTasks(changes: readonly LeaseChange[], bounds: Interval): T
       if (change.kind === 'leased' || ranges.length === 0) continue;
       open = subtract(open, ranges);
       if (change.kind === 'delivered')
-        add('done', end, ranges, {
+        add('computing', end, ranges, {
           cpuMs: change.tookMs,
           delivery: { event, leasedAt: lease.start },
         });
@@ -144,14 +113,15 @@ export const stragglerFactor = 3;
 const stragglerMsMin = 500;
 
 export function markStragglers(tasks: readonly Task[], copies: number): Task[] {
+  const isRated = ({ state, items }: Task) => state === 'computing' && items > 0;
   const perItem = (task: Task) => task.cpuMs / runsOf(task, copies);
   const times = tasks
-    .filter(({ state }) => state === 'done')
+    .filter(isRated)
     .map(perItem)
     .toSorted((a, b) => a - b);
   const limit = stragglerFactor * (times[(times.length - 1) >> 1] ?? Infinity);
   return tasks.map((task) =>
-    task.state === 'done' && task.cpuMs >= stragglerMsMin && perItem(task) >= limit
+    isRated(task) && task.cpuMs >= stragglerMsMin && perItem(task) >= limit
       ? { ...task, state: 'straggler' }
       : task,
   );

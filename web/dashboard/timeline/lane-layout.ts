@@ -1,39 +1,26 @@
 // Arranges tasks in lanes, and sums them over time. Pure.
-import { groupBy, type Interval, type Task } from '../sources/timeline-tasks.ts';
-
-/**
- * A part is dated when its result reaches the page, so successive parts of one core may seem to
- * overlap by this share.
- */
-const overlapTolerance = 0.3;
+import type { Interval } from '../../data/timing/intervals.ts';
+import { groupBy } from '../../kernel/lib/collections/group-by.ts';
+import type { Task, TaskState } from '../sources/timeline-tasks.ts';
 
 export interface Lane {
   readonly id: string;
   readonly tracks: number;
   /** In the order of their start. */
-  readonly tasks: readonly (Task & { readonly track: number })[];
+  readonly tasks: readonly Task[];
 }
 
-/**
- * Lanes in the order in which they began. Concurrent tasks of a lane get up to `tracksMax` tracks.
- */
-export function lanesOf(tasks: readonly Task[], tracksMax: number): Lane[] {
+/** In the order in which they began. */
+export function lanesOf(tasks: readonly Task[]): Lane[] {
   const byLane = groupBy(
     tasks.toSorted((a, b) => a.start - b.start),
     ({ lane }) => lane,
   );
-  return [...byLane].map(([id, own]) => {
-    const ends: number[] = [];
-    const placed = own.map((task) => {
-      const free = ends.findIndex(
-        (end) => end <= task.start + overlapTolerance * (task.end - task.start),
-      );
-      const track = free >= 0 ? free : Math.min(ends.length, tracksMax - 1);
-      ends[track] = Math.max(ends[track] ?? task.end, task.end);
-      return { ...task, track };
-    });
-    return { id, tracks: ends.length, tasks: placed };
-  });
+  return [...byLane].map(([id, own]) => ({
+    id,
+    tracks: 1 + own.reduce((max, { track = 0 }) => Math.max(max, track), 0),
+    tasks: own,
+  }));
 }
 
 export type Load = Pick<Task, 'start' | 'end' | 'cpuMs'>;
@@ -54,8 +41,17 @@ export function busyPeriods(tasks: readonly Load[]): readonly Load[] {
   return periods;
 }
 
-export const activeMs = ({ tasks }: Lane): number =>
-  busyPeriods(tasks).reduce((sum, { start, end }) => sum + end - start, 0);
+const msOf = (intervals: readonly Interval[]): number =>
+  intervals.reduce((sum, { start, end }) => sum + end - start, 0);
+
+const idleStates: ReadonlySet<TaskState> = new Set(['input', 'tail', 'idle']);
+
+/** Of the time in which the donor took part. */
+export const donorIdleShare = ({ tasks }: Lane): number =>
+  msOf(tasks.filter(({ state }) => idleStates.has(state))) / Math.max(1, msOf(tasks));
+
+export const groupIdleShare = ({ tasks }: Lane, axis: Interval): number =>
+  Math.max(0, 1 - msOf(busyPeriods(tasks)) / msOf([axis]));
 
 /** The mean number of busy cores in each of `buckets` equal steps. */
 export function busyCores(tasks: readonly Load[], axis: Interval, buckets: number): number[] {

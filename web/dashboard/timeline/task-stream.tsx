@@ -2,21 +2,19 @@ import { memo, useMemo, useState, type KeyboardEvent, type MouseEvent } from 're
 import { groupNameOf, nameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { count, duration, percent, plural } from '../../data/text/format.ts';
 import {
-  activeMs,
   busyCores,
   busyPeriods,
+  donorIdleShare,
+  groupIdleShare,
   lanesOf,
   ticksOf,
   type Lane,
   type Load,
 } from './lane-layout.ts';
 import type { Timeline } from '../sources/timeline-reader.ts';
-import {
-  taskStates,
-  stragglerFactor,
-  type Interval,
-  type TaskState,
-} from '../sources/timeline-tasks.ts';
+import { taskStates, type Task, type TaskState } from '../sources/timeline-tasks.ts';
+import type { Interval } from '../../data/timing/intervals.ts';
+import { stateLabels } from './state-labels.ts';
 
 /** In SVG units, which stretch to the card. A lane is one unit high. */
 const width = 1_000;
@@ -25,12 +23,8 @@ const heightMaxPx = 512;
 const laneMaxPx = 28;
 const buckets = 125;
 
-const legend: Readonly<Record<TaskState, string>> = {
-  done: 'computed',
-  running: 'leased',
-  straggler: `straggler (≥ ${stragglerFactor}× the median)`,
-  revoked: 'revoked',
-};
+/** The other states are in the legend of the job's breakdown. */
+const ownLegend: readonly TaskState[] = ['straggler', 'running', 'revoked'];
 
 interface Cursor {
   readonly lane: number;
@@ -52,14 +46,14 @@ export function TaskStream({
   openGroup: (group: string) => void;
 }) {
   const { by, axis, tasks, isComplete } = timeline;
-  // A group's leases overlap because it prefetches them, which says nothing about its cores.
-  const lanes = useMemo(() => lanesOf(tasks, by === 'group' ? 1 : 8), [tasks, by]);
+  const lanes = useMemo(() => lanesOf(tasks), [tasks]);
   const [cursor, setCursor] = useState<Cursor | null>(null);
   const lane = cursor === null ? undefined : lanes[cursor.lane];
   const task = cursor === null ? undefined : lane?.tasks[cursor.task];
   const name = by === 'group' ? groupNameOf : nameOf;
   const spanMs = axis.end - axis.start;
-  const idle = (of: Lane) => percent(Math.max(0, 1 - activeMs(of) / spanMs));
+  const idle = (of: Lane) =>
+    percent(by === 'group' ? groupIdleShare(of, axis) : donorIdleShare(of));
   const labelled = lanes.length <= labelledLanesMax ? lanes : [];
   const rated = isComplete ? labelled : [];
   const stragglers = tasks.filter(({ state }) => state === 'straggler').length;
@@ -68,7 +62,7 @@ export function TaskStream({
     const row = clamp(Math.floor(y), lanes);
     const { tasks: own, tracks } = lanes[row]!;
     const distances = own.map(
-      ({ start, end, track }) =>
+      ({ start, end, track = 0 }) =>
         Math.max(0, start - at, at - end) + Math.abs(track + 0.5 - (y - row) * tracks),
     );
     return { lane: row, task: distances.indexOf(Math.min(...distances)) };
@@ -89,7 +83,14 @@ export function TaskStream({
     if (event.key === 'Enter') open();
     if (along === undefined && across === undefined) return;
     event.preventDefault();
-    if (!cursor || !lane || !task) setCursor({ lane: 0, task: 0 });
+    if (!cursor || !lane || !task)
+      setCursor({
+        lane: 0,
+        task: Math.max(
+          0,
+          lanes[0]!.tasks.findIndex(({ range }) => range),
+        ),
+      });
     else if (along !== undefined)
       setCursor({ ...cursor, task: clamp(cursor.task + along, lane.tasks) });
     else setCursor(nearest(cursor.lane + across!, (task.start + task.end) / 2));
@@ -124,7 +125,7 @@ export function TaskStream({
           onDoubleClick={open}
           onKeyDown={keyDown}
         >
-          <Bars lanes={lanes} axis={axis} />
+          <Bars lanes={lanes} axis={axis} gapsAreIdle={by === 'group'} />
           {cursor && task ? (
             <rect className="task-cursor" {...boxOf(task, lanes, cursor.lane, axis)} />
           ) : null}
@@ -143,22 +144,23 @@ export function TaskStream({
         </svg>
       </div>
       <div className="legend sm mute">
-        {Object.entries(legend)
-          .filter(([state]) => tasks.some((each) => each.state === state))
-          .map(([state, label]) => (
+        {ownLegend
+          .filter((state) => tasks.some((each) => each.state === state))
+          .map((state) => (
             <span key={state}>
               <i className={`task-${state}`} />
-              {label}
+              {stateLabels[state]}
             </span>
           ))}
         <span>
-          <i className="task-idle" />
-          {isComplete ? 'idle' : 'idle or not reported yet'}
+          <i className={by === 'group' ? 'task-idle' : 'task-away'} />
+          {by === 'group' ? 'idle' : 'away'}
+          {isComplete ? '' : ' or not reported yet'}
         </span>
       </div>
       <p className="sm mute" aria-live="polite">
         {lane && task
-          ? `${name(lane.id)}${isComplete ? ` (idle ${idle(lane)})` : ''} · ${plural(task.items, 'item')} from item ${count(task.range[0])} · ${duration(task.end - task.start)}, starting at ${duration(task.start - axis.start)} · ${legend[task.state]}`
+          ? `${name(lane.id)}${isComplete ? ` (idle ${idle(lane)})` : ''}${task.range ? ` · ${plural(task.items, 'item')} from item ${count(task.range[0])}` : ''} · ${duration(task.end - task.start)}, starting at ${duration(task.start - axis.start)} · ${stateLabels[task.state]}`
           : `Point at a bar for details.${by === 'group' ? ' Double-click or press Enter to see a group’s donors.' : ''}`}
       </p>
     </>
@@ -167,8 +169,18 @@ export function TaskStream({
 
 const marginOf = (lanes: readonly Lane[]) => (lanes.length <= 4 * labelledLanesMax ? 0.16 : 0);
 
+/** States differ in height too, for those who cannot tell the colours apart. */
+const insets: Partial<Record<TaskState, number>> = {
+  straggler: -1,
+  startup: 0.8,
+  transfer: 1.5,
+  running: 1.5,
+  paused: 2,
+  revoked: 2.2,
+};
+
 function boxOf(
-  { start, end, track, state }: Lane['tasks'][number],
+  { start, end, track = 0, state, range }: Task,
   lanes: readonly Lane[],
   row: number,
   axis: Interval,
@@ -177,28 +189,38 @@ function boxOf(
     Math.min(width, ((at - axis.start) / (axis.end - axis.start)) * width);
   const margin = marginOf(lanes);
   const height = (1 - 2 * margin) / lanes[row]!.tracks;
-  // States differ in height too, for those who cannot tell the colours apart.
-  const inset = margin * height * { straggler: -1, done: 0, running: 1.5, revoked: 2.2 }[state];
+  const inset = margin * height * (insets[state] ?? 0);
   return {
     x: xOf(start),
     y: row + margin + track * height + inset,
-    width: Math.max(1, xOf(end) - xOf(start)),
+    // Only work is worth a bar that is wider than its time.
+    width: Math.max(range === undefined ? 0 : 1, xOf(end) - xOf(start)),
     height: height - 2 * inset,
   };
 }
 
 /** One path for each state, so that ten thousand bars are a handful of elements. */
-const Bars = memo(function Bars({ lanes, axis }: { lanes: readonly Lane[]; axis: Interval }) {
+const Bars = memo(function Bars({
+  lanes,
+  axis,
+  gapsAreIdle,
+}: {
+  lanes: readonly Lane[];
+  axis: Interval;
+  gapsAreIdle: boolean;
+}) {
   const margin = marginOf(lanes);
   const boxes = lanes.flatMap(({ tasks }, row) =>
     tasks.map((task) => ({ state: task.state, ...boxOf(task, lanes, row, axis) })),
   );
   const outline = (box: ReturnType<typeof boxOf>) =>
-    `M${box.x.toFixed(1)} ${box.y.toFixed(2)}h${box.width.toFixed(1)}v${box.height.toFixed(2)}H${box.x.toFixed(1)}z`;
+    `M${box.x.toFixed(1)} ${box.y.toFixed(3)}h${box.width.toFixed(1)}v${box.height.toFixed(3)}H${box.x.toFixed(1)}z`;
   const separated =
     lanes.length > labelledLanesMax
       ? []
-      : boxes.filter((box) => box.width >= 8 && box.state !== 'revoked');
+      : boxes.filter(
+          (box) => box.width >= 8 && ['computing', 'straggler', 'running'].includes(box.state),
+        );
   return (
     <>
       <path
@@ -208,7 +230,7 @@ const Bars = memo(function Bars({ lanes, axis }: { lanes: readonly Lane[]; axis:
           .join('')}
       />
       <path
-        className="task-idle"
+        className={gapsAreIdle ? 'task-idle' : 'task-away'}
         d={lanes
           .map((_, row) => outline({ x: 0, y: row + margin, width, height: 1 - 2 * margin }))
           .join('')}

@@ -1,4 +1,5 @@
 import { useCallback, useState } from 'react';
+import type { Job } from '../../client/api/types.ts';
 import { groupNameOf } from '../../kernel/lib/identity/generated-names.ts';
 import { usePolled } from '../shell/use-polled.ts';
 import { Skeleton } from '../components/widgets.tsx';
@@ -6,6 +7,7 @@ import { useDeps } from '../shell/deps.ts';
 import { count, duration, formatSignificant, plural } from '../../data/text/format.ts';
 import type { Timeline, TimelineView } from '../sources/timeline-reader.ts';
 import { TaskStream } from './task-stream.tsx';
+import { TimeBreakdown } from './time-breakdown.tsx';
 
 const refreshMs = 1_500;
 /** With more groups, donors are shown one group at a time. */
@@ -14,13 +16,13 @@ const allDonorsGroupsMax = 24;
 const viewOf = (choice: string): TimelineView =>
   choice === 'group' || choice === 'donor' ? { by: choice } : { by: 'donor', group: choice };
 
-/** A job's speed-up, and who worked on it when. Use the job's id as the React key. */
-export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
+/** A job's speed-up, where its time went, and who worked on it when. Use the job's id as the React key. */
+export function TimelineCard({ job, ended }: { job: Pick<Job, 'id' | 'timing'>; ended: boolean }) {
   const { timelines, snapshots } = useDeps();
   const [read] = useState(timelines);
   const [choice, choose] = useState('group');
   const fetchTimeline = useCallback(async () => {
-    const summary = snapshots.getState().jobs?.find(({ id }) => id === job);
+    const summary = snapshots.getState().jobs?.find(({ id }) => id === job.id);
     return summary === undefined ? null : read(summary, viewOf(choice));
   }, [snapshots, read, job, choice]);
   const { value: timeline, error } = usePolled(fetchTimeline, refreshMs);
@@ -52,6 +54,7 @@ export function TimelineCard({ job, ended }: { job: string; ended: boolean }) {
       ) : (
         <>
           <SpeedUp timeline={timeline} ended={ended} />
+          <TimeBreakdown job={job} />
           {timeline.tasks.length > 0 ? <TaskStream timeline={timeline} openGroup={choose} /> : null}
           <Caveats timeline={timeline} ended={ended} />
         </>

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { alignedParts, type Interval } from '../../data/timing/intervals.ts';
 import { eventId, groupId, identityId, peerId } from '../../kernel/lib/ids.ts';
 import type { LeaseChange } from '../../kernel/protocol/contracts/ledger-shards.ts';
-import { activeMs, busyCores, lanesOf, ticksOf } from './lane-layout.ts';
+import { busyCores, groupIdleShare, lanesOf, ticksOf } from './lane-layout.ts';
 import {
   leaseTasks,
-  partTasks,
+  partTasks as tasksOf,
   serialMs,
   markStragglers,
   tasksSince,
@@ -19,6 +20,8 @@ const part = (donor: string, at: number, tookMs = 1_000) => ({
   range: [0, 1] as [number, number],
   partial: false,
 });
+const partTasks = (parts: ReturnType<typeof part>[], within: Interval) =>
+  tasksOf(alignedParts(parts, within));
 const drawn = (tasks: readonly Task[]) =>
   tasks.map(({ state, start, end }) => `${state} ${start}-${end}`);
 
@@ -31,11 +34,11 @@ test('a wrong clock shifts only its own donor, and keeps durations and gaps', ()
     part('c', 92_000),
   ];
   expect(drawn(partTasks(parts, bounds))).toEqual([
-    'done 4000-5000',
-    'done 0-1000',
-    'done 3000-4000',
-    'done 7000-8000',
-    'done 9000-10000',
+    'computing 4000-5000',
+    'computing 0-1000',
+    'computing 3000-4000',
+    'computing 7000-8000',
+    'computing 9000-10000',
   ]);
 });
 
@@ -50,10 +53,10 @@ test('a lease is drawn as its deliveries and its rest, in any order of arrival',
     { ...ids, kind: 'leased', at: 1_000, ranges: [[0, 10]], group: groupId('3'.repeat(32)) },
     { ...ids, kind: 'revoked', at: 2_000, ranges: [[8, 10]] },
   ];
-  expect(drawn(leaseTasks(changes, bounds))).toEqual(['done 1000-4000', 'running 4000-10000']);
+  expect(drawn(leaseTasks(changes, bounds))).toEqual(['computing 1000-4000', 'running 4000-10000']);
   expect(serialMs(leaseTasks(changes, bounds), 4, 2)).toBe(4_000);
   changes.push({ ...ids, kind: 'revoked', at: 6_000, ranges: [[4, 8]] });
-  expect(drawn(leaseTasks(changes, bounds))).toEqual(['done 1000-4000', 'revoked 4000-6000']);
+  expect(drawn(leaseTasks(changes, bounds))).toEqual(['computing 1000-4000', 'revoked 4000-6000']);
 });
 
 test('surplus work does not raise the speed-up', () => {
@@ -65,13 +68,13 @@ test('computes busy cores, idle time and stragglers', () => {
     [part('a', 1_000), part('a', 2_000), part('a', 4_000, 4_000), part('a', 9_000)],
     bounds,
   );
-  expect(lanesOf(tasks, 8).map((lane) => [lane.tracks, activeMs(lane)])).toEqual([[2, 5_000]]);
+  expect(lanesOf(tasks).map((lane) => groupIdleShare(lane, bounds))).toEqual([0.5]);
   expect(busyCores(tasks, bounds, 5)).toEqual([2, 1, 0, 0, 0.5]);
   expect(markStragglers(tasks, 1).map(({ state }) => state)).toEqual([
-    'done',
-    'done',
+    'computing',
+    'computing',
     'straggler',
-    'done',
+    'computing',
   ]);
 });
 

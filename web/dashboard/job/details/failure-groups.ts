@@ -1,6 +1,6 @@
 // Groups failed items by cause.
 import type { Result } from '../../../client/api/types.ts';
-import { groupBy } from '../../sources/timeline-tasks.ts';
+import { groupBy } from '../../../kernel/lib/collections/group-by.ts';
 
 export type FailedResult = Extract<Result, { error: unknown }>;
 
