@@ -13,7 +13,7 @@ import {
   FormattedResultStream,
   type ResultChunk,
 } from '../output/formatted-result-stream.ts';
-import { jobStatusReportOf } from '../output/job-status.ts';
+import { adviceFor, jobStatusReportOf } from '../output/job-status.ts';
 import { firstGracePeriodMs, gracePeriodMs } from './attached-jobs.ts';
 import { soleCopyNote } from './gateway-info.ts';
 import { inputsOf, parseJobRequest, parseBody, parsePythonItems } from './parse-job-request.ts';
@@ -189,7 +189,11 @@ export const jobRoutes: readonly GatewayRoute[] = [
     path: '/jobs/{id}',
     summary: "Returns a job's status",
     responses: json('Status'),
-    handle: async ({ net, job }) => jobStatusReportOf(await job(), net),
+    async handle(exchange) {
+      const job = await exchange.job();
+      const advice = await adviceFor(job);
+      return { ...jobStatusReportOf(job, exchange.net), ...(advice !== '' && { advice }) };
+    },
   },
   {
     method: 'delete',

@@ -100,6 +100,9 @@ const status: PropertiesOf<JobStatusReport> = {
     text(),
     'Warnings: about the input table, a near expiry, or a new job that only the gateway has. Absent if there are none.',
   ),
+  advice: text(
+    "Only from GET /jobs/{id}: the job's largest loss of time and its remedy. Absent if there is none.",
+  ),
 };
 
 const objectRef: PropertiesOf<ObjectRef & { readonly copies: number }> = {
@@ -297,7 +300,7 @@ export const schemas = {
   Job: object({ ...propertiesOf(jobOptions), inputs }, ['code', 'inputs']),
   Form: form,
   Inputs: inputs,
-  Status: object(status, allBut(status, 'notes')),
+  Status: object(status, allBut(status, 'notes', 'advice')),
   Result: {
     ...object(result, ['index', 'by', 'tookMs']),
     oneOf: [{ required: ['value'] }, { required: ['error'] }],

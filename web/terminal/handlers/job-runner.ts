@@ -31,6 +31,7 @@ import { makeResumable, RecordedJobs } from '../resume/resume-folder.ts';
 import { retryUnreadable } from './retry-unreadable.ts';
 import { StallDetector } from '../output/stall-detector.ts';
 import {
+  adviceFor,
   countOtherPeers,
   localTime,
   statusLine,
@@ -207,6 +208,7 @@ class JobRunner {
         }
         const [exitCode] = await Promise.all([this.#collect(job, submission), feeding, job.ready]);
         if (job.state !== 'done') return exitCode;
+        await this.#advise(job);
         const agrees = await this.#crossCheck(job, command, submission);
         // A script that is run again must also find the jobs that had finished.
         if (!command.resume) await this.#acknowledge(job);
@@ -266,9 +268,15 @@ class JobRunner {
           break;
         case 'status':
           await this.#write(statusLine(job, this.net));
+          await this.#advise(job);
       }
       return exitCodes.success;
     });
+  }
+
+  async #advise(job: Job): Promise<void> {
+    const advice = this.command.quiet ? '' : await adviceFor(job);
+    if (advice !== '') this.#report(advice);
   }
 
   /** The link has no network key, because standard error often ends up in a log. */

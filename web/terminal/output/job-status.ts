@@ -1,4 +1,5 @@
 // A job's status as the command line and the gateway report it.
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job, JobSnapshot, Lull } from '../../client/api/types.ts';
 import { snapshotOf } from '../../client/sdk/jobs/job-snapshot.ts';
 import { describeActivity } from '../../data/text/describe-activity.ts';
@@ -8,7 +9,19 @@ export interface JobStatusReport extends Omit<JobSnapshot, 'notes'> {
   readonly others: number;
   /** Notes on the input table and on a near expiry; absent if there are none. */
   readonly notes?: readonly string[];
+  /** Only in the status of a single job, and only if there is any. */
+  readonly advice?: string;
 }
+
+/** Nothing waits longer for advice. The next request finds what has arrived meanwhile. */
+const adviceMsMax = 2_000;
+
+/** The job's largest loss of time and its remedy; '' if there is none, or the site is too old. */
+export const adviceFor = (job: Job): Promise<string> =>
+  Promise.race([
+    job.timing().then(({ advice }) => advice),
+    sleep(adviceMsMax, '', { ref: false }),
+  ]).catch(() => '');
 
 export const countOtherPeers = (net: Pick<Lull, 'peers'>): number =>
   net.peers().filter(({ self }) => !self).length;
