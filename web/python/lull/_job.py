@@ -6,9 +6,11 @@ import contextlib
 import datetime
 import functools
 import json
+import time
 from collections.abc import Iterator
 from typing import Any, Callable
 
+from lull._advice import show_advice
 from lull._calls.effects import SKIPPED, Effects, has_only
 from lull._checking.map_check import start_map_check
 from lull._checking.sample_check import CheckOptions, SampleCheck
@@ -82,6 +84,7 @@ class Job:
         `partial` returns that list instead, with an ItemError for each failed or unfinished item.
         """
         outcomes: list[Any] = []
+        began_at = time.monotonic()
         try:
             with Display(self.status, progress) as display:
                 for index, outcome in self._outcomes(display):
@@ -101,6 +104,8 @@ class Job:
             if is_kept and not all(isinstance(outcome, ItemError) for outcome in outcomes):
                 error.args = (f"{error} {self._recovery_advice()}",)
             raise
+        if progress:
+            show_advice(self.status, began_at)
         results = Results(outcomes, self, self._labelled)
         failures = [outcome for outcome in results if isinstance(outcome, ItemError)]
         if failures and not (return_exceptions or partial):

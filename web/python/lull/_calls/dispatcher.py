@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterable, Iterator
 from typing import Any, Callable
 
+from lull._advice import show_advice
 from lull._calls.activity import Activity
 from lull._calls.call import Call, CallFuture, CallThread, fail_all
 from lull._calls.call_checks import CallChecks
@@ -74,7 +75,7 @@ class Dispatcher:
         self._has_reported_failure = False
         # Makes checking a call's files and writing its outputs one step.
         self._applying = threading.Lock()
-        # By default there is no bar, and `progress=False` also hides the links.
+        # By default there is no bar, and `progress=False` also hides the links and the advice.
         progress = self._options.pop("progress", None)
         self._has_bar, self._shows_links = bool(progress), progress is None or bool(progress)
         self._owner = None if shares_jobs else object()
@@ -103,6 +104,8 @@ class Dispatcher:
         # Not Thread.join, after whose interruption Python before 3.13 exits without the thread.
         self._finished: threading.Event | None = None
         self._activity: Activity | None = None
+        self._began_at = time.monotonic()
+        self._last_job: OpenJob | None = None
 
     def submit(self, invocation: Invocation) -> CallFuture:
         if not self._gateway.has("encodedValues"):
@@ -195,6 +198,9 @@ class Dispatcher:
         finished = self._finished
         if finished is not None and not isinstance(threading.current_thread(), CallThread):
             wait_interruptibly(finished.wait)
+            job, self._last_job = self._last_job, None
+            if job is not None and self._shows_links and sys.exc_info()[1] is None:
+                show_advice(job.status, self._began_at)
 
     def close(self) -> None:
         with self._changed:
@@ -412,7 +418,7 @@ class Dispatcher:
                     show_link(self._gateway, job.id, activity.display.notify)
                 if self._saved:
                     self._saved.verify(self._saved.file_state(workspace))
-            activity.current = job
+            activity.current = self._last_job = job
             activity.jobs = [*(other for other in activity.jobs if other is not job), job]
         except Exception as error:
             # Later calls must not inherit what was refused, such as a package that the site lacks.
