@@ -73,6 +73,7 @@ const hosted = {
 const { net, calls } = fakeNet(
   () => results,
   {
+    timing: async () => ({ ms: {}, advice: 'Start-up took long.', complete: true }),
     standing: async () => ({
       members: [
         {
