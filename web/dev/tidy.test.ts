@@ -549,7 +549,7 @@ const recorded = {
     tracker: '2c93bc6aa702e32a',
     resources: '114ba6bc2eeb1586',
     scheduler: 'd53b0d446a8b8b7f',
-    signed: '68399e35dac5723c',
+    signed: '9ebbb3e06286e093',
     usage: '10470af9394ff89e',
   },
 };

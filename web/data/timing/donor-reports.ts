@@ -36,6 +36,7 @@ export interface Report extends Interval {
 const phaseUses: Readonly<Record<Phase['kind'], Pick<Report, 'use' | 'holdsCore'>>> = {
   startup: { use: 'startup', holdsCore: true },
   suspended: { use: 'paused', holdsCore: true },
+  wastedStartup: { use: 'startup', holdsCore: true },
   lost: { use: 'lost', holdsCore: true },
   saved: { use: 'computing', holdsCore: true },
   transfer: { use: 'transfer', holdsCore: false },
@@ -50,7 +51,7 @@ export function reportsOf({ bounds, parts, milestones, isChecked }: JobHistory):
   return [
     ...inOrder.flatMap((part) => {
       const use = useOf(part);
-      const phases = (part.phases ?? []).map((phase) => reportOf(phase, part, byTab));
+      const phases = credible(part.phases).map((phase) => reportOf(phase, part, byTab));
       // A retry has few items, so fetching them and storing their errors is most of its cost.
       const asRetry = (one: Report) => (one.use === 'transfer' ? { ...one, use } : one);
       return [...workOf(part, use), ...(use === 'retries' ? phases.map(asRetry) : phases)];
@@ -62,6 +63,12 @@ export function reportsOf({ bounds, parts, milestones, isChecked }: JobHistory):
 }
 
 const tabOf = ({ actor, by }: TimedPart): string => actor ?? by;
+
+/** A run has at most one predecessor. More would let a donor invent any number of others. */
+const credible = (phases: readonly Phase[] = []): Phase[] => [
+  ...phases.filter(({ of }) => of === undefined),
+  ...phases.filter(({ of }) => of !== undefined).slice(0, 1),
+];
 
 /** The part's time, counted back from its end, around the phases in which its run stood still. */
 function workOf(part: TimedPart, use: TimeUse): Report[] {

@@ -39,6 +39,21 @@ test('a slow start is named, also after the donor has left', async () => {
   expect((await net.settle(job.status())).advice).toBe(advice);
 });
 
+test('a start-up that is interrupted counts as start-up', async () => {
+  const net = await TestNetwork.open('restart', { groups: 1, size: 2, viewers: 2 });
+  await net.kill(net.tabs.slice(1));
+  const sandbox = scriptedSandbox(net.clock, takes(100), { loadMs: 20_000 });
+  const donor = await net.join('slow', true, { sandbox });
+  await net.setLimits([donor], { idleAfterSeconds: 2, whenBusy: 'yield' });
+  const job = await net.map(1);
+  await net.eventually(() => sandbox.opened.length > 0);
+  await net.clock.advance(10_000);
+  donor.input();
+  const { ms } = await timingOf(net, job);
+  expect([sandbox.opened.length, ms.lost]).toEqual([2, 0]);
+  expect(ms.startup).toBeCloseTo(30_000, -3.5);
+});
+
 test('large input is named', async () => {
   const net = await openGroup('transfer', takes(100), 1);
   Object.assign(net.network.settings, { bytesPerMs: 200 });

@@ -12,7 +12,8 @@ const phaseSchema = v.strictObject({
     // The run behind the event stood still.
     'startup',
     'suspended',
-    // Work on an item that got no result from it: discarded, or kept in a checkpoint.
+    // Work that has led to no result here. Only `saved` work survives, in a checkpoint.
+    'wastedStartup',
     'lost',
     'saved',
     // Why the donor's other cores did not work on the job.

@@ -1,5 +1,5 @@
 // Records what this tab's time goes to besides computing, job by job, and attaches that to the job's
-// next result. So it costs no events of its own, and what follows a donor's last result is not told.
+// next result. So it costs no events of its own, and what follows a donor's last result is not reported.
 import { evictOldest } from '../../lib/collections/evict-oldest.ts';
 import { subtract, takeLast } from '../../lib/collections/range-list.ts';
 import type { JobId } from '../../lib/ids.ts';
@@ -142,7 +142,7 @@ export class PhaseRecorder {
     const own = times.log.take(this.#now);
     const log = this.#jobs.get(run.request.job)?.log;
     // Nobody commits the results of a check, although it has worked for the job.
-    const blobs = run.request.isPausable ? result.blobs : [];
+    const blobs = isCheck(run) ? [] : result.blobs;
     log?.add(...this.#unreported(run, result, own, tookMsOf(blobs)));
     if (blobs.length > 0) times.log.add(...own);
     else log?.add(...own.map(withoutResult));
@@ -165,7 +165,7 @@ export class PhaseRecorder {
     const as = (kind: Phase['kind'], ranges: typeof held) =>
       ranges.map(([start, end]) => ({ kind, start, ms: end - start }));
     const phases = as('lost', lost);
-    if (result.saved !== undefined || !run.request.isPausable)
+    if (result.saved !== undefined || isCheck(run))
       return [...phases, ...as('saved', takeLast(subtract(held, lost), ms))];
     if (ms < overheadShareMin * result.workerMs || run.hasCrashed) return phases;
     return [...phases, { kind: this.capacity().rests ? 'paused' : 'transfer', start: readyAt, ms }];
@@ -176,6 +176,8 @@ export class PhaseRecorder {
   }
 }
 
+const isCheck = ({ request }: Run): boolean => !request.isPausable;
+
 function standstillOf({ activity, phase }: Run): Phase['kind'] | undefined {
   if (activity === 'starting') return 'startup';
   return activity === 'suspended' || phase === 'paused' ? 'suspended' : undefined;
@@ -184,7 +186,7 @@ function standstillOf({ activity, phase }: Run): Phase['kind'] | undefined {
 /** Another run's event will carry the phase, and that run did not stand still. */
 const withoutResult = (phase: Phase): Phase => ({
   ...phase,
-  kind: phase.kind === 'startup' ? 'lost' : 'paused',
+  kind: phase.kind === 'startup' ? 'wastedStartup' : 'paused',
 });
 
 const msIn = (phases: readonly Phase[], kind: Phase['kind']): number =>
