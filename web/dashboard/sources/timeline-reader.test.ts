@@ -75,3 +75,25 @@ test('bundles load in steps, and the axis begins after those that are left out',
     });
   expect(fetched).toHaveLength(96);
 });
+
+test('a job of very many parts is drawn from its latest ones', async () => {
+  const parts = Array.from({ length: 13_000 }, (_, n) => ({
+    event: String(n),
+    by: 'donor',
+    at: 10 * (n + 1),
+    tookMs: 10,
+    range: [n, n + 1],
+    round: 0,
+  }));
+  const ask = async (_contract: unknown, _resource: string, _verb: string, { from = 0 }) =>
+    success({
+      body: { parts: parts.slice(from), changes: [], milestones: [], next: parts.length, now: 1e9 },
+    });
+  const reader = new TimelineReader(
+    { ask } as unknown as Bus,
+    jobId('a'.repeat(64)),
+    async () => (range) => range,
+  );
+  const { axis, tasks } = await reader.read(finishedJob(1, 13_000).summary, { by: 'donor' });
+  expect([axis, tasks.length]).toEqual([{ start: 10_000, end: 130_000 }, 12_000]);
+});

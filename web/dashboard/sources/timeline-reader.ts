@@ -98,14 +98,18 @@ export class TimelineReader {
         .map(({ delivery, end }) => ({ event: delivery!.event, start: delivery!.leasedAt, end })),
       fetchesPerRead,
     );
-    const ofDonors = () =>
-      timeAccountOf(records.historyOf(summary, [...(isShown(home) ? directParts : []), ...parts]));
-    const tasks = inOrderOfEnd(by === 'group' ? ofGroups : ofDonors().segments.map(segmentTask));
+    const history =
+      by === 'group'
+        ? undefined
+        : records.historyOf(summary, [...(isShown(home) ? directParts : []), ...parts]);
+    const tasks = inOrderOfEnd(
+      history ? timeAccountOf(history).segments.map(segmentTask) : ofGroups,
+    );
     // Work that is left out must not look like idle time, so the axis begins after it.
     const start = Math.min(
       end - 1,
       Math.max(
-        createdAt,
+        history?.bounds.start ?? createdAt,
         deliveries.at(-bundlesMax - 1)?.end ?? 0,
         tasks.at(-tasksMax - 1)?.end ?? 0,
       ),

@@ -188,8 +188,10 @@ function boxOf(
   const xOf = (at: number) =>
     Math.min(width, ((at - axis.start) / (axis.end - axis.start)) * width);
   const margin = marginOf(lanes);
-  const height = (1 - 2 * margin) / lanes[row]!.tracks;
-  const inset = margin * height * (insets[state] ?? 0);
+  const { tracks } = lanes[row]!;
+  const height = (1 - 2 * margin) / tracks;
+  // A bar must not grow into the next core's.
+  const inset = margin * height * Math.max(tracks > 1 ? 0 : -1, insets[state] ?? 0);
   return {
     x: xOf(start),
     y: row + margin + track * height + inset,

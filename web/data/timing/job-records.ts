@@ -17,6 +17,8 @@ import { alignedParts, type Interval } from './intervals.ts';
 
 /** How many bundles one reader holds. */
 export const bundlesMax = 96;
+/** An account of more would stall the page. */
+const partsMax = 12_000;
 const concurrency = 6;
 const fetchTimeoutMs = 5_000;
 
@@ -55,11 +57,15 @@ export class JobRecords {
     return alignedParts(this.#parts.values, this.boundsOf(summary));
   }
 
+  /** With too many parts, it begins after the earliest ones. */
   historyOf(summary: JobSummary, parts: readonly ComputedPart[]): JobHistory {
+    const { start, end } = this.boundsOf(summary);
+    // Two deliveries of a shard may hold the same part.
+    const distinct = new Map(parts.map((part) => [part.event, part]));
+    const inOrder = [...distinct.values()].toSorted((a, b) => a.at - b.at);
     return {
-      bounds: this.boundsOf(summary),
-      // Two deliveries of a shard may hold the same part.
-      parts: [...new Map(parts.map((part) => [part.event, part])).values()],
+      bounds: { start: inOrder.at(-partsMax - 1)?.at ?? start, end },
+      parts: inOrder.slice(-partsMax),
       milestones: this.#milestones.values,
       isChecked: isVoted(summary.manifest),
       isDecided: isDecided(summary),

@@ -45,6 +45,12 @@ test('a core counts from its first work, and waits for the last item', () => {
   expect(spent(parts)).toEqual({ computing: 11_000, tail: 5_000 });
 });
 
+test('a long part goes to the core that is free, and a slight overlap makes no second core', () => {
+  const parts = [part('a', 0, 0, 5_300), part('a', 1, 0, 5_000), part('a', 2, 5_000, 20_000)];
+  expect(spent(parts)).toMatchObject({ computing: 25_300 });
+  expect(spent([parts[0]!, parts[2]!])).toEqual({ computing: 20_000 });
+});
+
 test('a running job has no tail yet', () => {
   const parts = [part('a', 0, 0, 10_000), part('b', 1, 0, 1_000)];
   expect(spent(parts, { isDecided: false })).toEqual({ computing: 11_000 });

@@ -18,6 +18,7 @@ import { workSupplyOf, type WorkSupply } from './work-supply.ts';
  * overlap by this share.
  */
 const overlapTolerance = 0.3;
+const overlapMsMax = 500;
 const roundingMs = 2;
 /** Also bounds the weight that a donor can give itself. */
 const coresMax = 64;
@@ -111,8 +112,10 @@ function coresOf(reports: readonly Report[]): Report[][] {
   const held = reports.filter(({ holdsCore }) => holdsCore);
   for (const report of held.toSorted((a, b) => a.start - b.start || a.end - b.end)) {
     const { start, end } = report;
-    const latest = start + Math.max(roundingMs, overlapTolerance * (end - start));
-    const free = cores.find((core) => core.at(-1)!.end <= latest);
+    const freeBy = (at: number) => cores.find((core) => core.at(-1)!.end <= at);
+    const free =
+      freeBy(start + roundingMs) ??
+      freeBy(start + Math.min(overlapMsMax, overlapTolerance * (end - start)));
     if (free !== undefined) {
       const from = Math.max(start, free.at(-1)!.end);
       free.push({ ...report, start: from, end: Math.max(from, end) });

@@ -1,4 +1,4 @@
-// Implements job.timing(). A large sharded job is judged by a sample of its groups.
+// Implements job.timing(). A large job is judged by its latest parts, in a sample of its groups.
 import { adviceOf } from '../../../data/timing/advice.ts';
 import {
   bundlesMax,
