@@ -54,6 +54,7 @@ export function fakeNet(
     ready: Promise.resolve(),
     subscribe: () => () => undefined,
     overview: async () => ({ spans: [], contributors: [] }),
+    timing: async () => ({ ms: {}, advice: '', complete: true }),
     acknowledge: async () => undefined,
     async *stream() {
       yield* results();
