@@ -228,7 +228,7 @@ export const eventsAheadMax = 1_024;
 export const settingsPerJobMax = 3_000;
 /** Of these, appends to an open job. */
 export const appendsPerJobMax = 2_000;
-export const codeBytesMax = 4 * 1024 * 1024;
+export const codeBytesMax = 16 * 1024 * 1024;
 export const argsBytesMax = 64 * 1024;
 /**
  * How many of a job's events one identity may write, unless it is the submitter: nobody fills a

@@ -10,9 +10,8 @@ import { isObject, strictOptions, type Options } from '../api/option.ts';
 import { listOf, natural, objectIdSchema, positive, text } from '../../kernel/protocol/schemas.ts';
 import { netMethods, resultsPerPullMax, valuesPerMessageMax } from '../sdk/remote/port-protocol.ts';
 import { tableOptionsEntries } from '../sdk/inputs/table-input.ts';
+import { codeBytesMax } from '../../kernel/limits.ts';
 import { badInput } from '../sdk/errors.ts';
-
-const codeCharsMax = 4 * 1024 * 1024;
 
 const id = positive;
 const jobKey = v.union([positive, v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))]);
@@ -86,7 +85,7 @@ const inputsSchema = v.lazy((raw) =>
 export type WireInputs = v.InferOutput<typeof inputsSchema>;
 
 const codeSchema = v.union(
-  [text(codeCharsMax), objectRefSchema],
+  [text(codeBytesMax), objectRefSchema],
   'The code must be the source of an ES module, or a stored object that contains one.',
 );
 
@@ -141,7 +140,7 @@ const argsSchemas = {
   usage: v.strictTuple([v.record(v.string(), v.unknown())]),
   analyze: v.strictTuple([
     v.strictObject({
-      code: text(codeCharsMax),
+      code: text(codeBytesMax),
       taskAt: v.nullable(natural),
       outerNames: v.array(v.string()),
     }),
