@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { nodeModules } from '../client/node/bundler/polyfills.ts';
 import { wireVersion } from '../kernel/limits.ts';
 import * as directoryProtocol from '../kernel/protocol/signaling/directory.ts';
 import { abuseContract, listsTopic } from '../kernel/protocol/contracts/abuse.ts';
@@ -427,10 +428,18 @@ test('the dependencies are those that the server or the command line imports', (
   >;
   const installed = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
   expect(installed).toEqual(expect.arrayContaining(packagesImportedBy('signaling/main.ts')));
+  // The bundler resolves these when a job is submitted.
+  const shims = code.filter((file) => file.startsWith('web/client/node/bundler/shims/'));
+  const polyfills = [
+    ...packagesImportedBy(...shims),
+    ...Object.values(nodeModules).flatMap((one) => /(?<=require\(')[\w-]+/.exec(one) ?? []),
+  ];
+  expect(installed).toEqual(expect.arrayContaining(polyfills));
   // The command line's build bundles the others.
-  expect(packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts')).toEqual(
-    expect.arrayContaining(installed),
-  );
+  expect([
+    ...packagesImportedBy('signaling/main.ts', 'web/terminal/main.ts'),
+    ...polyfills,
+  ]).toEqual(expect.arrayContaining(installed));
 });
 
 test('the kernel has no ambient time, randomness, timer, crypto or page', () => {

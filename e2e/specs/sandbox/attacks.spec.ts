@@ -25,7 +25,11 @@ import { dosCases, hostileMessages, hostileResults } from '../../fixtures/attack
 import type { RunOptions, RunReport } from '../../fixtures/attacks/host.ts';
 import { asLayerModule, writer } from '../../fixtures/attacks/layer-module.ts';
 import { pythonAttacks } from '../../fixtures/attacks/python-attacks.ts';
-import { inWorkerStandIn, standInsCode } from '../../fixtures/attacks/stand-ins.ts';
+import {
+  inWorkerStandIn,
+  standInsCode,
+  withImportStandIn,
+} from '../../fixtures/attacks/stand-ins.ts';
 import { tryTogether } from '../../fixtures/attacks/together.ts';
 import {
   keepSecrets,
@@ -159,10 +163,10 @@ test('no escape works after an engine has started, or from Python', async () => 
   await page.context().close();
 });
 
-test('no escape works through the stand-ins for packages with WebAssembly', async () => {
+test('no escape works through the stand-ins for npm packages', async () => {
   const { page, witness } = await openWatched();
   const standIns = await standInsCode();
-  for (const attempts of [attacks, attacks.map(inWorkerStandIn)]) {
+  for (const attempts of [attacks, attacks.map(withImportStandIn).map(inWorkerStandIn)]) {
     const tried = await tryTogether(site, attempts, 'js', false, page, witness, secret, standIns);
     // These values are constants, whatever the donor's machine.
     expect(tried.filter(({ worked }) => worked).map(({ name, value }) => [name, value])).toEqual([
@@ -183,11 +187,15 @@ test('no escape works through the stand-ins for packages with WebAssembly', asyn
       new WebAssembly.Instance(await WebAssembly.compileStreaming(fetch('a.wasm'))),
     ];
     const grown = ({ exports }) => [10, 40_000].map((pages) => { try { return exports.m.grow(pages) > 0; } catch { return false; } });
-    export default async () => [...instances.map(grown), await fetch('tool').catch(String)];`;
+    export default async () => [...instances.map(grown), await fetch('tool').catch(String),
+      await standIns.fs.promises.readFile('tool').catch(String), standIns.process.env, standIns.os.cpus().length];`;
   expect((await runInJob(page, greedy, { shared })).first).toEqual([
     [true, false],
     [true, false],
     expect.stringContaining('no file "tool"'),
+    expect.stringContaining('no file "tool"'),
+    {},
+    1,
   ]);
   await page.context().close();
 });

@@ -16,5 +16,7 @@ export const allowedGlobals: ReadonlySet<PropertyKey> = new Set(
   ).split(' '),
 );
 
-export const existsOnDonors = (name: string): boolean =>
-  allowedGlobals.has(name) || name === 'File' || name === 'Blob';
+/** With the classes that the sandbox replaces by its own. */
+export const donorGlobals: ReadonlySet<PropertyKey> = new Set([...allowedGlobals, 'Blob', 'File']);
+
+export const existsOnDonors = (name: string): boolean => donorGlobals.has(name);

@@ -27,9 +27,9 @@ const entryTypes = (): Plugin => ({
   },
 });
 
-// valibot is bundled, so that importing the entry loads no other package.
+// These two are bundled, so that importing the entry loads no other package.
 const external = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).filter(
-  (name) => name !== 'valibot',
+  (name) => name !== 'valibot' && name !== '@noble/hashes',
 );
 
 // Builds the command line and the package's Node entry point. Dependencies stay external;

@@ -85,7 +85,8 @@ export async function loadProgram(
     loading,
     loadReduceStep(command.reduce, runtime),
   ]);
-  for (const [path, file] of Object.entries(assets)) shared[path] = await files.add(file);
+  for (const [path, file] of Object.entries(assets))
+    shared[path] = typeof file === 'string' ? await files.add(file) : file;
   const packages: File[] = [];
   for (const wheel of command.packages) packages.push(await files.add(wheel));
   const program = { runtime, code, reduce, shared, packages, programs: {}, places };

@@ -1,15 +1,7 @@
 // Tests the files that bundled code loads at run time, and the shims through which it reads them.
-import { once } from 'node:events';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { Worker } from 'node:worker_threads';
-import { expect, onTestFinished, test } from 'vitest';
-import { allowedGlobals } from '../../../data/values/allowed-globals.ts';
+import { expect, test } from 'vitest';
 import { assemble } from '../../../../worker/machine/testing/wat.ts';
-import { bundleModule } from './bundle-module.ts';
-
-type Files = Readonly<Record<string, string | Uint8Array>>;
+import { bundle } from './testing/bundle-project.ts';
 
 const wasmThatGives = (value: number) =>
   assemble(`(module (func (export "get") (result i32) (i32.const ${value})))`);
@@ -17,42 +9,6 @@ const wasmThatGives = (value: number) =>
 /** Like Emscripten's loaders, this resolves paths against the page rather than its own module. */
 const loader = `module.exports = async (locate = (name) => new URL('.', self.location.href) + name) =>
   (await WebAssembly.instantiateStreaming(fetch(locate('core.wasm')))).instance.exports.get();`;
-
-const inSandbox = `
-const { parentPort, workerData: { kept, url, shared } } = require('node:worker_threads');
-const keep = new Set([...kept, 'Blob']);
-// Node loads these on first use, and needs its other globals for that.
-void [Blob, structuredClone];
-for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !keep.has(name)) delete globalThis[name];
-globalThis.self = globalThis;
-if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
-import(url).then((module) => module.default()).catch(String).then((value) => parentPort.postMessage(value));`;
-
-async function bundle(job: string, files: Files, shared: Files = {}) {
-  const folder = await mkdtemp(join(tmpdir(), 'lull-assets-'));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  for (const [name, content] of Object.entries({ ...files, 'src/job.mjs': job })) {
-    await mkdir(dirname(join(folder, name)), { recursive: true });
-    await writeFile(join(folder, name), content);
-  }
-  const { code, assets } = await bundleModule(join(folder, 'src/job.mjs'), job, { shared });
-  const contents = Object.entries(shared).map(([path, content]) => [path, Buffer.from(content)]);
-  for (const [path, file] of Object.entries(assets)) contents.push([path, await readFile(file)]);
-  async function run(isOldDonor = false): Promise<unknown> {
-    const url = `data:text/javascript,${encodeURIComponent(code)}`;
-    const worker = new Worker(inSandbox, {
-      eval: true,
-      workerData: {
-        kept: allowedGlobals,
-        url,
-        shared: !isOldDonor && Object.fromEntries(contents),
-      },
-    });
-    onTestFinished(async () => void (await worker.terminate()));
-    return (await once(worker, 'message'))[0];
-  }
-  return { code, paths: Object.keys(assets).toSorted(), run };
-}
 
 const onePackage = {
   'node_modules/one/index.js': loader,
@@ -161,4 +117,91 @@ test.each([
     onePackage,
   );
   expect(await run()).toContain(message);
+});
+
+const ask = `const ask = (worker, message) => new Promise((resolve, reject) => {
+  Object.assign(worker, { onmessage: ({ data }) => resolve(data), onerror: ({ error }) => reject(error) }).postMessage(message);
+});`;
+
+test('module Workers have their own state, and wait for a top-level await', async () => {
+  const files = {
+    'src/count.ts': 'export const state: { calls: number } = { calls: 0 };',
+    'src/thread.ts': `import { state } from './count.ts';
+      await new Promise((resolve) => setTimeout(resolve));
+      self.sum ??= 0;
+      onmessage = ({ data }) => postMessage([++state.calls, (self.sum += data)]);`,
+  };
+  const job = `import Thread from './thread.ts?worker'; ${ask}
+    const [a, b] = [new Worker(new URL('./thread.ts', import.meta.url), { type: 'module' }), new Thread()];
+    export default async () => [await ask(a, 1), await ask(a, 2), await ask(b, 5)];`;
+  expect(await (await bundle(job, files)).run()).toEqual([
+    [1, 1],
+    [2, 3],
+    [1, 5],
+  ]);
+});
+
+test('a Worker starts from a Blob whose text is a constant, a forwarder or a fetched script', async () => {
+  const files = { 'node_modules/db/db.worker.js': 'onmessage = ({ data }) => postMessage(-data);' };
+  const job = `import url from 'db/db.worker.js?url'; ${ask}
+    const text = 'onmessage = ({ data }) => postMessage(2 * data)';
+    const start = async (blob) => ask(new Worker(URL.createObjectURL(blob)), 3);
+    export default async () => [
+      await start(new Blob([text])),
+      await start(new Blob([\`importScripts("\${url}");\`])),
+      await start(await (await fetch(url)).blob()),
+      await start(new Blob(['postMessage(' + Date.now() + ')'])).catch(String),
+    ];`;
+  const generated = expect.stringContaining('cannot run a script that is built at run time');
+  expect(await (await bundle(job, files)).run()).toEqual([6, -3, -3, generated]);
+});
+
+const onCdn = {
+  'node_modules/core/package.json': '{ "version": "2.1.0" }',
+  'node_modules/core/dist/core.fast.mjs': 'export default 4;',
+  'node_modules/core/dist/core.slow.mjs': 'export default 5;',
+  'node_modules/core/dist/core.wasm': wasmThatGives(6),
+  'node_modules/core/table.json': '[7]',
+};
+
+test("a CDN address names the installed package's files, and no others", async () => {
+  const front = `export default async (version, kind = '.fast') => {
+      const root = \`https://cdn.jsdelivr.net/npm/core@\${version}/dist/\`;
+      const { instance } = await WebAssembly.instantiateStreaming(fetch(root + 'core.wasm'));
+      return [(await import(\`\${root}core\${kind}.mjs\`)).default, instance.exports.get()];
+    };`;
+  const job = `import front from 'front';
+    export default async () => [await front(2), await (await fetch('https://unpkg.com/core@2/table.json')).json(),
+      await fetch('https://unpkg.com/core@2/../../private.json').catch(String)];`;
+  const files = { ...onCdn, 'node_modules/front/index.js': front, 'private.json': '0' };
+  const { paths, run } = await bundle(job, files);
+  expect(await run()).toEqual([[4, 6], [7], expect.stringContaining('Jobs have no network')]);
+  expect(paths.map((path) => path.split('/').at(-1))).toEqual([
+    'core.fast.mjs',
+    'core.wasm',
+    'table.json',
+  ]);
+});
+
+test('a CDN address of another version is refused', async () => {
+  const job = "export default () => fetch('https://unpkg.com/core@1.9/table.json');";
+  await expect(bundle(job, onCdn)).rejects.toThrow('run "npm install core@1.9"');
+});
+
+test('an imported .wasm module is instantiated with the modules that it imports', async () => {
+  const files = {
+    'node_modules/bound/index.js': "import * as wasm from './bg.wasm'; export default wasm.get;",
+    'node_modules/bound/glue.js': 'export const seven = () => 7;',
+    'node_modules/bound/bg.wasm': assemble(
+      '(module (import "./glue.js" "seven" (func $seven (result i32))) (func (export "get") (result i32) (call $seven)))',
+    ),
+  };
+  expect(await (await bundle("export { default } from 'bound';", files)).run()).toBe(7);
+});
+
+test('the long strings of a large bundle are sent as a file', async () => {
+  const files = { 'node_modules/large/index.js': `export default '${'a'.repeat(5 * 2 ** 20)}';` };
+  const job = "import text from 'large'; export default () => [...text.slice(-1), text.length];";
+  const { code, run } = await bundle(job, files);
+  expect([code.length < 1_000, await run()]).toEqual([true, ['a', 5 * 2 ** 20]]);
 });

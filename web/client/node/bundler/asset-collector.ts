@@ -1,108 +1,139 @@
-/// <reference types="vite/client" />
-// Finds the files that bundled code loads at run time: WebAssembly, its data, models, and Worker
-// scripts. They are sent as shared files, and the code reads them through shims for `fetch` and
-// similar APIs (shims/).
+// Finds the files that bundled code loads at run time. WebAssembly, data and models are sent as
+// shared files, and scripts become functions in the bundle. The code reaches both through shims.
 //
 // The user's own files are looked up by path, and those of packages by name alone. If two files
 // have the same path or name, the strings that refer to them are rewritten.
-import { readFile, stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
-import { compileFunction } from 'node:vm';
 import type { Plugin, PluginContext } from 'rolldown';
-import { isInNodeModules } from './import-tracker.ts';
-
-/** The value of `import.meta.url` in a job. */
-export const moduleUrl = 'https://job.invalid/job.mjs';
-/** The entry point of a bundle with shims. */
-export const entryWithShims = '\0lull:entry';
+import {
+  classicScriptModule,
+  isClassicScript,
+  moduleScriptEntry,
+  moduleScriptModule,
+  viteModules,
+  wasmInstanceModule,
+} from './generated-modules.ts';
+import { scanModule, type ModuleScan } from './module-scan.ts';
+import { jobPathOf } from './node-paths.ts';
+import { isFile, isInNodeModules } from './packages.ts';
+import { base } from './shims/files.ts';
+import { applyEdits, isSourceFile } from './syntax.ts';
 
 const packageFolder = '.lull/assets/';
-const [urlPrefix, scriptPrefix, shimPrefix] = ['\0lull:url:', '\0lull:script:', '\0lull:stand-in:'];
-const shims = {
-  fetch: () => import('./shims/fetch.ts?raw'),
-  worker: () => import('./shims/worker.ts?raw'),
-};
+const inlinePrefix = '\0lull:inline:';
+const exportsPrefix = '\0lull:exports:';
+const withQuery = /^(.*)\?(url|worker|init|instance|lull-script)(?:&(?:url|inline))?$/;
 
 const isBinary = (file: string) => /\.(?:wasm|data|onnx|ort)$/.test(file);
+/**
+ * Code may fetch a script in order to run it from a Blob. A CDN's large ones come in many variants,
+ * and are not worth sending twice.
+ */
+const mayBeFetched = (script: string, isGuess: boolean) =>
+  /\.m?js$/.test(script) && (!isGuess || statSync(script).size <= 2 ** 20);
 const fileNames =
-  /(?<lead>\b(?:from|import|require|new\s+URL)\s*\(?\s*)?(?<quote>["'`])(?<path>[\w@./-]*(?:\.(?:wasm|data|onnx|ort)|worker[\w.-]*\.js))\k<quote>/g;
+  /(?<lead>\b(?:from|import|require|importScripts|(?:new\s+Worker\s*\(\s*)?new\s+URL|new\s+Worker)\s*\(?\s*)?(?<quote>["'`])(?<path>[\w@./-]*\.(?:wasm|data|onnx|ort|m?[jt]s))\k<quote>/g;
 
 interface Asset {
   readonly file: string;
   /** Its path in the job. For a script, only the name matters. */
   path: string;
-  /** The text of a Worker's script. */
-  readonly script: string | undefined;
+  readonly isScript: boolean;
+  readonly isShared: boolean;
+  /** It is needed if the bundle contains this text. */
+  readonly mention: string;
+  /** A CDN address may name it. */
+  isGuess: boolean;
 }
 
-/**
- * Bundle once with `plugin` to find the files. If `finalize` returns true, bundle again from
- * `entryWithShims`.
- */
+/** Bundles a module with the collector's plugin. */
+type Bundle = (input: string) => Promise<string>;
+
+/** Bundle once with `plugin`, call `finalize`, and bundle again with the `scripts`. */
 export class AssetCollector {
   /** Keyed by file and requested path. */
   readonly #assets = new Map<string, Asset>();
-  /** The user's code loads a file in a way that works only with the shims. */
-  #isExplicit = false;
-  #namesSharedFile = false;
+  readonly #scans = new Map<string, Promise<ModuleScan>>();
+  readonly #inlineScripts = new Set<string>();
+  /** The files that packages read through `fs`, by their paths in the job. */
+  readonly packageFiles = new Map<string, string>();
+  /** Some module calls `readFileSync` for files that are not its own. */
+  readsSynchronously = false;
+  usesFs = false;
+  #isFinal = false;
 
   /** `shared`: the paths of the job's other shared files. */
   constructor(
     private readonly entry: string,
     private readonly shared: readonly string[],
-    private readonly spreadsItems: boolean,
+    private readonly bundle: Bundle,
   ) {}
 
   /** The files to share, by their paths in the job. */
   get files(): Record<string, string> {
-    return Object.fromEntries(
-      [...this.#assets.values()]
-        .filter(({ script }) => script === undefined)
-        .map(({ path, file }) => [path, file]),
-    );
+    const files = [...this.#assets.values()].filter(({ isShared }) => isShared);
+    return Object.fromEntries([
+      ...files.map(({ path, file }) => [path, file] as const),
+      ...[...this.packageFiles].filter(([path]) => !this.shared.includes(path)),
+    ]);
   }
 
-  /** Whether the bundle loads files. If so, each gets a unique path. */
-  finalize(bundle: string): boolean {
-    const code = [bundle, ...[...this.#assets.values()].map(({ script }) => script)].join('\n');
-    // Tree shaking may have removed the code that named it.
-    for (const [key, { path }] of this.#assets)
-      if (!code.includes(posix.basename(path))) this.#assets.delete(key);
-    const paths = Object.keys(this.files);
-    const isFetched = (paths.length > 0 || this.#namesSharedFile) && /\bfetch\b/.test(code);
-    if (
-      !this.spreadsItems &&
-      !this.#isExplicit &&
-      !isFetched &&
-      !paths.some((path) => path.startsWith(packageFolder))
-    )
-      return false;
+  /** The ids of the modules that register scripts. */
+  get scripts(): string[] {
+    const scripts = [...this.#assets.values()].filter(({ isScript }) => isScript);
+    return [
+      ...scripts.map(({ file }) => `${file}?lull-script`),
+      ...[...this.#inlineScripts].map((text) => inlinePrefix + encodeURIComponent(text)),
+    ].toSorted();
+  }
+
+  /** Keeps the files that `bundle` needs, with unique paths. Returns all code, scripts included. */
+  async finalize(bundle: string): Promise<string> {
+    let code = bundle;
+    const needed = new Set<Asset>();
+    const isNeeded = (asset: Asset) =>
+      !needed.has(asset) && code.includes(asset.mention) && !this.#isOverridden(asset);
+    // A script may name further files. Tree shaking may have removed the code that named one.
+    for (let asset; (asset = [...this.#assets.values()].find(isNeeded)); needed.add(asset))
+      if (asset.isScript) code += await this.bundle(`${asset.file}?lull-script`);
+    const canLoad = this.usesFs || /\b(?:fetch|XMLHttpRequest)\b/.test(code);
+    for (const [key, asset] of this.#assets) {
+      const isOwnData = !asset.path.startsWith(packageFolder);
+      if (!needed.has(asset) || (isOwnData && !canLoad)) this.#assets.delete(key);
+    }
     // All colliding files are renamed, so that a computed name finds no file rather than the wrong
     // one.
     const all = [...this.#assets.values()].toSorted((a, b) => (a.file < b.file ? -1 : 1));
     for (const [at, asset] of all.filter((one) => this.#collides(one, all)).entries())
       asset.path = asset.path.replace(/(?=\.[^.]+$)/, `.lull${at + 1}`);
-    return true;
+    this.#isFinal = true;
+    return code;
   }
 
   get plugin(): Plugin {
-    const resolveImport = this.#resolveImport.bind(this);
     const [load, rewrite] = [this.#load.bind(this), this.#rewrite.bind(this)];
     return {
       name: 'lull:assets',
       resolveId(source, importer) {
-        return source.startsWith('\0lull:') ? source : resolveImport(this, source, importer);
+        return source.endsWith('?lull-script') ? source : resolveImport(this, source, importer);
       },
       load(id) {
         return load(this, id);
       },
       async transform(code, id) {
-        if (id.startsWith('\0') && !id.startsWith(scriptPrefix)) return undefined;
-        const rewritten = await rewrite(this, code, id.replace(scriptPrefix, ''));
+        if (id.startsWith('\0') || !isSourceFile(id)) return undefined;
+        const rewritten = await rewrite(this, code, id);
         // Line numbers do not change, so no source map is needed.
         return rewritten === code ? undefined : { code: rewritten, map: null };
       },
     };
+  }
+
+  /** A CDN address is a package's default, which a file that the code names replaces. */
+  #isOverridden({ isGuess, path }: Asset): boolean {
+    return isGuess && [...this.#assets.values()].some((one) => !one.isGuess && one.path === path);
   }
 
   #collides({ file, path }: Asset, all: readonly Asset[]): boolean {
@@ -116,73 +147,71 @@ export class AssetCollector {
     return this.shared.includes(path) || (others.includes(path) && !isAtThatPath);
   }
 
-  /** As in Vite and webpack, importing such a file gives its URL. */
-  async #resolveImport(
-    context: PluginContext,
-    source: string,
-    importer: string | undefined,
-  ): Promise<string | undefined> {
-    const isUrl = source.endsWith('?url');
-    if (importer === undefined || !(isUrl || isBinary(source))) return undefined;
-    const found = await context.resolve(source.replace(/\?url$/, ''), importer, { skipSelf: true });
-    return found !== null && !found.id.startsWith('\0') && (isUrl || isBinary(found.id))
-      ? urlPrefix + found.id
-      : found?.id;
-  }
-
   async #load(context: PluginContext, id: string) {
-    if (id === entryWithShims) {
-      const scripts = [...this.#assets.values()]
-        .filter(({ script }) => script !== undefined)
-        .map(({ file }) => scriptPrefix + file);
-      const imports = [`${shimPrefix}fetch`, ...scripts]
-        .map((one) => `import ${JSON.stringify(one)};\n`)
-        .join('');
-      const entry = JSON.stringify(this.entry);
-      const run = this.spreadsItems ? '(given, task) => run(...given, task)' : 'run';
-      return `${imports}import run from ${entry};\nexport * from ${entry};\nexport default ${run};`;
+    if (id.startsWith(exportsPrefix))
+      return { code: moduleScriptEntry(id.slice(exportsPrefix.length)), moduleType: 'js' };
+    if (id.startsWith(inlinePrefix)) {
+      const text = decodeURIComponent(id.slice(inlinePrefix.length));
+      return { code: classicScriptModule(text, text), moduleType: 'js' };
     }
-    if (id.startsWith(shimPrefix)) {
-      const { default: code } = await shims[id.slice(shimPrefix.length) as keyof typeof shims]();
-      return { code, moduleType: 'ts' };
-    }
-    if (id.startsWith(urlPrefix)) {
-      this.#isExplicit = true;
-      const file = id.slice(urlPrefix.length);
-      const { path } = await this.#add(context, file, packageFolder + basename(file));
-      return {
-        code: `export default ${JSON.stringify(new URL(encodeURIComponent(posix.basename(path)), moduleUrl))};`,
-        moduleType: 'js',
-      };
-    }
-    if (!id.startsWith(scriptPrefix)) return undefined;
-    const file = id.slice(scriptPrefix.length);
-    const { path, script } = await this.#add(context, file, packageFolder + basename(file));
-    return { code: workerModule(posix.basename(path), script!), moduleType: 'js' };
+    const [, file, query] = withQuery.exec(id) ?? [];
+    if (file === undefined) return undefined;
+    const name = posix.basename(this.#add(file, packageFolder + basename(file)).path);
+    const url = new URL(encodeURIComponent(name), base).href;
+    const code =
+      query === 'lull-script'
+        ? await this.#scriptModule(context, file, name)
+        : query === 'instance'
+          ? await wasmInstanceModule(file, url)
+          : viteModules[query!]!(url);
+    return { code, moduleType: 'js' };
   }
 
-  /**
-   * Records the files that the module's string literals refer to, and rewrites those literals to
-   * the files' names in the job.
-   */
-  async #rewrite(context: PluginContext, code: string, module: string): Promise<string> {
-    let rewritten = '';
-    let done = 0;
+  async #scriptModule(context: PluginContext, file: string, name: string): Promise<string> {
+    const text = await readFile(file, 'utf8');
+    if (/\.c?js$/.test(file) && isClassicScript(text))
+      return classicScriptModule(name, await this.#rewrite(context, text, file));
+    // A package may name a script that it never starts in a browser.
+    const bundle = await this.bundle(exportsPrefix + file).catch((error: Error) => {
+      if (!isInNodeModules(file)) throw error;
+      return `throw new Error(${JSON.stringify(error.message)});`;
+    });
+    return moduleScriptModule(name, bundle);
+  }
+
+  /** Records the files that a module refers to, and rewrites it for their places in the job. */
+  async #rewrite(context: PluginContext, source: string, module: string): Promise<string> {
+    const key = `${module}\0${source}`;
+    if (!this.#scans.has(key)) this.#scans.set(key, this.#scan(source, module));
+    const { edits, importEdits } = await this.#scans.get(key)!;
+    const canImport = this.#isFinal && this.scripts.length > 0;
+    const code = applyEdits(source, canImport ? [...edits, ...importEdits] : edits);
+    const renames = [];
     for (const { groups, index, 0: match } of code.matchAll(fileNames)) {
       const { lead = '', path = '' } = groups!;
+      if (/^(?:from|import|require)\b/.test(lead)) continue;
       // Emscripten's data files come with WebAssembly. Others are too likely to be private.
-      if (
-        /^(?:from|import|require)/.test(lead) ||
-        (path.endsWith('.data') && !code.includes('.wasm'))
-      )
-        continue;
-      const asset = await this.#resolveAsset(context, path, module, lead !== '');
+      if (path.endsWith('.data') && !code.includes('.wasm')) continue;
+      const isStarted = /Worker|importScripts/.test(lead) || /worker/i.test(posix.basename(path));
+      if (isSourceFile(path) && !isStarted) continue;
+      const asset = await this.#resolveAsset(context, path, module, lead.includes('URL'));
       if (asset === undefined) continue;
       const end = index + match.length - 1;
-      rewritten += code.slice(done, end - posix.basename(path).length) + posix.basename(asset.path);
-      done = end;
+      const start = end - posix.basename(path).length;
+      renames.push({ start, end, text: posix.basename(asset.path) });
     }
-    return rewritten + code.slice(done);
+    return applyEdits(code, renames);
+  }
+
+  async #scan(code: string, module: string): Promise<ModuleScan> {
+    const scan = await scanModule(code, module, jobPathOf(module, this.entry));
+    for (const { file, mention } of scan.cdnFiles)
+      this.#add(file, packageFolder + basename(file), mention);
+    for (const file of scan.filesBeside) this.packageFiles.set(jobPathOf(file, this.entry), file);
+    for (const text of scan.inlineScripts) this.#inlineScripts.add(text);
+    this.usesFs ||= scan.usesFs;
+    this.readsSynchronously ||= scan.readsSynchronously;
+    return scan;
   }
 
   /**
@@ -198,67 +227,44 @@ export class AssetCollector {
     const ownPath = posix.normalize(`/${path}`).slice(1);
     const beside = join(dirname(module), path);
     const isOwn = !isInNodeModules(module);
-    if (
-      isOwn &&
-      this.shared.includes(ownPath) &&
-      (!isUrl || beside === join(dirname(this.entry), ownPath))
-    ) {
-      this.#namesSharedFile = true;
-      return undefined;
-    }
+    const isShared =
+      this.shared.includes(ownPath) && (!isUrl || beside === join(dirname(this.entry), ownPath));
+    if (isOwn && isShared && isBinary(path)) return undefined;
+    if (this.packageFiles.has(jobPathOf(beside, this.entry))) return undefined;
     const file =
       isUrl && !(await isFile(beside))
-        ? (await context.resolve(path, module))?.id.replace(urlPrefix, '')
+        ? (await context.resolve(path, module))?.id.replace(/\?url$/, '')
         : beside;
-    if (
-      file === undefined ||
-      !(await isFile(file)) ||
-      !(isBinary(file) || (await classicScriptIn(file)) !== undefined)
-    )
-      return undefined;
-    this.#isExplicit ||= isOwn && isUrl && !isBinary(file);
+    if (file === undefined || file === module || !(await isFile(file))) return undefined;
     return this.#add(
-      context,
       file,
       isOwn && isBinary(file) && !isInNodeModules(file) ? ownPath : packageFolder + basename(file),
     );
   }
 
-  async #add(context: PluginContext, file: string, path: string): Promise<Asset> {
-    const [key, script] = [`${file}\0${path}`, await classicScriptIn(file)];
-    const existing = this.#assets.get(key);
-    if (existing !== undefined) return existing;
-    const asset = { file, path, script };
-    this.#assets.set(key, asset);
-    // A script is bundled only in the second pass, but its files must be found in the first.
-    if (script !== undefined) await this.#rewrite(context, script, file);
+  /** `guessedFrom`: the text of the CDN address that may name the file. */
+  #add(file: string, path: string, guessedFrom?: string): Asset {
+    const key = `${file}\0${path}`;
+    const asset = this.#assets.get(key) ?? {
+      file,
+      path,
+      isScript: isSourceFile(file),
+      isShared: !isSourceFile(file) || mayBeFetched(file, guessedFrom !== undefined),
+      mention: guessedFrom ?? posix.basename(path),
+      isGuess: true,
+    };
+    asset.isGuess &&= guessedFrom !== undefined;
+    if (!this.#isFinal) this.#assets.set(key, asset);
     return asset;
   }
 }
 
-/**
- * Parameters shadow the globals that differ from the job's, and Node's globals, which the bundler
- * would resolve.
- */
-const workerModule = (
-  name: string,
-  script: string,
-) => `import { registerScript } from ${JSON.stringify(`${shimPrefix}worker`)};
-registerScript(${JSON.stringify(name)}, (scope) => (function (self, globalThis, postMessage, addEventListener, close, onmessage, require, module, exports) {
-${script}
-;return onmessage;
-}).call(scope, scope, scope, scope.postMessage, scope.addEventListener, scope.close));`;
-
-const isFile = async (path: string) => (await stat(path).catch(() => undefined))?.isFile() === true;
-
-/** Undefined unless the file's text is a valid function body in strict mode. */
-async function classicScriptIn(file: string): Promise<string | undefined> {
-  if (!file.endsWith('.js')) return undefined;
-  try {
-    const text = await readFile(file, 'utf8');
-    compileFunction(`'use strict';${text}`);
-    return text;
-  } catch {
-    return undefined;
-  }
+/** As in Vite and webpack, importing a binary file gives its URL. */
+async function resolveImport(context: PluginContext, source: string, importer?: string) {
+  const [, path = source, query] = withQuery.exec(source) ?? [];
+  if (query === undefined && !isBinary(source)) return undefined;
+  const found = await context.resolve(path, importer, { skipSelf: true });
+  if (found === null || found.id.startsWith('\0')) return found?.id;
+  if (query === undefined) return isBinary(found.id) ? `${found.id}?url` : found.id;
+  return `${found.id}?${source.endsWith('&url') ? 'url' : query}`;
 }

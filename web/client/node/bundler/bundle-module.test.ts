@@ -11,10 +11,13 @@ beforeAll(async () => {
   const packages: Readonly<Record<string, string>> = {
     // Like many packages, this uses a Node built-in if available, and works without it.
     careful:
-      'let hash; try { hash = require("crypto"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
+      'let hash; try { hash = require("cluster"); } catch {} module.exports = (n) => (hash ? NaN : n + 1);',
     pageful: 'const { drawn } = require("drawing"); exports.draw = drawn;',
     drawing: '\n\nexports.drawn = document.createElement("canvas");',
-    fileful: 'const { readFileSync } = require("fs"); exports.read = readFileSync;',
+    fileful: 'const { readFileSync } = require("net"); exports.read = readFileSync;',
+    compiler: 'exports.add = new Function("a", "b", "return a + b");',
+    sly: 'const make = Function; exports.add = make("return 1");',
+    late: 'const root = Function("return this")(); module.exports = (n) => n ? eval("n") : root === globalThis;',
     native: 'module.exports = require("./fast.node");',
   };
   for (const [name, code] of Object.entries(packages)) {
@@ -66,6 +69,20 @@ test('files, packages and TypeScript become one module, and stack traces map to 
   );
 });
 
+test('a package that generates code only for some items is named by those', async () => {
+  const run = await defaultOf((await sent('late.mjs', "export { default } from 'late';")).code);
+  expect(run(0)).toBe(true);
+  expect(() => run(1)).toThrow('The package "late" generates code.');
+});
+
+test('a package whose build for browsers needs a page gets its other one', async () => {
+  await write('node_modules/dual/package.json', '{ "main": "any.js", "browser": "page.js" }');
+  await write('node_modules/dual/any.js', 'module.exports = () => 1;');
+  await write('node_modules/dual/page.js', 'module.exports = window.one;');
+  const run = await defaultOf((await sent('dual.mjs', "export { default } from 'dual';")).code);
+  expect(run(0)).toBe(1);
+});
+
 /** One-based, as in stack traces. */
 function placeOf(code: string, text: string): [line: number, column: number] {
   const before = code.slice(0, code.indexOf(text)).split('\n');
@@ -74,12 +91,12 @@ function placeOf(code: string, text: string): [line: number, column: number] {
 
 test.each([
   [
-    `import { readFile } from 'node:fs/promises';`,
-    'job.mjs imports "node:fs/promises", which is built into Node, but jobs run in a Web Worker.',
+    `import { exec } from 'node:child_process';`,
+    'job.mjs imports "node:child_process", which is built into Node, but jobs run in a Web Worker.',
   ],
   [
     `import { read } from 'fileful';`,
-    'job.mjs imports "fileful", which needs "fs", which is built into Node, but jobs run in a Web Worker.',
+    'job.mjs imports "fileful", which needs "net", which is built into Node, but jobs run in a Web Worker.',
   ],
   [
     `import native from 'native';`,
@@ -89,6 +106,15 @@ test.each([
     `import { draw } from 'pageful';`,
     'job.mjs imports "pageful", which uses "document" while loading, but jobs run in a Web Worker with no DOM, file system or network.',
   ],
+  [
+    `import { add } from 'compiler';`,
+    'job.mjs imports "compiler", which fails while loading. Jobs cannot generate code',
+  ],
+  [
+    `import { add } from 'sly';`,
+    'job.mjs imports "sly", which fails while loading. Jobs cannot generate code',
+  ],
+  [`import 'careful'; console.log(process.env.SCALE ?? 1);`, 'Jobs cannot read process.env'],
   [`import './lib/none.js';`, 'job.mjs imports "./lib/none.js", which does not exist.'],
   [
     `import lodash from 'lodahs';`,

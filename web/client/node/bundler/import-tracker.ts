@@ -1,30 +1,45 @@
 // A bundler plugin that tracks imports, and explains those that cannot work in the sandbox.
 import { isBuiltin } from 'node:module';
-import { relative } from 'node:path';
+import { dirname, relative } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { isInNodeModules, packageOf } from './packages.ts';
+import { polyfillOf } from './polyfills.ts';
 
+/** An import of a package from a CDN, without a version. */
+const cdnModule =
+  /^https:\/\/(?:esm\.sh|esm\.run|unpkg\.com|cdn\.jsdelivr\.net\/npm)\/((?:@[^/]+\/)?[^/@]+)(\/(?!\+esm).+?)?(?:\/\+esm)?$/;
 const stub = '\0lull:missing:';
-export const isInNodeModules = (file: string) => /[\\/]node_modules[\\/]/.test(file);
 
 export class ImportTracker {
   /** For each file: its first importer, and the specifier that was used. */
   readonly #importers = new Map<string, { readonly importer: string; readonly source: string }>();
   readonly #refusals = new Set<string>();
 
-  constructor(private readonly folder: string) {}
+  constructor(
+    private readonly entry: string,
+    private readonly canReadFiles: boolean,
+  ) {}
 
   /**
    * An unavailable import throws only when loaded, because many packages try Node's built-ins and
    * work without them.
    */
   get plugin(): Plugin {
-    const importers = this.#importers;
+    const [importers, { canReadFiles }] = [this.#importers, this];
     const refuse = (source: string, importer: string) => stub + this.#refuse(source, importer);
     return {
       name: 'lull:imports',
       async resolveId(source, importer, options) {
         if (importer === undefined) return undefined;
-        const found = await this.resolve(source, importer, { ...options, skipSelf: true });
+        const polyfill = polyfillOf(source, canReadFiles);
+        const installed = source.replace(cdnModule, '$1$2');
+        const resolved = await this.resolve(installed, importer, { ...options, skipSelf: true });
+        // A package's `browser` field may replace one of Node's modules. Otherwise, as in Node, the
+        // name does not mean an installed package.
+        const isReplaced =
+          resolved?.external === false &&
+          packageOf(resolved.id)?.name !== source.replace(/^node:/, '');
+        const found = polyfill && !isReplaced ? { id: polyfill, external: false } : resolved;
         if (found === null || found.external !== false || found.id.endsWith('.node'))
           return refuse(source, importer);
         if (!importers.has(found.id)) importers.set(found.id, { importer, source });
@@ -51,10 +66,11 @@ export class ImportTracker {
    * The subject of an error message: the user's own file, and the package through which it imports
    * `file`.
    */
-  describeImporter(file: string): string {
-    const name = (own: string) => relative(this.folder, own);
-    let by = isInNodeModules(file) ? this.#importers.get(file) : undefined;
-    while (by !== undefined && isInNodeModules(by.importer)) by = this.#importers.get(by.importer);
+  describeImporter(file = this.entry): string {
+    const name = (own: string) => relative(dirname(this.entry), own);
+    const isOwn = (id: string) => !isInNodeModules(id) && !id.startsWith('\0');
+    let by = isOwn(file) ? undefined : this.#importers.get(file);
+    while (by !== undefined && !isOwn(by.importer)) by = this.#importers.get(by.importer);
     return by === undefined ? name(file) : `${name(by.importer)} imports "${by.source}", which`;
   }
 
@@ -65,9 +81,13 @@ export class ImportTracker {
   }
 }
 
+export const useAnother = 'Use a package that works there, in JavaScript or WebAssembly.';
+
 function unavailableReason(source: string): string {
-  if (isBuiltin(source)) return 'which is built into Node, but jobs run in a Web Worker.';
-  if (source.endsWith('.node')) return 'which is a native addon, but jobs run in a Web Worker.';
+  if (isBuiltin(source))
+    return `which is built into Node, but jobs run in a Web Worker. ${useAnother}`;
+  if (source.endsWith('.node'))
+    return `which is a native addon, but jobs run in a Web Worker. ${useAnother}`;
   if (/^[a-z]+:/i.test(source)) return 'but jobs have no network access: install it with npm.';
   if (/^[./]/.test(source)) return 'which does not exist.';
   return `which is not installed: run "npm install ${source}".`;

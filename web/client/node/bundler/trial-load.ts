@@ -1,50 +1,82 @@
-// Loads a module with only the sandbox's globals, so that a package that needs the DOM fails here
-// rather than on a donor.
+// Loads a bundle with only the sandbox's globals, so that a package that needs more fails here
+// rather than on a donor. No item is run, and nothing that happens here changes the bundle.
 import { Worker } from 'node:worker_threads';
-import { allowedGlobals } from '../../../data/values/allowed-globals.ts';
+import { donorGlobals } from '../../../data/values/allowed-globals.ts';
 
 /** The sandbox's time limit for loading code. */
 const loadMsMax = 4_000;
 
 const workerScript = `
+import process from 'node:process';
 import { parentPort, workerData } from 'node:worker_threads';
+// Node loads these on first use, and needs its other globals for that.
+for (const name of workerData.kept) void globalThis[name];
 for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !workerData.kept.has(name)) Reflect.deleteProperty(globalThis, name);
-globalThis.self = globalThis;
-Error.stackTraceLimit = 1;
-let thrown;
-try {
-  await import(workerData.url);
-} catch (error) {
-  thrown = { message: String(error?.message), stack: String(error?.stack) };
-}
-parentPort.postMessage(thrown);`;
+const refuse = () => { throw new EvalError(); };
+Object.assign(globalThis, { self: globalThis, eval: refuse, Function: new Proxy(Function, { apply: refuse, construct: refuse }) });
+Function.prototype.constructor = Function;
 
-const asUrl = (code: string) => `data:text/javascript,${encodeURIComponent(code)}`;
+const reads = new Map();
+parentPort.on('message', ({ path, bytes }) => {
+  for (const resolve of reads.get(path).splice(0)) resolve(bytes.slice());
+  if ([...reads.values()].flat().length === 0) parentPort.unref();
+}).unref();
+globalThis[Symbol.for('lull.readSharedFile')] = (path) => workerData.paths.has(path) ? new Promise((resolve) => {
+  reads.set(path, [...(reads.get(path) ?? []), resolve]);
+  parentPort.ref();
+  parentPort.postMessage({ path });
+}) : undefined;
+
+const end = (error) => parentPort.postMessage({ thrown: error && { name: String(error.name), message: String(error.message ?? error), stack: String(error.stack).replaceAll(workerData.url, 'code') } });
+// An error in a callback matters only if it leaves the module waiting forever.
+let stray;
+for (const event of ['unhandledRejection', 'uncaughtException']) process.on(event, (error) => (stray ??= error));
+process.once('beforeExit', () => end(stray));
+import(workerData.url).then(() => end(), end);`;
 
 export interface ModuleLoadError {
+  readonly name: string;
   readonly message: string;
-  /** The position in the bundled code. */
-  readonly line: number;
-  readonly column: number;
+  /** With positions in the bundle as `code:line:column`. */
+  readonly stack: string;
 }
 
+/** Gives nothing for a file that is not worth reading here, which ends the trial. */
+export type FileReader = () => Promise<Uint8Array | undefined>;
+
 /** The error that the module throws while loading; undefined if it loads or times out. */
-export async function trialLoad(code: string): Promise<ModuleLoadError | undefined> {
+export async function trialLoad(
+  code: string,
+  files: ReadonlyMap<string, FileReader>,
+): Promise<ModuleLoadError | undefined> {
   // Captures the module's output, so that it does not mix with the results.
   const worker = new Worker(new URL(asUrl(workerScript)), {
     stdout: true,
     stderr: true,
-    workerData: { kept: allowedGlobals, url: asUrl(code) },
+    // The program's own flags may load other code first.
+    execArgv: [],
+    workerData: {
+      kept: donorGlobals,
+      paths: new Set(files.keys()),
+      url: asUrl(`${code}\n//# sourceURL=code`),
+    },
   });
   const timer = setTimeout(() => void worker.terminate(), loadMsMax);
-  const thrown = await new Promise<{ message: string; stack: string } | undefined>((resolve) => {
-    worker.once('message', resolve);
-    worker.once('error', () => resolve(undefined));
-    worker.once('exit', () => resolve(undefined));
+  const outcome = await new Promise<ModuleLoadError | undefined>((resolve) => {
+    const giveUp = () => resolve(undefined);
+    worker.on('message', ({ path, thrown }: { path?: string; thrown?: ModuleLoadError }) => {
+      if (path === undefined) return resolve(thrown);
+      files.get(path)!().then(
+        (bytes) => (bytes ? worker.postMessage({ path, bytes }) : giveUp()),
+        giveUp,
+      );
+    });
+    worker.once('error', giveUp).once('exit', giveUp);
   });
   clearTimeout(timer);
   await worker.terminate();
-  if (thrown === undefined) return undefined;
-  const [, line = 1, column = 1] = /:(\d+):(\d+)\)?$/m.exec(thrown.stack) ?? [];
-  return { message: thrown.message, line: Number(line), column: Number(column) };
+  return outcome;
 }
+
+const asUrl = (code: string) =>
+  `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;

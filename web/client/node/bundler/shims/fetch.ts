@@ -1,89 +1,81 @@
-// Shims for the Worker APIs that WebAssembly loaders expect, bundled into jobs that need them
-// (asset-collector.ts). They run as the job's own code and read only its shared files, so they give
-// a job no extra access.
+// `fetch` and `XMLHttpRequest`, which read only the job's shared files.
+import { modelFolders } from 'virtual:job-files';
+import { Request, Response, type RequestOptions } from './fetch-classes.ts';
+import { base, noSuchFile, pathOf, readShared } from './files.ts';
+import { blobs, fetchedScripts } from './object-urls.ts';
+import './worker-scope.ts';
 
-/** Provided by worker/engines/js.ts. */
-type ReadSharedFile = (path: string) => Promise<Uint8Array<ArrayBuffer>> | undefined;
+const types: Readonly<Record<string, string>> = {
+  wasm: 'application/wasm',
+  json: 'application/json',
+  js: 'text/javascript',
+  mjs: 'text/javascript',
+};
 
-const base = new URL(import.meta.url);
-
-/**
- * Packages compute the location of their files in many ways, including CDN URLs, so those files are
- * found by name alone.
- */
-async function read(address: unknown): Promise<Uint8Array<ArrayBuffer>> {
-  const url = new URL(address instanceof Request ? address.url : String(address), base);
-  const readShared = Reflect.get(globalThis, Symbol.for('lull.readSharedFile')) as
-    | ReadSharedFile
-    | undefined;
-  if (readShared === undefined)
-    throw new TypeError("This donor's Lull is too old for this job. Update the site or reload it.");
-  const path = decodeURIComponent(url.pathname.slice(1));
+async function contentAt(url: URL): Promise<Blob> {
+  if (url.protocol === 'data:') return decodeDataUrl(url);
+  const blob = blobs.get(url.href);
+  if (blob !== undefined) return blob;
+  const path = pathOf(url);
+  const [, model, inModel] =
+    (url.host === 'huggingface.co' && /^(.+?)\/resolve\/main\/(.+)/.exec(path)) || [];
+  const folder = modelFolders.find((one) => `/${one}`.endsWith(`/${model}`));
+  const name = path.split('/').at(-1)!;
   const isLocal = url.origin === base.origin;
-  const bytes =
-    (isLocal ? readShared(path) : undefined) ??
-    readShared(`.lull/assets/${path.split('/').at(-1)}`);
-  if (bytes !== undefined) return bytes;
-  throw new TypeError(
-    isLocal
-      ? `The job has no file "${path}". Add it with --shared.`
-      : `Jobs have no network: ${url.href}`,
-  );
+  const sharedPath = isLocal ? path : folder && `${folder}/${inModel}`;
+  // Packages compute the location of their files in many ways, including CDN addresses, so those
+  // files are found by name alone.
+  const bytes = await ((sharedPath === undefined ? undefined : readShared(sharedPath)) ??
+    readShared(`.lull/assets/${name}`));
+  if (bytes !== undefined) {
+    const type = types[name.split('.').at(-1)!] ?? '';
+    if (type === types['js']) fetchedScripts.set(new TextDecoder().decode(bytes), name);
+    return new Blob([bytes], { type });
+  }
+  if (sharedPath !== undefined) throw new TypeError(noSuchFile(sharedPath));
+  const remedy =
+    model === undefined
+      ? 'Install its package, or share the file and load it by its path.'
+      : `Download the model, and share a folder that contains ${model}/${inModel}.`;
+  throw new TypeError(`Jobs have no network: ${url.href}. ${remedy}`);
 }
 
-class Request {
-  readonly url: string;
-
-  constructor(
-    address: unknown,
-    readonly options: { readonly method?: string } = {},
-  ) {
-    this.url = address instanceof Request ? address.url : new URL(String(address), base).href;
-  }
-}
-
-class Response {
-  readonly ok = true;
-  readonly status = 200;
-  readonly statusText = 'OK';
-  readonly headers;
-  readonly #content: Blob;
-
-  constructor(content: BlobPart = '') {
-    this.#content = new Blob([content]);
-    const headers = new Map([['content-length', String(this.#content.size)]]);
-    this.headers = { get: (name: string) => headers.get(name.toLowerCase()) ?? null };
-  }
-
-  clone(): Response {
-    return this;
-  }
-  async blob(): Promise<Blob> {
-    return this.#content;
-  }
-  arrayBuffer(): Promise<ArrayBuffer> {
-    return this.#content.arrayBuffer();
-  }
-  async bytes(): Promise<Uint8Array> {
-    return new Uint8Array(await this.arrayBuffer());
-  }
-  text(): Promise<string> {
-    return this.#content.text();
-  }
-  async json(): Promise<unknown> {
-    return JSON.parse(await this.text());
-  }
+function decodeDataUrl({ href }: URL): Blob {
+  const comma = href.indexOf(',');
+  const [header, data] = [href.slice('data:'.length, comma), unescape(href.slice(comma + 1))];
+  const type = header.replace(/;base64$/, '');
+  const binary = type === header ? data : atob(data);
+  return new Blob([new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i))], { type });
 }
 
 /** A write that seemed to succeed would lose data. */
-function checkMethod(method = 'GET'): void {
+function checkMethod(method: string): void {
   if (!/^(?:GET|HEAD)$/i.test(method))
     throw new TypeError(`Jobs have no network, so ${method} requests are not possible.`);
 }
 
-async function fetch(address: unknown, options?: Request['options']): Promise<Response> {
-  checkMethod(options?.method ?? (address instanceof Request ? address.options.method : undefined));
-  return new Response(await read(address));
+async function fetch(address: unknown, options?: RequestOptions): Promise<Response> {
+  const { url, method, headers, signal } = new Request(address, options);
+  checkMethod(method);
+  const whole = await contentAt(new URL(url));
+  signal?.throwIfAborted();
+  const [first, end] = rangeOf(headers.get('range'), whole.size) ?? [];
+  const content = first === undefined ? whole : whole.slice(first, end, whole.type);
+  const response = new Response(method === 'HEAD' ? null : content, {
+    status: first === undefined ? 200 : 206,
+    statusText: first === undefined ? 'OK' : 'Partial Content',
+    headers: {
+      'content-length': String(content.size),
+      ...(first !== undefined && { 'content-range': `bytes ${first}-${end! - 1}/${whole.size}` }),
+    },
+  });
+  return Object.assign(response, { url });
+}
+
+function rangeOf(header: string | null, size: number): [first: number, end: number] | undefined {
+  const [, first, last] = /^bytes=(\d*)-(\d*)$/.exec(header ?? '') ?? [];
+  if (first) return [Number(first), last ? Math.min(size, Number(last) + 1) : size];
+  return last ? [Math.max(0, size - Number(last)), size] : undefined;
 }
 
 class XMLHttpRequest {
@@ -118,23 +110,7 @@ class XMLHttpRequest {
   }
 }
 
-Object.assign(globalThis, {
-  fetch,
-  Request,
-  Response,
-  XMLHttpRequest,
-  location: base,
-  // The same on every donor.
-  navigator: { hardwareConcurrency: 1, userAgent: '', language: 'en-US', languages: ['en-US'] },
-  WorkerGlobalScope: Object.defineProperty(function WorkerGlobalScope() {}, Symbol.hasInstance, {
-    value: (value: unknown) => value === globalThis,
-  }),
-  importScripts(address: unknown) {
-    throw new TypeError(
-      `Jobs cannot load ${String(address)} with importScripts(). Import it instead.`,
-    );
-  },
-});
+Object.assign(globalThis, { fetch, XMLHttpRequest });
 
 const bytesOf = async (response: Response | Promise<Response>) => (await response).arrayBuffer();
 

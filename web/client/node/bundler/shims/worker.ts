@@ -1,97 +1,100 @@
-// A Worker shim, bundled into jobs that start a package's own Worker, as DuckDB does. A job has one
-// thread, so the script runs on it, with a global scope that differs from the job's only in
-// messaging. Only scripts bundled with the job can be started.
+// `Worker`. A job has one thread, so the script runs on it, with a global scope of its own.
+import { base } from './files.ts';
+import { loadersFor, scriptAt, type Scope } from './scripts.ts';
 
 type Listener = (event: object) => void;
-type Scope = Record<PropertyKey, unknown>;
-
-/**
- * A classic script as a function of the globals that differ (asset-collector.ts). Returns what it
- * has assigned to a bare `onmessage`.
- */
-type Script = (scope: Scope) => Listener | undefined;
-
-const scripts = new Map<string, Script>();
-
-export const registerScript = (name: string, script: Script): void =>
-  void scripts.set(name, script);
 
 class Endpoint {
   onmessage: Listener | null | undefined = null;
   onerror: Listener | null = null;
-  readonly #listeners = new Map<string, Set<Listener>>();
+  /** Set by a script, and gives what it has assigned to a bare `onmessage`. */
+  lull$onmessage: (() => Listener | undefined)[] = [];
+  readonly #listeners = new Map<string, Map<Listener, { readonly once?: boolean }>>();
 
-  addEventListener = (type: string, listener: Listener): void => {
-    this.#listeners.set(type, (this.#listeners.get(type) ?? new Set<Listener>()).add(listener));
+  addEventListener = (type: string, listener: Listener, options = {}): void => {
+    this.#listeners.set(type, (this.#listeners.get(type) ?? new Map()).set(listener, options));
   };
 
   removeEventListener = (type: string, listener: Listener): void =>
     void this.#listeners.get(type)?.delete(listener);
 
-  emit(type: 'message' | 'error', fields: object): void {
-    for (const listener of [this[`on${type}`], ...(this.#listeners.get(type) ?? [])])
-      listener?.call(this, { type, ...fields });
+  lull$emit(type: 'message' | 'error', fields: object): void {
+    const event = { type, target: this, ...fields };
+    const bare = type === 'message' ? this.lull$onmessage.map((get) => get()) : [];
+    (this[`on${type}`] ?? bare.findLast(Boolean))?.call(this, event);
+    for (const [listener, { once }] of new Map(this.#listeners.get(type))) {
+      if (once) this.removeEventListener(type, listener);
+      listener.call(this, event);
+    }
   }
+}
+
+/** The globals that Workers have added. Each Worker sees only its own as members of `self`. */
+const added = new Set<PropertyKey>();
+
+function scopeOver(own: object): Scope {
+  const ownerOf = (key: PropertyKey) =>
+    Object.hasOwn(own, key) || added.has(key) ? own : globalThis;
+  const scope: Scope = new Proxy(
+    {},
+    {
+      get: (_, key): unknown =>
+        key === 'self' || key === 'globalThis' ? scope : Reflect.get(ownerOf(key), key),
+      has: (_, key) => key in ownerOf(key),
+      set(_, key, value) {
+        if (!Object.hasOwn(own, key) && !(key in globalThis)) added.add(key);
+        // A bare name is looked up in the real global scope.
+        if (added.has(key)) Reflect.set(globalThis, key, value);
+        return Reflect.set(own, key, value);
+      },
+    },
+  );
+  return scope;
 }
 
 class Worker extends Endpoint {
   readonly #inside = new Endpoint();
+  /** Messages wait for the script, which may be a module with a top-level `await`. */
+  #started: Promise<unknown> = Promise.resolve();
   #isTerminated = false;
 
-  constructor(address: unknown) {
+  constructor(address: unknown, { name = '' } = {}) {
     super();
-    const script = scripts.get(
-      new URL(String(address), import.meta.url).pathname.split('/').at(-1)!,
-    );
-    if (script === undefined)
-      throw new TypeError(
-        `A job can start only Workers whose scripts were bundled with it, not ${String(address)}.`,
-      );
-    const own = Object.assign(this.#inside, {
-      postMessage: this.#senderTo(this),
-      close: () => this.terminate(),
+    const { run } = scriptAt(address);
+    const scope = scopeOver(this.#inside);
+    Object.assign(this.#inside, loadersFor(scope), {
+      name,
+      location: new URL(String(address).replace(/^blob:/, ''), base),
+      postMessage: this.#senderTo(this, () => Promise.resolve()),
+      close: () => queueMicrotask(() => this.terminate()),
     });
-    const ownerOf = (key: PropertyKey): object => (Object.hasOwn(own, key) ? own : globalThis);
-    const scope: Scope = new Proxy(
-      {},
-      {
-        get: (_, key): unknown =>
-          key === 'self' || key === 'globalThis' ? scope : Reflect.get(ownerOf(key), key),
-        set: (_, key, value) => Reflect.set(ownerOf(key), key, value),
-        has: (_, key) => key in ownerOf(key),
-      },
-    );
-    this.#later(() => {
-      const onmessage = script(scope);
-      own.onmessage ??= onmessage;
-    });
+    this.#started = this.#after(this.#started, () => run(scope));
   }
 
-  readonly postMessage = this.#senderTo(this.#inside);
+  readonly postMessage = this.#senderTo(this.#inside, () => this.#started);
 
   terminate(): void {
     this.#isTerminated = true;
   }
 
-  #senderTo(receiver: Endpoint) {
+  #senderTo(receiver: Endpoint, ready: () => Promise<unknown>) {
     return (message: unknown, options?: Transferable[] | StructuredSerializeOptions): void => {
       const data = structuredClone(
         message,
         Array.isArray(options) ? { transfer: options } : options,
       );
-      this.#later(() => receiver.emit('message', { data }));
+      void this.#after(ready(), () => receiver.lull$emit('message', { data }));
     };
   }
 
-  #later(step: () => void): void {
-    queueMicrotask(() => {
-      try {
-        if (!this.#isTerminated) step();
-      } catch (error) {
-        console.error(error);
-        this.emit('error', { error, message: String(error) });
-      }
-    });
+  async #after(ready: Promise<unknown>, step: () => unknown): Promise<void> {
+    await ready;
+    try {
+      if (!this.#isTerminated) await step();
+    } catch (error) {
+      console.error(error);
+      this.lull$emit('error', { error, message: String(error) });
+    }
   }
 }
 

@@ -1,0 +1,174 @@
+// Bundles a module twice: to find out which files and shims it needs, and then with them.
+import { readFile, realpath, stat } from 'node:fs/promises';
+import { SourceMap } from 'node:module';
+import { basename, dirname, join, relative } from 'node:path';
+import type { OutputChunk, Plugin } from 'rolldown';
+import { codeBytesMax } from '../../../kernel/limits.ts';
+import type { JobSpec, SharedData } from '../../api/types.ts';
+import { badInput } from '../../sdk/errors.ts';
+import { AssetCollector } from './asset-collector.ts';
+import { ImportTracker } from './import-tracker.ts';
+import { filesToPreload, jobFilesModule, sizeOf } from './job-files.ts';
+import { refusalOf } from './load-refusal.ts';
+import { extractLongStrings, stringsPath } from './long-strings.ts';
+import { packageDefaultsPlugin } from './package-defaults.ts';
+import { globalShimsFor, polyfillPlugin, shimPrefix } from './polyfills.ts';
+import { runBundler, type BundlerSettings } from './run-bundler.ts';
+import { sourceEditsPlugin } from './source-edits.ts';
+import { trialLoad, type FileReader } from './trial-load.ts';
+
+export interface BundledModule {
+  readonly code: string;
+  /** Files that the code loads at run time, by their paths in the job. A string is a path on disk. */
+  readonly assets: Readonly<Record<string, string | File>>;
+  /** Maps a stack trace from the sandbox to the user's source files. */
+  readonly mapStack: (stack: string) => string;
+}
+
+export interface BundleOptions {
+  /** The job's shared files; absent for code that cannot read any. */
+  readonly shared?: JobSpec['shared'] | undefined;
+  /** Each item is a list of arguments. */
+  readonly spreadsItems?: boolean;
+}
+
+/** Above this, long strings leave the code, which every worker parses. */
+const inlineBytesMax = 4 * 2 ** 20;
+/** More would outlast the trial, and compiling WebAssembly cannot be interrupted. */
+const trialBytesMax = 12 * 2 ** 20;
+
+const jobId = '\0lull:job';
+const quote = (value: unknown) => JSON.stringify(value);
+const mib = (bytes: number) => (bytes / 2 ** 20).toFixed(1);
+const codeLocation = /\bcode:(\d+):(\d+)/g;
+
+/**
+ * Gives nothing if the module can be sent as it is.
+ * @throws LullError 'bad-input'
+ */
+export async function buildBundle(
+  file: string,
+  text: string,
+  options: BundleOptions & Pick<BundlerSettings, 'build'> & { readonly mustChange: boolean },
+): Promise<BundledModule | undefined> {
+  const { shared, build } = options;
+  const entry = await realpath(file);
+  const folder = dirname(entry);
+  const imports = new ImportTracker(entry, shared !== undefined);
+  const bundle = (input: string) => runBundler(input, { folder, build, plugins });
+  const collector =
+    shared &&
+    new AssetCollector(entry, Object.keys(shared), async (input) => (await bundle(input)).code);
+  const sizes = new Map(Object.entries(shared ?? {}).map(([path, data]) => [path, sizeOf(data)]));
+  const modules = new Map([[entry, () => text]]).set('\0lull:files', () => jobFilesModule(sizes));
+  const plugins: Plugin[] = [
+    {
+      name: 'lull:sources',
+      resolveId: (source) => (source === 'virtual:job-files' ? '\0lull:files' : undefined),
+      load: (id) => modules.get(id)?.(),
+    },
+    polyfillPlugin,
+    packageDefaultsPlugin,
+    sourceEditsPlugin(),
+    ...(collector ? [collector.plugin] : []),
+    imports.plugin,
+  ];
+
+  let chunk = await bundle(entry);
+  const allCode = (await collector?.finalize(chunk.code)) ?? chunk.code;
+  const assets: Record<string, string | File> = {};
+  for (const [path, asset] of Object.entries(collector?.files ?? {})) {
+    assets[path] = asset;
+    sizes.set(path, (await stat(asset)).size);
+  }
+
+  const shims = collector ? globalShimsFor(allCode) : [];
+  if (Object.keys(assets).length > 0) shims.push('fetch.ts');
+  if (collector?.scripts.length) shims.push('fetch.ts', 'worker.ts');
+  const preloaded = [
+    ...(collector?.packageFiles.keys() ?? []),
+    ...(collector?.readsSynchronously ? filesToPreload(sizes, allCode) : []),
+  ];
+  modules.set('\0lull:preload', () => preloadModule(preloaded));
+  const prelude = [
+    ...shims.map((shim) => shimPrefix + shim),
+    ...(preloaded.length > 0 ? ['\0lull:preload'] : []),
+    ...(collector?.scripts ?? []),
+  ];
+  if (prelude.length > 0 || options.spreadsItems) {
+    modules.set(jobId, () => jobModule(entry, prelude, options.spreadsItems === true));
+    chunk = await bundle(jobId);
+  } else if (imports.isEmpty && !options.mustChange) return undefined;
+
+  let { code } = chunk;
+  if (collector && Buffer.byteLength(code) > inlineBytesMax) {
+    const extracted = extractLongStrings(code);
+    code = extracted.code;
+    if (extracted.file) assets[stringsPath] = extracted.file;
+  }
+  if (Buffer.byteLength(code) > codeBytesMax)
+    throw badInput(
+      `${basename(file)} is ${mib(Buffer.byteLength(code))} MiB with its imports; the limit is ${mib(codeBytesMax)} MiB. Import less, or move data to shared files.`,
+    );
+
+  const locate = sourceLocator(chunk, folder);
+  const thrown = await trialLoad(code, readersOf(shared ?? {}, assets, sizes));
+  if (thrown !== undefined) {
+    const files = [...thrown.stack.matchAll(codeLocation)].flatMap(
+      ([, line, column]) => locate(line!, column!)?.file ?? [],
+    );
+    const refusal = refusalOf(thrown, files, imports);
+    // Node may fail where the sandbox would not, but a second choice has to prove itself.
+    if (refusal !== undefined || build === 'portable') throw badInput(refusal ?? thrown.message);
+  }
+  const mapStack = (stack: string) =>
+    stack.replaceAll(codeLocation, (before, line: string, column: string) => {
+      const place = locate(line, column);
+      return place ? `${relative(folder, place.file)}:${place.line}:${place.column}` : before;
+    });
+  return { code, assets, mapStack };
+}
+
+const preloadModule = (paths: readonly string[]) =>
+  `import { preload } from ${quote(`${shimPrefix}files.ts`)};
+await preload(${quote([...new Set(paths)].toSorted())});`;
+
+const jobModule = (entry: string, prelude: readonly string[], spreadsItems: boolean) =>
+  `${prelude.map((id) => `import ${quote(id)};`).join('\n')}
+import * as job from ${quote(entry)};
+export * from ${quote(entry)};
+export default ${spreadsItems ? '(args, task) => job.default(...args, task)' : 'job.default'};`;
+
+function sourceLocator({ map }: OutputChunk, folder: string) {
+  // Decoding takes a while, and only errors need it.
+  let origins: SourceMap | undefined;
+  return (line: string, column: string) => {
+    origins ??= new SourceMap({ ...map!, sourceRoot: '', sourcesContent: [] });
+    const found = origins.findEntry(Number(line) - 1, Number(column) - 1);
+    // Generated code has no source.
+    if (!('originalSource' in found) || !found.originalSource) return undefined;
+    if (found.originalSource.includes('lull:')) return undefined;
+    return {
+      file: join(folder, found.originalSource.replace(/\?.*/, '')),
+      line: found.originalLine + 1,
+      column: found.originalColumn + 1,
+    };
+  };
+}
+
+function readersOf(
+  shared: Readonly<Record<string, SharedData>>,
+  assets: BundledModule['assets'],
+  sizes: ReadonlyMap<string, number>,
+): Map<string, FileReader> {
+  let bytes = 0;
+  const read = async (path: string) => {
+    const asset = assets[path];
+    bytes += sizes.get(path) ?? sizeOf(asset!);
+    if (bytes > trialBytesMax) return undefined;
+    const data = typeof asset === 'string' ? await readFile(asset) : (asset ?? shared[path]!);
+    if (typeof data === 'object' && 'object' in data) return undefined;
+    return new Uint8Array(await new Blob([data as BlobPart]).arrayBuffer());
+  };
+  return new Map(Object.keys({ ...shared, ...assets }).map((path) => [path, () => read(path)]));
+}

@@ -1,0 +1,102 @@
+// What a bundle can have beyond the sandbox's globals: Node's pure modules, and some of a Worker's
+// APIs. They come from Lull's own dependencies and from shims/.
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Plugin } from 'rolldown';
+import { shimSource } from './shim-sources.ts';
+
+export const shimPrefix = '\0lull:shim:';
+const facadePrefix = '\0lull:node:';
+
+const ofShim = (name: string) => `require('${shimPrefix}node/${name}.ts').default`;
+
+/** Each of Node's modules, as an expression. */
+export const nodeModules: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    'buffer crypto fs module os process readline timers url util zlib'
+      .split(' ')
+      .map((name) => [name, ofShim(name)]),
+  ),
+  assert: "require('assert/')",
+  'assert/strict': "require('assert/').strict",
+  events: "require('events/')",
+  'fs/promises': `${ofShim('fs')}.promises`,
+  path: "require('path-browserify')",
+  'path/posix': "require('path-browserify')",
+  perf_hooks: '{ performance }',
+  querystring: "require('querystring-es3')",
+  stream: "require('readable-stream')",
+  'stream/promises': "require('readable-stream').promises",
+  'stream/web': "require('web-streams-polyfill')",
+  string_decoder: "require('string_decoder/')",
+  'timers/promises': `${ofShim('timers')}.promises`,
+  tty: '{ isatty: () => false }',
+  'util/types': `${ofShim('util')}.types`,
+};
+
+/** Node's globals, which are imported where they are used. */
+export const nodeGlobals: Record<string, [module: string, name: string]> = {
+  Buffer: ['node:buffer', 'Buffer'],
+  'globalThis.Buffer': ['node:buffer', 'Buffer'],
+  process: ['node:process', 'default'],
+  setImmediate: ['node:timers', 'setImmediate'],
+  clearImmediate: ['node:timers', 'clearImmediate'],
+};
+
+/** The shims that define globals, and the names for which a bundle gets them. */
+const globalShims: Readonly<Record<string, string>> = {
+  'fetch.ts': 'fetch|XMLHttpRequest',
+  'fetch-classes.ts': 'Headers|Request|Response',
+  'streams.ts': '(?:Readable|Writable|Transform|TextDecoder|Compression|Decompression)Stream',
+  'worker-scope.ts': 'navigator',
+  'dom-matrix.ts': 'DOMMatrix',
+};
+
+const usesGlobal = (code: string, names: string) =>
+  new RegExp(`(?:(?<![\\w$.'"\`-])|\\b(?:globalThis|self)\\.)(?:${names})\\b`).test(code);
+
+export function globalShimsFor(code: string): string[] {
+  const shims = Object.keys(globalShims).filter((shim) => usesGlobal(code, globalShims[shim]!));
+  if (/\.stream\(\)/.test(code)) shims.push('streams.ts');
+  // Code that tests for Workers can do without them.
+  if (/\bnew Worker\(/.test(code) && !/\btypeof Worker\b/.test(code)) shims.push('worker.ts');
+  return shims;
+}
+
+/** Whether a module without imports may still need a polyfill. */
+export const mayNeedPolyfills = (code: string): boolean =>
+  globalShimsFor(code).length > 0 || usesGlobal(code, Object.keys(nodeGlobals).join('|'));
+
+const nameOf = (source: string) => source.replace(/^node:/, '');
+
+/**
+ * The id of the polyfill for one of Node's modules.
+ * @param canReadFiles false for code without shared files, such as an app
+ */
+export function polyfillOf(source: string, canReadFiles: boolean): string | undefined {
+  const name = nameOf(source);
+  const exists = Object.hasOwn(nodeModules, name) && (canReadFiles || !/^fs\b/.test(name));
+  return exists ? facadePrefix + name : undefined;
+}
+
+export const polyfillPlugin: Plugin = {
+  name: 'lull:polyfills',
+  resolveId(source, importer, options) {
+    if (source.startsWith('\0lull:')) return source;
+    if (source === 'process/') return `${facadePrefix}process`;
+    if (importer?.startsWith(shimPrefix) && source.startsWith('.'))
+      return shimPrefix + posix.join(posix.dirname(importer.slice(shimPrefix.length)), source);
+    const isOurs = [shimPrefix, facadePrefix].some((prefix) => importer?.startsWith(prefix));
+    return isOurs && !/^(?:node|virtual):/.test(source)
+      ? this.resolve(source, fileURLToPath(import.meta.url), options)
+      : undefined;
+  },
+  async load(id) {
+    // In CommonJS, so that a package can import a name that the polyfill lacks, and not use it.
+    if (id.startsWith(facadePrefix))
+      return `module.exports = ${nodeModules[id.slice(facadePrefix.length)]};`;
+    return id.startsWith(shimPrefix)
+      ? { code: await shimSource(id.slice(shimPrefix.length)), moduleType: 'ts' }
+      : undefined;
+  },
+};

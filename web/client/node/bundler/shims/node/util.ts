@@ -1,0 +1,8 @@
+// `node:util`: the package `util`, and what Node has added since.
+import util from 'util/util.js';
+
+const stripVTControlCharacters = (text: string) =>
+  // oxlint-disable-next-line no-control-regex -- escape sequences begin with one
+  text.replaceAll(/\u001B\[[\d;]*[A-Za-z]/g, '');
+
+export default { ...util, TextEncoder, TextDecoder, stripVTControlCharacters };

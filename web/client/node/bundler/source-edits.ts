@@ -1,0 +1,102 @@
+// A bundler plugin that edits what cannot work on donors as it is written. What must fail there
+// fails with a message that names its package, at the same moment, so that fallbacks still work.
+import { basename } from 'node:path';
+import type { Plugin } from 'rolldown';
+import { packageOf } from './packages.ts';
+import {
+  applyEdits,
+  isSourceFile,
+  nameOf,
+  nodesOf,
+  parse,
+  replace,
+  stringOf,
+  type AnyNode,
+  type Edit,
+} from './syntax.ts';
+
+export const generatedCodeRefusal =
+  'Jobs cannot generate code, as eval and new Function do. Use a build or an option for a strict ' +
+  'Content Security Policy, or generate the code beforehand and import it.';
+
+const mayNeedEdits = /\bFunction\s*\(|\beval\s*[()]|\bcreateRequire\b|\.wasm["']/;
+const readsEnvironment = /\bprocess\.(?:env|argv)\b/;
+
+const thrower = (type: string, message: string) =>
+  `function () { throw new ${type}(${JSON.stringify(message)}); }`;
+
+export function sourceEditsPlugin(): Plugin {
+  // A job is bundled more than once.
+  const cache = new Map<string, readonly Edit[]>();
+  return {
+    name: 'lull:edits',
+    transform(code, id) {
+      const file = id.replace(/\?.*/, '');
+      if (id.startsWith('\0') || !isSourceFile(file)) return undefined;
+      const isOwn = packageOf(file) === undefined;
+      if (!mayNeedEdits.test(code) && !(isOwn && readsEnvironment.test(code))) return undefined;
+      const key = `${id}\0${code}`;
+      if (!cache.has(key)) cache.set(key, editsOf(code, file));
+      return { code: applyEdits(code, cache.get(key)!), map: null };
+    },
+  };
+}
+
+function editsOf(code: string, file: string): Edit[] {
+  const owner = packageOf(file);
+  const subject = owner === undefined ? basename(file) : `The package "${owner.name}"`;
+  const edits: Edit[] = [];
+  for (const [node, parent] of nodesOf(parse(code, file))) {
+    const edit =
+      generatedCodeEdit(node, subject) ??
+      requireEdit(node) ??
+      wasmImportEdit(node) ??
+      (owner === undefined ? environmentEdit(node, parent) : undefined);
+    if (edit !== undefined) edits.push(edit);
+  }
+  return edits;
+}
+
+function generatedCodeEdit(node: AnyNode, subject: string): Edit | undefined {
+  if (node.type !== 'CallExpression' && node.type !== 'NewExpression') return undefined;
+  const { callee, arguments: args } = node;
+  const name = nameOf(callee.type === 'SequenceExpression' ? callee.expressions.at(-1) : callee);
+  if (name !== 'Function' && name !== 'eval') return undefined;
+  // The traditional way to find the global object.
+  if (name === 'Function' && args.length === 1 && /^return this;?$/.test(stringOf(args[0]) ?? ''))
+    return replace(node, 'Object(() => globalThis)');
+  const refuse = thrower('EvalError', `${subject} generates code. ${generatedCodeRefusal}`);
+  // The name may be the module's own. A leading parenthesis could continue the previous line.
+  const guarded = `Object(${name} === globalThis.${name} ? ${refuse} : ${name})`;
+  return replace(callee, node.type === 'NewExpression' ? `(${guarded})` : guarded);
+}
+
+/** The bundler follows only calls of a `require` that the module does not declare. */
+function requireEdit(node: AnyNode): Edit | undefined {
+  if (node.type !== 'VariableDeclarator' || nameOf(node.id) !== 'require') return undefined;
+  return node.init?.type === 'CallExpression' && nameOf(node.init.callee).endsWith('createRequire')
+    ? replace(node.id, 'lull$require')
+    : undefined;
+}
+
+/** A default import of a .wasm file is its URL. Other imports are those of its instance. */
+function wasmImportEdit(node: AnyNode): Edit | undefined {
+  const isReexport = node.type === 'ExportAllDeclaration' || node.type === 'ExportNamedDeclaration';
+  if (!isReexport && node.type !== 'ImportDeclaration') return undefined;
+  const source = stringOf(node.source);
+  const isDefault = (one: AnyNode) =>
+    one.type === 'ImportDefaultSpecifier' ||
+    (one.type === 'ExportSpecifier' && nameOf(one.local) === 'default');
+  return source?.endsWith('.wasm') && !('specifiers' in node && node.specifiers.every(isDefault))
+    ? replace(node.source!, JSON.stringify(`${source}?instance`))
+    : undefined;
+}
+
+/** With an empty environment, the user's code would silently compute with its defaults. */
+function environmentEdit(node: AnyNode, parent: AnyNode): Edit | undefined {
+  const name = nameOf(node);
+  if (name !== 'process.env' && name !== 'process.argv') return undefined;
+  if (nameOf(parent) === 'process.env.NODE_ENV') return undefined;
+  const message = `Jobs cannot read ${name}. Pass the value in the job's args, and read task.args.`;
+  return replace(node, `Object(${thrower('Error', message)})()`);
+}

@@ -1,0 +1,51 @@
+// Bundles a small project, and runs it in a thread that has only the sandbox's globals.
+import { once } from 'node:events';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { Worker } from 'node:worker_threads';
+import { onTestFinished } from 'vitest';
+import { donorGlobals } from '../../../../data/values/allowed-globals.ts';
+import { bundleModule } from '../bundle-module.ts';
+
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+const inSandbox = `
+const { parentPort, workerData: { kept, url, shared } } = require('node:worker_threads');
+// Node loads these on first use, and needs its other globals for that.
+for (const name of kept) void globalThis[name];
+for (const name of Reflect.ownKeys(globalThis)) if (typeof name === 'string' && !kept.has(name)) delete globalThis[name];
+globalThis.self = globalThis;
+if (shared) globalThis[Symbol.for('lull.readSharedFile')] = (path) => shared[path] && Promise.resolve(shared[path]);
+import(url).then((module) => module.default()).catch(String).then((value) => parentPort.postMessage(value));`;
+
+/** `job` is src/job.mjs. `run` calls its function once, and gives its value or its error's text. */
+export async function bundle(job: string, files: Files = {}, shared: Files = {}) {
+  const folder = await mkdtemp(join(tmpdir(), 'lull-assets-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  for (const [name, content] of Object.entries({ ...files, 'src/job.mjs': job })) {
+    await mkdir(dirname(join(folder, name)), { recursive: true });
+    await writeFile(join(folder, name), content);
+  }
+  const { code, assets } = await bundleModule(join(folder, 'src/job.mjs'), job, { shared });
+  const contents = Object.entries(shared).map(([path, content]) => [path, Buffer.from(content)]);
+  for (const [path, file] of Object.entries(assets))
+    contents.push([
+      path,
+      typeof file === 'string' ? await readFile(file) : Buffer.from(await file.arrayBuffer()),
+    ]);
+  async function run(isOldDonor = false): Promise<unknown> {
+    const url = `data:text/javascript,${encodeURIComponent(code)}`;
+    const worker = new Worker(inSandbox, {
+      eval: true,
+      workerData: {
+        kept: donorGlobals,
+        url,
+        shared: !isOldDonor && Object.fromEntries(contents),
+      },
+    });
+    onTestFinished(async () => void (await worker.terminate()));
+    return (await once(worker, 'message'))[0];
+  }
+  return { code, paths: Object.keys(assets).toSorted(), run };
+}
