@@ -183,6 +183,12 @@ test("a CDN address names the installed package's files, and no others", async (
   ]);
 });
 
+test("files that are imported replace a package's defaults on a CDN", async () => {
+  const job = `import url from 'core/dist/core.wasm?url';
+    export default (root = 'https://unpkg.com/core/dist/') => [url, root + 'core.slow.mjs'];`;
+  expect((await bundle(job, onCdn)).paths).toEqual(['.lull/assets/core.wasm']);
+});
+
 test('a CDN address of another version is refused', async () => {
   const job = "export default () => fetch('https://unpkg.com/core@1.9/table.json');";
   await expect(bundle(job, onCdn)).rejects.toThrow('run "npm install core@1.9"');

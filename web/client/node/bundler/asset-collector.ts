@@ -17,7 +17,7 @@ import {
 } from './generated-modules.ts';
 import { scanModule, type ModuleScan } from './module-scan.ts';
 import { jobPathOf } from './node-paths.ts';
-import { isFile, isInNodeModules } from './packages.ts';
+import { isFile, isInNodeModules, packageOf } from './packages.ts';
 import { base } from './shims/files.ts';
 import { applyEdits, isSourceFile } from './syntax.ts';
 
@@ -56,6 +56,8 @@ export class AssetCollector {
   /** Keyed by file and requested path. */
   readonly #assets = new Map<string, Asset>();
   readonly #scans = new Map<string, Promise<ModuleScan>>();
+  /** The folders of the packages whose files are imported as URLs. */
+  readonly #importedFrom = new Set<string | undefined>();
   readonly #inlineScripts = new Set<string>();
   /** The files that packages read through `fs`, by their paths in the job. */
   readonly packageFiles = new Map<string, string>();
@@ -132,8 +134,10 @@ export class AssetCollector {
   }
 
   /** A CDN address is a package's default, which a file that the code names replaces. */
-  #isOverridden({ isGuess, path }: Asset): boolean {
-    return isGuess && [...this.#assets.values()].some((one) => !one.isGuess && one.path === path);
+  #isOverridden({ isGuess, file, path }: Asset): boolean {
+    if (!isGuess) return false;
+    if (this.#importedFrom.has(packageOf(file)?.folder)) return true;
+    return [...this.#assets.values()].some((one) => !one.isGuess && one.path === path);
   }
 
   #collides({ file, path }: Asset, all: readonly Asset[]): boolean {
@@ -156,6 +160,7 @@ export class AssetCollector {
     }
     const [, file, query] = withQuery.exec(id) ?? [];
     if (file === undefined) return undefined;
+    if (query === 'url' && isInNodeModules(file)) this.#importedFrom.add(packageOf(file)!.folder);
     const name = posix.basename(this.#add(file, packageFolder + basename(file)).path);
     const url = new URL(encodeURIComponent(name), base).href;
     const code =

@@ -46,7 +46,7 @@ export async function cdnFilesOf(program: AnyNode, module: string): Promise<CdnF
       for (const named of programFilesNamed(strings, paths, path))
         found.push({ file: join(folder, named.path), mention: named.mention });
   }
-  return found;
+  return found.filter(({ file }) => file !== module);
 }
 
 /** `start`: the path that the address already has. */
