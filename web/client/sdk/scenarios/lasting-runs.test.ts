@@ -56,6 +56,26 @@ describe('when all holders of its record are replaced', () => {
   });
 });
 
+describe.each([
+  ['the only holder of its record', 1],
+  ['one of five holders', 5],
+])('when a long item’s donor is %s', (_, holders) => {
+  test.each(['closes', 'goes silent'])('and %s, an idle donor goes on within 3 s', async (how) => {
+    const script = tripleIn(itemMs);
+    const net = await TestNetwork.open('takeover', { groups: 0, size: 24, script });
+    for (let n = 0; n <= holders; n++) await net.join(`tab ${n}`, n > 0);
+    await net.joined(net.tabs, holders);
+    await net.map(1, { limits });
+    await net.join('newcomer', true);
+    await net.clock.advance(10_000);
+    const owner = net.tabs.find(({ started }) => started.length > 0)!;
+    if (how === 'closes') void owner.kernel.stop();
+    else net.network.crash(owner.kernel.self.peer);
+    await net.clock.advance(3_000);
+    expect(net.runs).toBe(2);
+  });
+});
+
 describe('when groups change', () => {
   test.each([
     { change: 'split', groups: 1, size: 6, redundancy: 1 },

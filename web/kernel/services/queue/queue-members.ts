@@ -53,6 +53,8 @@ export class QueueMembers {
         store !== null && status === 'alive' ? [store] : [],
       ),
     );
+    // Only a store that this tab has never seen may just not have connected yet.
+    for (const store of before) if (!this.#alive.has(store)) this.#awaySince.set(store, -Infinity);
     for (const { peer, store, status } of view.members) {
       this.#everSeen.add(peer);
       evictOldest(this.#everSeen, 4_096);
@@ -122,7 +124,7 @@ export class QueueMembers {
     return found;
   }
 
-  /** Whether a majority of these stores has been unavailable for `holdersLostMs` (rule 7). */
+  /** Whether too many of these stores have left, or stayed unknown for `holdersLostMs` (rule 7). */
   holdersLost(holders: readonly StoreId[], now: number): boolean {
     let away = 0;
     for (const store of holders) {

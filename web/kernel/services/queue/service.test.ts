@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RecordId } from '../../lib/ids.ts';
 import { failure, unwrap } from '../../lib/outcome.ts';
-import { holdersLostMs, leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../limits.ts';
+import { leaseMs, leaseOwnerShare, leaseRenewEveryMs } from '../../limits.ts';
 import { memoryStorage } from '../../memory-storage.ts';
 import type { Storage } from '../../platform.ts';
 import { queueContract, type Claim } from '../../protocol/contracts/queue.ts';
@@ -507,16 +507,17 @@ describe('records', () => {
     expect(await cluster.claim(late)).not.toBeNull();
   });
 
-  it('are lost when no majority of their holders has been alive for a while, and not before', async () => {
+  it('are lost while no majority of their holders is alive', async () => {
     const cluster = await QueueCluster.of('abcdefg');
     unwrap(await cluster.append(cluster.tabs[0]!, singles(0, 1)));
     const [view] = await cluster.views(cluster.tabs[0]!);
     const holders = cluster.tabs.filter(({ storage }) => view!.holders.includes(storage.store));
     const watcher = cluster.tabs.find((tab) => !holders.includes(tab))!;
-    for (const holder of holders.slice(0, 3)) await cluster.kill(holder);
+    for (const holder of holders.slice(0, 2)) await cluster.kill(holder);
     await cluster.publishMembers();
     expect((await cluster.views(watcher))[0]!.state).toBe('waiting');
-    await cluster.clock.advance(holdersLostMs);
+    await cluster.kill(holders[2]!);
+    await cluster.publishMembers();
     expect((await cluster.views(watcher))[0]!.state).toBe('lost');
     await cluster.add(holders[0]!.name, holders[0]!.storage);
     await cluster.publishMembers();

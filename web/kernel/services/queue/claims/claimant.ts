@@ -333,7 +333,8 @@ export class Claimant {
 
   #lock(store: StoreId, record: RecordId): Promise<Outcome<LockReply>> | undefined {
     const peer = this.group.peerOf(store);
-    if (peer === undefined) return undefined;
+    // A claim would stay undecided until its request to a suspected holder had timed out.
+    if (peer === undefined || !this.group.isAlive(peer)) return undefined;
     return queueClient
       .acquireLock(this.context, { record }, { peer, timeoutMs: 1_500 })
       .then((reply) => (reply.ok ? { ok: true, value: reply.value.body } : reply));
