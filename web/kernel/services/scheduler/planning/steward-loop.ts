@@ -90,6 +90,8 @@ export class Stewardship {
   }
 
   setMembers(members: readonly Member[]): void {
+    const countAlive = () => this.#members.filter(({ status }) => status === 'alive').length;
+    const aliveBefore = countAlive();
     this.#members = members;
     const now = this.context.platform.clock.now();
     for (const { peer } of members)
@@ -103,6 +105,9 @@ export class Stewardship {
     if (group !== this.#group) this.#joinedAt = now;
     this.#group = group;
     this.#allocator.setMembers(members);
+    // Records may have left with a member, and idle donors wait for their items.
+    if (countAlive() < aliveBefore)
+      for (const id of this.#stewarded.keys()) if (this.#rank(id) === 0) this.#checkSoon(id);
   }
 
   setGroups(view: GroupsView): void {
