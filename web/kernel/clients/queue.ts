@@ -12,6 +12,7 @@ export const queueClient = createClient(queueContract, {
   renewLocks: ['locks', 'update'],
   releaseLocks: ['locks', 'delete'],
   announceRuns: ['runs', 'replace'],
+  listRunners: ['runs', 'query'],
   recordCheckpoint: ['checkpoints', 'create'],
   storeCheckpoint: ['checkpoints', 'insert'],
   listCheckpoints: ['checkpoints', 'query'],

@@ -1,7 +1,8 @@
 // States that are too large for frequent uploads are saved in the donor's own store, and used when
 // that donor returns.
 import { describe, expect, test } from 'vitest';
-import { objectId } from '../../../kernel/lib/ids.ts';
+import { queueClient } from '../../../kernel/clients/queue.ts';
+import { jobId, objectId, recordId } from '../../../kernel/lib/ids.ts';
 import { failure, success, unwrap } from '../../../kernel/lib/outcome.ts';
 import type { Sandbox, Storage, WriteOp } from '../../../kernel/platform.ts';
 import { isLocalState } from '../../../kernel/protocol/checkpoints/checkpoint.ts';
@@ -171,6 +172,51 @@ test.each([
   await net.eventually(() => steps['second'] === 1);
   expect((await localStatesOf(first)).length > 0).toBe(isWritten);
   await finish();
+});
+
+describe('when two donors run one item', () => {
+  /** For how many of the next 30 s both of them compute. */
+  async function secondsOfBoth({ net, steps }: Awaited<ReturnType<typeof begin>>) {
+    let seconds = 0;
+    for (let second = 0; second < 30; second++) {
+      const before = { ...steps };
+      await net.clock.advance(1_000);
+      if (Object.keys(steps).every((name) => steps[name] !== before[name])) seconds++;
+    }
+    return seconds;
+  }
+
+  test.each([2_500, 5_000])('after a reload %i ms into a move, one soon stops', async (ms) => {
+    const scene = await begin();
+    const { net, first, job, steps, join, finish } = scene;
+    await join('second');
+    Object.assign(net.network.settings, { bytesPerMs: 500 });
+    await net.settle(job.move(0));
+    await net.clock.advance(ms);
+    await net.kill([first]);
+    await net.clock.advance(500);
+    await join('first');
+    await net.eventually(() => 'second' in steps);
+    expect(await secondsOfBoth(scene)).toBeLessThanOrEqual(8);
+    await finish();
+    expect(steps['first']! + steps['second']!).toBeLessThan(75);
+  });
+
+  test('a further checkpoint without a state stops nothing', async () => {
+    const { net, job, steps, join, finish } = await begin();
+    const { bus } = (await join('liar', {}, true)).kernel;
+    const position = { job: jobId(job.id), round: 0 };
+    await net.clock.advance(2_000);
+    await queueClient.announceRuns(bus, {
+      runs: [{ ...position, record: recordId('1'.repeat(64)), range: [0, 1], isPaused: false }],
+    });
+    await net.clock.advance(500);
+    const checkpoint = { ...position, item: 0, step: 59_000, object: program.object };
+    const recorded = await net.settle(queueClient.recordCheckpoint(bus, checkpoint));
+    expect(unwrap(recorded).body.kept).toBe(true);
+    await net.eventually(() => steps['first'] === 60, 45_000);
+    await finish();
+  });
 });
 
 test('the state is also used when other parts are waiting', async () => {

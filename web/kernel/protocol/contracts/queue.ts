@@ -201,8 +201,16 @@ export const queueContract = contract({
         empty,
       ),
     },
-    /** All long runs of the sender, valid for one lease. This tab's own go to every member. */
-    runs: { replace: operation('member', announcedRunsSchema, empty) },
+    runs: {
+      /** All long runs of the sender, valid for one lease. This tab's own go to every member. */
+      replace: operation('member', announcedRunsSchema, empty),
+      /** The members with a run that includes the item, and is not paused. */
+      query: operation(
+        'local',
+        v.strictObject({ job: jobIdSchema, item: natural, round: natural }),
+        v.strictObject({ peers: v.array(peerIdSchema) }),
+      ),
+    },
     /** Where the states of unfinished items are, for jobs whose manifest has `checkpoints`. */
     checkpoints: {
       /**

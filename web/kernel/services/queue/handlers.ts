@@ -118,6 +118,7 @@ export function queueHandlers(deps: QueueDeps): Handlers<typeof queueContract> {
         if (hasFewer) changed();
         return {};
       },
+      query: ({ job, item, round }) => ({ peers: runs.runnersOf(job, item, round) }),
     },
     checkpoints: {
       create: async (fresh) => ({ kept: await checkpoints.announce(fresh) }),

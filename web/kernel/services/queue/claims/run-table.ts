@@ -108,6 +108,12 @@ export class RunTable {
     return [...this.#byRecord.values()].filter(({ job }) => job === id);
   }
 
+  runnersOf(job: JobId, item: number, round: number): PeerId[] {
+    const runsIt = ({ range: [first, end], ...run }: KnownRun) =>
+      !run.isPaused && run.job === job && run.round === round && first <= item && item < end;
+    return [...this.#byOwner].flatMap(([owner, { runs }]) => (runs.some(runsIt) ? [owner] : []));
+  }
+
   get(record: RecordId): KnownRun | undefined {
     return this.#byRecord.get(record);
   }

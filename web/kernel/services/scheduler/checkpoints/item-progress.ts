@@ -8,6 +8,10 @@ export class ItemProgress {
   triedMs: number;
   /** `ranMs` from which the next local save is due. */
   localDueMs = 0;
+  /** The step of the latest state that was taken. */
+  savedStep: number;
+  /** Whether another donor has run the item at the same time. */
+  hadRival = false;
   #earlierMs = 0;
   #runningSince: number | undefined;
 
@@ -17,6 +21,7 @@ export class ItemProgress {
     private readonly resumedStep: number,
     replicatedStep: number,
   ) {
+    this.savedStep = resumedStep;
     this.sentMs = this.triedMs = replicatedStep - resumedStep;
   }
 

@@ -1,9 +1,12 @@
-// Asks the other donors for their local checkpoints of one part, each of them once. A tab that has
-// reloaded is a new peer, so a run can learn of the state that it has brought back.
+// Asks the other donors for their checkpoints of one part: each of them once, and a rival, who runs
+// the same item, every time. A tab that has reloaded is a new peer, so a run can learn of the state
+// that it has brought back.
 import type { PeerId } from '../../../lib/ids.ts';
 import { checkpointStatement, type Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 import { storesForOthers, type Member } from '../../../protocol/contracts/membership.ts';
 import type { Claim } from '../../../protocol/contracts/queue.ts';
+import { blocksClient } from '../../../clients/blocks.ts';
+import { queueClient } from '../../../clients/queue.ts';
 import { schedulerClient } from '../../../clients/scheduler.ts';
 import type { schedulerContract } from '../../../protocol/contracts/scheduler.ts';
 import type { ServiceContext } from '../../../service.ts';
@@ -27,25 +30,59 @@ export class MemberStates {
     private readonly members: () => readonly Member[],
   ) {}
 
-  /** The checkpoints of the donors that had not replied before. */
-  async fetchNew(): Promise<MemberState[]> {
-    const donors = this.members()
-      .filter(storesForOthers)
-      .filter(({ peer, status }) => peer !== this.context.self.peer && status === 'alive');
-    return (await Promise.all(donors.map((donor) => this.#ask(donor)))).flat();
+  /** The other members that announce a run of the item, and have not paused it. */
+  async rivals(item: number): Promise<Member[]> {
+    const { job, round } = this.claim;
+    const reply = await queueClient.listRunners(this.context, { job, item, round });
+    const peers = reply.ok ? reply.value.body.peers : [];
+    return this.#others().filter(({ peer }) => peers.includes(peer));
   }
 
-  async #ask({ peer, identity }: Member): Promise<MemberState[]> {
+  /** Their checkpoints, local or uploaded. */
+  async fetchOf(rivals: readonly Member[]): Promise<MemberState[]> {
+    const requests = rivals.flatMap((rival) => [
+      this.#ask(rival, schedulerClient.listLocalStates),
+      this.#ask(rival, queueClient.listCheckpoints),
+    ]);
+    return (await Promise.all(requests)).flatMap((found) => found ?? []);
+  }
+
+  /** The local checkpoints of the donors that had not replied before. */
+  async fetchNew(): Promise<MemberState[]> {
+    const requests = this.#others()
+      .filter(storesForOthers)
+      .map(async (donor) => {
+        const attemptsLeft = this.#attemptsLeft.get(donor.peer) ?? attemptsMax;
+        if (attemptsLeft === 0) return [];
+        this.#attemptsLeft.set(donor.peer, 0);
+        const found = await this.#ask(donor, schedulerClient.listLocalStates);
+        if (found === undefined) this.#attemptsLeft.set(donor.peer, attemptsLeft - 1);
+        return found ?? [];
+      });
+    return (await Promise.all(requests)).flat();
+  }
+
+  /** Anyone can sign a checkpoint, so this reads the beginning of its state. */
+  async isReadable({ object }: Checkpoint): Promise<boolean> {
+    return (await blocksClient.readSegment(this.context, { object, segment: 0 })).ok;
+  }
+
+  #others(): Member[] {
+    const { self } = this.context;
+    return this.members().filter(({ peer, status }) => peer !== self.peer && status === 'alive');
+  }
+
+  /** The checkpoints that the member has signed itself; undefined if it does not reply. */
+  async #ask(
+    { peer, identity }: Member,
+    list: typeof queueClient.listCheckpoints,
+  ): Promise<MemberState[] | undefined> {
     const { context } = this;
     const { job, range } = this.claim;
-    const attemptsLeft = this.#attemptsLeft.get(peer) ?? attemptsMax;
-    if (attemptsLeft === 0) return [];
-    this.#attemptsLeft.set(peer, 0);
-    const options = { peer, timeoutMs };
-    const reply = await schedulerClient.listLocalStates(context, { job, range }, options);
-    if (!reply.ok) this.#attemptsLeft.set(peer, attemptsLeft - 1);
+    const reply = await list(context, { job, range }, { peer, timeoutMs });
+    if (!reply.ok) return undefined;
     const found = [];
-    for (const checkpoint of reply.ok ? reply.value.body.checkpoints : []) {
+    for (const checkpoint of reply.value.body.checkpoints) {
       const { by, signature } = checkpoint;
       if (checkpoint.job !== job || by !== identity) continue;
       if (await context.platform.signer.verify(by, checkpointStatement(checkpoint), signature))

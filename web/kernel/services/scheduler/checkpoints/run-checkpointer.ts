@@ -72,6 +72,7 @@ export class RunCheckpointer {
   #isWaiting = false;
   /** Its final state is then only a fallback, which is not worth an upload. */
   #isOvertaken = false;
+  #isComparing = false;
   /** Another donor has fetched all but the last increment, and is waiting for the part. */
   #isMoving = false;
 
@@ -178,17 +179,36 @@ export class RunCheckpointer {
     this.deps.ended();
   }
 
-  /** Yields to a donor that has returned with a further state of the running item. */
+  /** Yields to a donor that has a further state of the running item. */
   async yieldIfOvertaken(): Promise<void> {
-    const { deps } = this;
+    const { policy, memberStates } = this.deps;
     // In a checked job, that state may belong to another computation of the item.
-    if (deps.policy !== undefined || !this.#progress.isRunning) return;
-    for (const { peer, checkpoint } of await deps.memberStates.fetchNew()) {
-      const { item, round, step } = checkpoint;
-      const progress = this.#progress;
-      if (!progress.isRunning || item !== progress.item || round !== deps.roundOf(item)) continue;
-      if (step >= progress.step + leadMsMin) this.#isOvertaken ||= deps.yieldTo(peer);
+    if (policy !== undefined || !this.#progress.isRunning || this.#isComparing) return;
+    this.#isComparing = true;
+    const progress = this.#progress;
+    const rivals = await memberStates.rivals(progress.item);
+    // A rival does the same, so both compare the same two states, and only one of them yields.
+    if (rivals.length > 0 && !progress.hadRival) {
+      progress.hadRival = true;
+      await this.saveLocally();
     }
+    const found = await Promise.all([memberStates.fetchOf(rivals), memberStates.fetchNew()]);
+    for (const { peer, checkpoint } of found.flat()) {
+      const isRival = rivals.some((rival) => rival.peer === peer);
+      const isBehind = () => this.#isBehind(checkpoint, isRival);
+      if (isBehind() && (await memberStates.isReadable(checkpoint)) && isBehind())
+        this.#isOvertaken ||= this.deps.yieldTo(peer);
+    }
+    this.#isComparing = false;
+  }
+
+  /** `isRival`: its author has been computing since. */
+  #isBehind({ item, round, step, by }: Checkpoint, isRival: boolean): boolean {
+    const own = this.#progress;
+    if (!own.isRunning || item !== own.item || round !== this.deps.roundOf(item)) return false;
+    if (!isRival) return step >= own.step + leadMsMin;
+    const ownStep = Math.max(own.savedStep, own.step - saveEveryMs);
+    return step > ownStep || (step === ownStep && by < this.bus.self.identity);
   }
 
   async #handOver(state: ItemState): Promise<boolean> {
@@ -222,7 +242,10 @@ export class RunCheckpointer {
     const options = { timeoutMs: snapshotMsMax };
     const reply = await executorClient.getItemState(this.bus, request, options);
     if (!reply.ok && reply.fault.code === 'not-found') this.stop();
-    return reply.ok ? this.#stateOf(reply.value.body.saved, reply.value.buffers) : undefined;
+    if (!reply.ok) return undefined;
+    const { saved } = reply.value.body;
+    if (saved?.item === this.#progress.item) this.#progress.savedStep = saved.step;
+    return this.#stateOf(saved, reply.value.buffers);
   }
 
   #stateOf(saved: SavedState | undefined, buffers: readonly Uint8Array[]): ItemState | undefined {

@@ -118,12 +118,12 @@ export class RunSupervisor {
     return computesAny(part, anywhere) ? 'orphaned' : 'obsolete';
   }
 
-  /** Whether a donor that took over the item has saved a state beyond this run's. */
+  /** Whether a donor that took over a paused item has saved a state beyond this run's. */
   async #isOvertaken(part: ClaimedPart): Promise<boolean> {
     const { job, state } = part;
     const item = 'run' in state ? state.run.item : undefined;
     const mayMove = hasCheckpoints(job.manifest) && !isVoted(job.manifest);
-    if (item === undefined || !mayMove || !this.#runs.get(part)?.isContested) return false;
+    if (item === undefined || !mayMove || !this.#runs.get(part)?.isPaused) return false;
     const reply = await queueClient.listCheckpoints(this.context, {
       job: job.id,
       range: [item, item + 1],
