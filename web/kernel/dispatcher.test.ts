@@ -123,6 +123,17 @@ test('two services of one tab exchange 64 MiB without a copy', async () => {
   expect(answer.value.buffers[0]!.buffer === large.buffer).toBe(true);
 });
 
+test('a local request waits for a slow service, until the kernel stops', async () => {
+  const { clock, bus, dispatcher } = setUp();
+  const codes: string[] = [];
+  void bus.ask(deskContract, 'papers', 'lookup', {}).then((reply) => codes.push(codeOf(reply)));
+  await clock.advance(60_000);
+  expect(codes).toEqual([]);
+  dispatcher.abortRequests();
+  await clock.advance(1);
+  expect(codes).toEqual(['unreachable']);
+});
+
 test('every local failure is a typed fault', async () => {
   const { clock, bus, dispatcher, reports } = setUp();
   expect(

@@ -6,7 +6,7 @@ import { hexOf } from './lib/bytes/bytes.ts';
 import type { PeerId } from './lib/ids.ts';
 import { failure, FaultError, success, type Outcome } from './lib/outcome.ts';
 import { parse } from './lib/encoding/fast-validate.ts';
-import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs } from './limits.ts';
+import { bufferBytesMax, buffersPerMessageMax, callTimeoutMs, callTimeoutMsMax } from './limits.ts';
 import type { Cancel, Platform } from './platform.ts';
 import { accessOfPublication, type Contract, type Operation } from './protocol/contract.ts';
 import type { Answer, Message, Reply, Verb } from './protocol/transport/message.ts';
@@ -53,6 +53,8 @@ export class Dispatcher {
   readonly #topics = new Map<string, PublicationTopic>();
   readonly #contracts = new Map<string, Contract>();
   readonly #pending = new Map<string, number>();
+  /** Settles the local requests that await a reply. */
+  readonly #unanswered = new Set<(reply: Reply) => void>();
   /** Listeners of this tab's own remote subscriptions, by the number in the notify URI. */
   readonly #remoteSubscriptions = new Map<
     string,
@@ -90,6 +92,11 @@ export class Dispatcher {
   resubscribe(peer: PeerId): void {
     for (const { from, subscribe } of this.#remoteSubscriptions.values())
       if (from === peer) subscribe();
+  }
+
+  /** Call once the services have stopped: they may never reply. */
+  abortRequests(): void {
+    for (const settle of this.#unanswered) settle(failure('unreachable', 'Lull has stopped.'));
   }
 
   context<C extends Contract>(contract: C): ServiceContext<C> {
@@ -178,7 +185,9 @@ export class Dispatcher {
     const peer = this.#resolvePeer(options.peer ?? 'self', contract.name);
     if (peer === undefined)
       return failure('unreachable', `No reachable peer offers "${contract.name}".`);
-    const timeoutMs = options.timeoutMs ?? callTimeoutMs;
+    // A local request cannot be lost. It is late because the machine is, and is still carried out.
+    const timeoutMs =
+      options.timeoutMs ?? (peer === this.self.peer ? callTimeoutMsMax : callTimeoutMs);
     const buffers = options.buffers ?? [];
     if (buffers.length > buffersPerMessageMax)
       return failure('too-large', `A message may have at most ${buffersPerMessageMax} buffers.`);
@@ -256,13 +265,16 @@ export class Dispatcher {
 
   #withDeadline(work: Promise<Reply>, timeoutMs: number, what: string): Promise<Reply> {
     return new Promise((resolve) => {
-      const cancel = this.platform.clock.after(timeoutMs, () =>
-        resolve(failure('too-late', `No response within ${timeoutMs} ms from ${what}.`)),
-      );
-      void work.then((reply) => {
+      const settle = (reply: Reply) => {
         cancel();
+        this.#unanswered.delete(settle);
         resolve(reply);
-      });
+      };
+      const cancel = this.platform.clock.after(timeoutMs, () =>
+        settle(failure('too-late', `No response within ${timeoutMs} ms from ${what}.`)),
+      );
+      this.#unanswered.add(settle);
+      void work.then(settle);
     });
   }
 

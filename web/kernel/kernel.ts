@@ -128,6 +128,7 @@ class Boot {
       security,
       this.#self,
     );
+    this.#stops.push({ what: 'requests', stop: () => dispatcher.abortRequests() });
     const network = await this.#startNetwork(plan, dispatcher, security);
     if (!network.ok) {
       await this.#stop();

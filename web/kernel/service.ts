@@ -46,7 +46,7 @@ export interface AskOptions {
    */
   readonly peer?: PeerId | 'self' | 'group';
   readonly buffers?: readonly Uint8Array[];
-  /** Default `callTimeoutMs`. */
+  /** Default: `callTimeoutMs`, or `callTimeoutMsMax` for a service in this tab. */
   readonly timeoutMs?: number;
   readonly path?: readonly string[];
   readonly trace?: string;

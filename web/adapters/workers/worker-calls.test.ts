@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { VirtualClock } from '../../kernel/testing/virtual-clock.ts';
 import { workerCalls } from './worker-calls.ts';
 
@@ -45,6 +45,15 @@ test('a timeout terminates the Worker and rejects all its calls, and the next ca
   expect(workers.map(({ terminated }) => terminated)).toEqual([true]);
   ask(1_000);
   expect(workers.map(({ terminated }) => terminated)).toEqual([true, false]);
+});
+
+test('a stall of the whole machine is no timeout', async () => {
+  const { clock, outcomes, ask } = setUp();
+  const after = clock.after.bind(clock);
+  vi.spyOn(clock, 'after').mockImplementationOnce((_, run) => after(60_000, run));
+  ask(1_000);
+  await clock.advance(60_100);
+  expect(outcomes).toEqual([]);
 });
 
 test('a Worker that cannot start fails the call immediately', async () => {

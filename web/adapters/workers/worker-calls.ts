@@ -58,13 +58,15 @@ export function workerCalls<Methods>(clock: Clock, make: () => Worker): WorkerCa
       const target = (current ??= start());
       return new Promise((resolve, reject) => {
         target.waiting.add(reject);
-        const cancel = clock.after(msMax, () => {
+        const timeOut = () => {
           reject(new FaultError('too-late', timeoutMessage));
           terminate(
             target,
             new FaultError('too-late', 'A background worker of this page hung and was restarted.'),
           );
-        });
+        };
+        // In two halves, so that one stall of the whole machine cannot use up the time.
+        let cancel = clock.after(msMax / 2, () => (cancel = clock.after(msMax / 2, timeOut)));
         run(target.methods)
           .then(resolve, reject)
           .finally(() => {

@@ -76,6 +76,8 @@ function describeWait(wait: WaitCause): string {
       return 'Some results cannot be read until the browsers that store them are back online.';
     case 'evictable-results':
       return 'Some results are not online, and may have been removed to make room. Their stores get a moment to return.';
+    case 'slow-submission':
+      return 'Still submitting: the input is large, or this machine or its peers are overloaded.';
     case 'site-upgraded':
       return 'The site has been upgraded, and its donors are leaving this version. Reload the page or restart the program, and find the job by its id.';
   }

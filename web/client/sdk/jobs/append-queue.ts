@@ -249,7 +249,7 @@ export class AppendQueue {
     const reply = await ledgerClient.listBatches(bus, request);
     const isStored = reply.ok && reply.value.body.items >= end;
     if (!isStored && !(await writing).ok) return;
-    await schedulerClient.queueFirstParts(bus, { job }, { timeoutMs: 30_000 });
+    await schedulerClient.queueFirstParts(bus, { job });
   }
 
   async #detail() {

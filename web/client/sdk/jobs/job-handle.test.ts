@@ -85,6 +85,7 @@ class World extends FakeResults {
       wall: () => 0,
       earliestWall: () => 0,
       runsCode,
+      after: () => () => undefined,
       nextChange: () => new Promise<void>((resolve) => void this.#waiting.push(resolve)),
       changed: () => undefined,
       identityOf: () => '' as const,

@@ -208,14 +208,14 @@ export class JobHandle extends JobView implements Job {
     await this.#requireSubmitter();
     throwIfStopped(this);
     if (!this.open) throw new LullError('job-ended', 'The job is closed.');
-    const first = await this.#appends.append(inputsOf(inputs));
+    const first = await this.lifecycle.explainDelay(this.#appends.append(inputsOf(inputs)));
     this.changed();
     return first;
   }
 
   async close(): Promise<void> {
     await this.#requireSubmitter();
-    await this.#appends.close();
+    await this.lifecycle.explainDelay(this.#appends.close());
     await this.autoRelease.markClosed();
   }
 

@@ -1,5 +1,6 @@
 // What a job's handle needs from its page.
 import type { IdentityId } from '../../../kernel/lib/ids.ts';
+import type { Cancel } from '../../../kernel/platform.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import type { Range } from '../../../kernel/protocol/schemas.ts';
 import type { Bus } from '../../../kernel/service.ts';
@@ -11,6 +12,7 @@ export interface JobHost {
   bus(): Bus;
   now(): number;
   wall(): number;
+  after(ms: number, run: () => void): Cancel;
   /** A time that both the machine and the site have reached. */
   earliestWall(): number;
   /** Resolves on the next change to the ledger's jobs, when `sooner` resolves, or after `ms`. */

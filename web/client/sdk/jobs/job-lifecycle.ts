@@ -16,7 +16,7 @@
 //      ^          ^
 //      +- paused -+
 import { hasEnded, wasStopped } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { jobsPublishEveryMs } from '../../../kernel/limits.ts';
+import { callTimeoutMs, jobsPublishEveryMs } from '../../../kernel/limits.ts';
 import type { JobSummary } from '../../../kernel/protocol/contracts/ledger.ts';
 import { deferred } from '../lib/deferred.ts';
 import { LullError, messageOf } from '../errors.ts';
@@ -49,6 +49,8 @@ interface LocalFacts {
   download?: Transfer | undefined;
   unreadable?: 'offline-results' | 'evictable-results' | undefined;
   isInputLost?: boolean;
+  /** How many submissions and appends are overdue. */
+  slowWrites?: number;
 }
 
 export class JobLifecycle {
@@ -97,7 +99,7 @@ export class JobLifecycle {
   get activity(): JobActivity {
     const phase = this.#phase;
     const { state } = this;
-    const { preparation = '', upload, download, unreadable, isInputLost } = this.#facts;
+    const { preparation = '', upload, download, unreadable, isInputLost, slowWrites } = this.#facts;
     if (isInputLost) return { kind: 'input-lost' };
     if (phase.name === 'rejected')
       return { kind: 'failed', cause: 'submission', message: phase.message };
@@ -106,6 +108,8 @@ export class JobLifecycle {
     if (state !== 'paused' && !wasStopped(this)) {
       if (upload && state !== 'done') return { kind: 'uploading', ...upload };
       if (download) return { kind: 'downloading', ...download };
+      const isPreparing = phase.name === 'preparing' && preparation !== '';
+      if (slowWrites && !isPreparing) return { kind: 'waiting', cause: 'slow-submission' };
     }
     const published = this.#summary?.activity ?? { kind: 'running' };
     if (!['running', 'paused', 'ended'].includes(published.kind)) return published;
@@ -122,6 +126,22 @@ export class JobLifecycle {
     this.#facts[name] = value;
     if (this.#facts.upload && this.#summary) this.#enter({ name: 'streaming' });
     this.notify();
+  }
+
+  /** Waits for the job, or more of its input, to be stored. If that takes long, the job says so. */
+  async explainDelay<T>(work: Promise<T>): Promise<T> {
+    const count = (by: number) => this.report('slowWrites', (this.#facts.slowWrites ?? 0) + by);
+    let isSlow = false;
+    const cancel = this.host.after(callTimeoutMs, () => {
+      isSlow = true;
+      count(1);
+    });
+    try {
+      return await work;
+    } finally {
+      cancel();
+      if (isSlow) count(-1);
+    }
   }
 
   update(summary: JobSummary): void {

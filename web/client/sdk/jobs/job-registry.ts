@@ -51,6 +51,7 @@ export class JobRegistry implements JobFeed {
       wall: () => host.clock.wall(),
       earliestWall: () => host.clock.earliestWall?.() ?? host.clock.wall(),
       runsCode: host.runsCode !== false,
+      after: (ms, run) => host.clock.after(ms, run),
       nextChange: (ms, sooner) => this.nextChange(ms, sooner),
       upload: (inputs, { expires, memoryMiB, transient, submitter, nonce }, track, items) =>
         kernel.retryOnRestart(() => {

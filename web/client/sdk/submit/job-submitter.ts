@@ -1,12 +1,13 @@
 // Submits a job: validates, prepares, stores, announces and queues it, then waits until other peers
 // hold it. Donors start while large data is still being sent.
+import { waitAtMost } from '../../../kernel/lib/async/wait-at-most.ts';
 import type { JobId } from '../../../kernel/lib/ids.ts';
 import { hasEnded } from '../../../kernel/lib/jobs/terminal-states.ts';
-import { jobsPublishEveryMs } from '../../../kernel/limits.ts';
+import { callTimeoutMs, jobsPublishEveryMs } from '../../../kernel/limits.ts';
 import { ledgerClient } from '../../../kernel/clients/ledger.ts';
 import { schedulerClient } from '../../../kernel/clients/scheduler.ts';
 import { retentionOf } from '../../../kernel/protocol/objects/retention.ts';
-import { throwIfAborted, valueOf } from '../errors.ts';
+import { throwIfAborted, unlessAborted, valueOf } from '../errors.ts';
 import type { SharedFileInput } from '../inputs/list-shared-files.ts';
 import type { KernelHost } from '../host/kernel-host.ts';
 import type { KernelMonitor } from '../host/kernel-monitor.ts';
@@ -26,7 +27,6 @@ import { uploadJob, type JobUploadDeps } from './upload-job.ts';
 import type { Preflight } from '../functions/preflight.ts';
 import { writeSetting } from '../lib/write-setting.ts';
 
-const announceTimeoutMs = 30_000;
 const closableMsMax = 15_000;
 /** Its caller stays anyway, and stores that are half full leave its input there. */
 const transientClosableMsMax = 2_000;
@@ -69,10 +69,17 @@ export class JobSubmitter {
   start(spec: JobSpec, fn?: object): JobHandle {
     const isRerun = isEarlierInput(spec.inputs) && spec.inputs.failed === true;
     const handle = this.jobs.createHandle(spec.name, isRerun);
-    void this.#submit(handle, spec, fn).then(
-      () => handle.lifecycle.markSubmitted(),
-      (error: unknown) => handle.lifecycle.failSubmission(error),
-    );
+    const submitting = this.#submit(handle, spec, fn);
+    void unlessAborted(submitting, spec.signal)
+      .catch(async (error: unknown) => {
+        // An aborted submission should be undone before its caller hears, but a disk may hang.
+        await waitAtMost(this.host.clock, callTimeoutMs, submitting);
+        throw error;
+      })
+      .then(
+        () => handle.lifecycle.markSubmitted(),
+        (error: unknown) => handle.lifecycle.failSubmission(error),
+      );
     return handle;
   }
 
@@ -85,7 +92,7 @@ export class JobSubmitter {
     const staged = new StagedUploads(this.host, handle.uploads.track);
     const uploads = new JobUploads(this.host, spec, staged);
     try {
-      const announce = () => this.#announce(handle, spec, uploads);
+      const announce = () => handle.lifecycle.explainDelay(this.#announce(handle, spec, uploads));
       await this.#quota.take(() => this.#submissions.run(announce));
       await this.#finishUploads(handle, staged, spec.signal);
       await this.#waitUntilClosable(
@@ -121,17 +128,15 @@ export class JobSubmitter {
     jobs.submitting.set(manifest.nonce, handle);
     try {
       const created = valueOf(
-        await ledgerClient.createJob(host.bus(), { manifest }, { timeoutMs: announceTimeoutMs }),
+        await ledgerClient.createJob(host.bus(), { manifest }),
         'The job could not be announced',
       );
       const { job } = created.body;
       jobs.register(job, handle);
-      const queued = await schedulerClient.queueFirstParts(
-        host.bus(),
-        { job },
-        { timeoutMs: announceTimeoutMs },
-      );
-      valueOf(queued, 'The job could not be queued');
+      const queued = await schedulerClient.queueFirstParts(host.bus(), { job });
+      // If the holders are only slow, the job's steward queues the parts (rule 7).
+      if (queued.ok || queued.fault.code !== 'too-late')
+        valueOf(queued, 'The job could not be queued');
       // Wait for the ledger to publish the job, because callers read its state as soon as `ready`
       // resolves.
       for (let tries = 0; tries < 3 && jobs.summaryOf(job) === undefined; tries++)

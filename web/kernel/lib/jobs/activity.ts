@@ -31,6 +31,8 @@ export type WaitCause =
   | { readonly cause: 'unreachable'; readonly message: string }
   /** Like 'offline-results', for a job that full stores may remove. */
   | { readonly cause: 'evictable-results' }
+  /** The job, or an append to it, is still being stored. */
+  | { readonly cause: 'slow-submission' }
   | { readonly cause: 'last-checks' | 'audit' | 'offline-results' | 'site-upgraded' };
 
 /** Why donors' results differ, if the job's function is not to blame. */

@@ -14,7 +14,7 @@ import type { JobId, ObjectId, PeerId } from '../../../lib/ids.ts';
 import { FaultError, success, unwrap, type Outcome } from '../../../lib/outcome.ts';
 import { parse } from '../../../lib/encoding/fast-validate.ts';
 import { decodeWire, encodeWire } from '../../../lib/encoding/wire-codec.ts';
-import { ackStoresMin, callTimeoutMs } from '../../../limits.ts';
+import { ackStoresMin } from '../../../limits.ts';
 import type { WriteOp } from '../../../platform.ts';
 import { blocksClient } from '../../../clients/blocks.ts';
 import { objectsDroppedMax } from '../../../protocol/contracts/blocks.ts';
@@ -111,10 +111,7 @@ export class CheckpointStore {
     const acknowledgers = new Set<string>();
     return new Promise((resolve) => {
       const requests = peers.map(async ({ peer, identity }) => {
-        const reply = await queueClient.storeCheckpoint(this.context, checkpoint, {
-          peer,
-          timeoutMs: callTimeoutMs,
-        });
+        const reply = await queueClient.storeCheckpoint(this.context, checkpoint, { peer });
         if (reply.ok) acknowledgers.add(identity);
         if (acknowledgers.size >= needed) resolve(true);
       });

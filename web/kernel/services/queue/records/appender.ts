@@ -2,7 +2,6 @@
 // The holders are written first, then the other members are notified.
 import type { JobId, PeerId, StoreId } from '../../../lib/ids.ts';
 import { FaultError, failure, success, type Outcome } from '../../../lib/outcome.ts';
-import { callTimeoutMs } from '../../../limits.ts';
 import { queueClient } from '../../../clients/queue.ts';
 import type { queueContract } from '../../../protocol/contracts/queue.ts';
 import {
@@ -72,6 +71,9 @@ export function labelMessages(
   return messages;
 }
 
+const isRetryable = (outcome: Outcome<void>) =>
+  !outcome.ok && (outcome.fault.code === 'unreachable' || outcome.fault.code === 'too-late');
+
 export class RecordAppender {
   #appends = 0;
 
@@ -83,7 +85,7 @@ export class RecordAppender {
 
   /**
    * Appends `ranges` in order, and resolves once a majority of the holders has them durably.
-   * @throws FaultError 'unreachable' when no set of holders answers
+   * @throws FaultError 'unreachable' when no set of holders takes them; 'too-late' if they may yet
    */
   async append(
     job: JobId,
@@ -95,6 +97,7 @@ export class RecordAppender {
       throw new FaultError('malformed', 'Parts of one append may not overlap.');
     const silent = new Set<StoreId>();
     let reason = 'No store is available to hold them.';
+    let isLate = false;
     for (let attempts = 0; attempts < 3; attempts++) {
       const lineage = `${this.context.self.peer}.${++this.#appends}`;
       const holders = chooseHolders(`${job} ${lineage}`, this.group.candidates(silent));
@@ -136,9 +139,13 @@ export class RecordAppender {
         if (outcome.ok) continue;
         silent.add(store);
         reason = outcome.fault.message;
+        isLate ||= isRetryable(outcome);
       }
     }
-    throw new FaultError('unreachable', `The parts could not be queued: ${reason}`);
+    throw new FaultError(
+      isLate ? 'too-late' : 'unreachable',
+      `The parts could not be queued: ${reason}`,
+    );
   }
 
   /** Sends a member the labels of records that it may lack, without slices. */
@@ -167,10 +174,7 @@ export class RecordAppender {
     if (peer === undefined) return failure('unreachable', 'A chosen holder has left the group.');
     let outcome: Outcome<void> = success(undefined);
     for (const labels of messages) {
-      const reply = await queueClient.announceParts(this.context, labels, {
-        peer,
-        timeoutMs: callTimeoutMs,
-      });
+      const reply = await queueClient.announceParts(this.context, labels, { peer });
       if (!reply.ok) return reply;
       const { refused, why } = reply.value.body;
       if (refused > 0) outcome = failure('refused', why);
@@ -181,9 +185,12 @@ export class RecordAppender {
   async #notify(peer: PeerId, messages: readonly Labels[], attemptsMax: number): Promise<void> {
     for (let attempts = 1; ; attempts++) {
       const outcome = await this.#sendAll(peer, messages);
-      const isRetryable =
-        !outcome.ok && (outcome.fault.code === 'unreachable' || outcome.fault.code === 'too-late');
-      if (!isRetryable || attempts >= attemptsMax || !(await this.context.scope.sleep(700))) return;
+      if (
+        !isRetryable(outcome) ||
+        attempts >= attemptsMax ||
+        !(await this.context.scope.sleep(700))
+      )
+        return;
       if (!this.group.others().some((member) => member.peer === peer)) return;
     }
   }
