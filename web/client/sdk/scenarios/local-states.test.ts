@@ -202,6 +202,23 @@ describe('when two donors run one item', () => {
     expect(steps['first']! + steps['second']!).toBeLessThan(75);
   });
 
+  test('after a partition, the one behind stops, and the history leaves it out', async () => {
+    const { net, user, first, job, steps, join, finish } = await begin();
+    const second = await join('second');
+    await net.clock.advance(3_000);
+    const peers = (...tabs: Tab[]) => tabs.map(({ kernel }) => kernel.self.peer);
+    net.network.partition(peers(first), peers(user, second));
+    await net.eventually(() => steps['second'] === 13);
+    net.network.heal();
+    await net.eventually(() => steps['first'] === 50);
+    expect(steps['second']).toBeLessThan(23);
+    await first.kernel.bus.ask(schedulerContract, 'states', 'submit', {});
+    await net.clock.advance(2_000);
+    const { histories } = await net.settle(job.status());
+    expect(histories?.[0]?.runs).toMatchObject([{ identity: first.kernel.self.identity }]);
+    await finish();
+  });
+
   test('a further checkpoint without a state stops nothing', async () => {
     const { net, job, steps, join, finish } = await begin();
     const { bus } = (await join('liar', {}, true)).kernel;

@@ -29,3 +29,17 @@ test('lists the time that each donor spent on an item in its latest round', () =
     },
   ]);
 });
+
+test.each([
+  ['a run that led nowhere', ['a 0 60', 'b 10 22'], ['a 60']],
+  ['what a donor repeated after its successor began', ['a 0 36', 'b 30 90'], ['a 30', 'b 60']],
+  ['nothing of a local state', ['a 0 10', 'b 45 55', 'a 55 70'], ['a 45', 'b 10', 'a 15']],
+])('leaves out %s', (_, ends, expected) => {
+  const checkpoints = ends.map((end) => {
+    const [name, since, step] = end.split(' ');
+    const by = identityId(name!.repeat(64));
+    return { by, since: Number(since), step: Number(step), item: 0, round: 0 };
+  });
+  const { runs } = itemHistoriesOf(checkpoints)[0]!;
+  expect(runs.map(({ identity, ms }) => `${identity[0]} ${ms}`)).toEqual(expected);
+});

@@ -35,8 +35,8 @@ const fields = {
    */
   before: v.optional(v.pipe(listOf(objectIdSchema, checkpointChainMax), v.minLength(1))),
   /**
-   * Only in jobs checked by intervals: the step at which its author resumed another donor's state;
-   * 0 if they started the item.
+   * The step at which its author resumed another donor's state; 0 if they started the item. Absent
+   * in checked jobs, except by intervals, and in those of earlier releases.
    */
   since: v.optional(natural),
   /** Only in jobs with lanes. */

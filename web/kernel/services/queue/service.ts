@@ -133,6 +133,7 @@ export const queueService: ServiceFactory<typeof queueContract> = (
       const summary = jobs.get(job);
       return summary !== undefined && !hasEnded(summary) && hasCheckpoints(summary.manifest);
     },
+    isCheckedByIntervals: (job) => jobs.get(job)?.manifest.redundancy === 'intervals',
     owns: (peer, job, item) =>
       runs.of(peer).some((run) => run.job === job && run.range[0] <= item && item < run.range[1]) ||
       records

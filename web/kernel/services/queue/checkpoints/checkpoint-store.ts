@@ -49,14 +49,15 @@ const keyOf = ({ job, item, round }: Pick<Checkpoint, 'job' | 'item' | 'round'>)
   `${prefix}${job}/${item}/${round}`;
 
 /** The checkpoints of an item whose objects are retained. */
-function withObjects(all: readonly Checkpoint[]): Checkpoint[] {
+function withObjects(all: readonly Checkpoint[], hasTrail: boolean): Checkpoint[] {
   const heads = furthestCheckpoints(all);
-  return [...new Set([...heads, ...trailOf(heads[0], all)])];
+  return hasTrail ? [...new Set([...heads, ...trailOf(heads[0], all)])] : heads;
 }
 
 export interface CheckpointStoreDeps {
   /** Whether the job has checkpoints and has not ended, as far as this tab knows. */
   wants(job: JobId): boolean;
+  isCheckedByIntervals(job: JobId): boolean;
   owns(peer: PeerId, job: JobId, item: number): boolean;
   /**
    * The round that the item is in; null once it is decided, undefined where the ledger cannot say.
@@ -145,10 +146,11 @@ export class CheckpointStore {
     const { by } = checkpoint;
     const key = keyOf(checkpoint);
     const existing = this.#byItem.get(key) ?? [];
-    const before = withObjects(existing);
+    const hasTrail = this.deps.isCheckedByIntervals(checkpoint.job);
+    const before = withObjects(existing, hasTrail);
     if (before.length === 0 && !this.#hasCapacity(by))
       throw new FaultError('overloaded', 'This tab has reached its checkpoint limit.');
-    const after = withObjects([...before, checkpoint]);
+    const after = withObjects([...before, checkpoint], hasTrail);
     const all = [...new Set([...after, ...runSegmentEnds([...existing, checkpoint])])];
     this.#byItem.set(key, all);
     const written = await this.#write([{ table, key, value: encodeWire(all) }]);

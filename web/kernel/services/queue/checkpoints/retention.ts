@@ -28,7 +28,11 @@ export const runSegmentEnds = (all: readonly Checkpoint[]): Checkpoint[] =>
 const runSegmentEndsOfLane = (all: readonly Checkpoint[]): Checkpoint[] =>
   all
     .toSorted((a, b) => order(b, a))
-    .filter(({ by }, index, sorted) => sorted[index + 1]?.by !== by)
+    .filter(({ by, since }, index, sorted) =>
+      since === undefined
+        ? sorted[index + 1]?.by !== by
+        : index === sorted.findLastIndex((one) => one.by === by && one.since === since),
+    )
     .slice(-runSegmentsMax);
 
 /** The furthest checkpoints of each lane; a job without lanes has one. */

@@ -6,7 +6,7 @@ import type { Checkpoint } from '../../../protocol/checkpoints/checkpoint.ts';
 /**
  * The checkpoints that lead to `head`, in order: the one that its author resumed from, if any, then
  * the author's own, evenly spaced. The spacing doubles as the item progresses, so a dropped
- * checkpoint is never needed again. Empty unless the job is checked by intervals.
+ * checkpoint is never needed again.
  */
 export function trailOf(head: Checkpoint | undefined, all: readonly Checkpoint[]): Checkpoint[] {
   if (head?.since === undefined) return [];

@@ -254,13 +254,22 @@ export class RunCheckpointer {
     const { item, step, before, data, inherited } = saved;
     const round = this.deps.roundOf(item);
     if (round === undefined) return undefined;
+    const origin = policy?.originOf(item) ?? this.#originOf(item, step);
     return {
-      position: { job: claim.job, item, round, step, ...policy?.originOf(item) },
+      position: { job: claim.job, item, round, step, ...origin },
       chunks: data.map((index) => buffers[index]!),
       before,
       // Only one store has a local state, so an upload cannot build on it.
       inherited: replicated.some(({ object }) => object === inherited.at(-1)) ? inherited : [],
     };
+  }
+
+  /** A state beyond `step` was not the one that the item resumed from. */
+  #originOf(item: number, step: number): Pick<Checkpoint, 'since'> {
+    const resumed = this.saved.find((one) => one.item === item && one.step <= step);
+    const head = resumed?.receipts.at(-1);
+    const since = head?.by === this.bus.self.identity ? head.since : (head?.step ?? 0);
+    return since === undefined ? {} : { since };
   }
 
   #progressOf(item: number): ItemProgress {
