@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import Ajv from 'ajv/dist/2020.js';
 import { afterAll, beforeAll, describe, expect, test, onTestFinished, vi } from 'vitest';
 import { envelope, readEnvelope } from '../../kernel/lib/encoding/soap.ts';
+import { totalsOf } from '../../data/timing/time-account.ts';
 import type { App, AppInfo } from '../../client/api/app-types.ts';
 import type { Job, Result } from '../../client/api/types.ts';
 import { attachmentsType } from '../output/attachments.ts';
@@ -73,7 +74,7 @@ const hosted = {
 const { net, calls } = fakeNet(
   () => results,
   {
-    timing: async () => ({ ms: {}, advice: 'Start-up took long.', complete: true }),
+    timing: async () => ({ ms: totalsOf([]), advice: 'Start-up took long.', complete: true }),
     standing: async () => ({
       members: [
         {
