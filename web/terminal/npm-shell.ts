@@ -3,7 +3,7 @@
 
 const pollEveryMs = 200;
 /** Other scripts may leave Lull running on purpose, and their children inherit npm's variables. */
-const foregroundScript = /^(node web\/terminal\/lull\.mjs|"?lull"?)( [^&]*)?$/;
+const foregroundScript = /^(node web\/terminal\/lull\.mjs|['"]?lull['"]?)( [^&]*)?$/;
 
 /** Calls `onEnded` when the shell has ended in which npm runs this command, if there is one. */
 export function watchNpmShell(onEnded: () => void): void {
